@@ -16,8 +16,9 @@ export function usesContexts(): boolean {
 /** The callback, in the context of now; itself while no context is in use. */
 export function bindContext<F extends (...args: never[]) => unknown>(callback: F): F {
   if (!isUsed) return callback;
-  const inContext = AsyncLocalStorage.snapshot();
-  return ((...args: never[]) => inContext(callback, ...args)) as F;
+  // AsyncLocalStorage.snapshot() does the same, at twenty times the cost of an event.
+  const resource = new AsyncResource("seedbed", { requireManualDestroy: true });
+  return ((...args: never[]) => resource.runInAsyncScope(() => callback(...args))) as F;
 }
 
 export function guardContexts(replace: Replace): void {
