@@ -1,6 +1,9 @@
 import { defineConfig, type ViteUserConfig } from "vitest/config";
 import { runsGuests } from "./guests/majors.ts";
 import { ROOMS, type Room } from "./runtime/rooms.ts";
+import { engineFlags } from "./runtime/spawn.ts";
+
+const HEAP_MB = 4_096;
 
 const folders = (rooms: readonly Room[]): string => `{${rooms.map(({ name }) => name).join(",")}}`;
 const rooms = folders(ROOMS);
@@ -13,6 +16,17 @@ const guests = runsGuests(process.versions.node)
   ? []
   : ["guests/**", "emulators/**/server.test.ts", "scenarios/guests/**", "tests/guests/*.long.test.ts"];
 
+/**
+ * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of the
+ * time of a short test.
+ */
+const sharing = [
+  `${folders(ROOMS.filter(({ usesNode }) => !usesNode))}/**/*.test.ts`,
+  "{run,bugs,campaign/*,report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
+  "{campaign,report}/!(catalog).test.ts",
+  "tests/neutrality.test.ts",
+];
+
 const config: ViteUserConfig = defineConfig({
   test: {
     pool: "forks",
@@ -21,29 +35,20 @@ const config: ViteUserConfig = defineConfig({
       {
         extends: true,
         test: {
-          name: "pure",
-          include: [`${folders(ROOMS.filter(({ usesNode }) => !usesNode))}/**/*.test.ts`],
+          name: "shared",
+          include: sharing,
           exclude: [foreign, long, ...guests],
           testTimeout: 60_000,
-          // These rooms change nothing in their process, so it keeps for the next file what it has loaded and compiled.
           isolate: false,
+          execArgv: [...engineFlags(HEAP_MB)],
         },
       },
       {
         extends: true,
         test: {
-          name: "unit",
-          include: [`${folders(ROOMS.filter(({ usesNode }) => usesNode))}/**/*.test.ts`],
-          exclude: [foreign, long, ...guests],
-          testTimeout: 60_000,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: "span",
-          include: ["tests/**/*.test.ts"],
-          exclude: [foreign, long, ...guests],
+          name: "isolated",
+          include: [`${folders(ROOMS.filter(({ usesNode }) => usesNode))}/**/*.test.ts`, "tests/**/*.test.ts"],
+          exclude: [foreign, long, ...sharing, ...guests],
           testTimeout: 120_000,
         },
       },

@@ -20,15 +20,7 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
   const isTypeScript = entry.endsWith(".ts");
   const boot = fileURLToPath(new URL("./boot.mjs", import.meta.url));
   return fork(isTypeScript ? boot : entry, isTypeScript ? [options.entry.href] : [], {
-    execArgv: [
-      `--max-old-space-size=${options.heapMbMax}`,
-      `--initial-old-space-size=${Math.min(OLD_SPACE_MB_FIRST, options.heapMbMax >> 1)}`,
-      `--min-semi-space-size=${SEMI_SPACE_MB}`,
-      `--max-semi-space-size=${SEMI_SPACE_MB}`,
-      ...(options.execPath === undefined ? tierFlags(process.versions.node) : []),
-      // Every core has a runner of its own: helpers of the collector would take time from the others.
-      "--single-threaded-gc",
-    ],
+    execArgv: [...engineFlags(options.heapMbMax, options.execPath === undefined)],
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
     serialization: "json",
     // What a system prints must not mix with results; a crash report of the engine is of no use to the user either.
@@ -36,6 +28,19 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
     // A Ctrl-C in the terminal reaches the parent alone, which then ends its runners itself.
     detached: process.platform !== "win32",
   });
+}
+
+/** For a process that simulates, next to others on all cores. `isThisNode`: false for a binary of unknown version. */
+export function engineFlags(heapMbMax: number, isThisNode: boolean = true): readonly string[] {
+  return [
+    `--max-old-space-size=${heapMbMax}`,
+    `--initial-old-space-size=${Math.min(OLD_SPACE_MB_FIRST, heapMbMax >> 1)}`,
+    `--min-semi-space-size=${SEMI_SPACE_MB}`,
+    `--max-semi-space-size=${SEMI_SPACE_MB}`,
+    ...(isThisNode ? tierFlags(process.versions.node) : []),
+    // Helpers of the collector would take time from the other processes.
+    "--single-threaded-gc",
+  ];
 }
 
 /**

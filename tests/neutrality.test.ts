@@ -7,10 +7,14 @@ import { execute, run } from "../run/execute.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { scenarioOf, testNeutrality } from "./neutrality.ts";
 
-testNeutrality([
-  ["kv", "neutral/1"],
-  ["lesson-stale-read", "neutral/1"],
-]);
+// Short runs: neutrality.long.test.ts has whole ones.
+testNeutrality(
+  [
+    ["kv", "neutral/1"],
+    ["lesson-stale-read", "neutral/1"],
+  ],
+  { chaosUs: 1_000_000, nodes: 3 },
+);
 
 test("an error while one run is under way leaves the next one as it would have been", async () => {
   const scenario = await scenarioOf("kv");

@@ -10,23 +10,26 @@ import type { Scenario } from "../run/scenario.ts";
 export const scenarioOf = (name: string): Promise<Scenario> => loadScenario({ name, file: null });
 
 /** Two tests for each pair of a scenario's name and a seed. */
-export function testNeutrality(cases: readonly (readonly [scenario: string, seed: string])[]): void {
+export function testNeutrality(
+  cases: readonly (readonly [scenario: string, seed: string])[],
+  settings: { readonly [name: string]: number } = {},
+): void {
   test.each(cases)(
     "%s, seed %s: tracing, deep checks, monitors, validation, points of yield and a second run give one digest",
     async (name, seed) => {
       const scenario = await scenarioOf(name);
-      const plain = await run(scenario, { seed });
+      const plain = await run(scenario, { seed, settings });
       let bits = 12345;
       const random = (): number => (bits = (Math.imul(bits, 69069) + 1) >>> 0) >>> 16;
       const variants = {
-        again: await run(scenario, { seed }),
-        traced: await run(scenario, { seed }, { isTracing: true }),
-        checked: await run(scenario, { seed }, { isDeepChecking: true }),
-        unwatched: await run(scenario, { seed }, { hasMonitors: false }),
-        validated: await run(scenario, { seed }, { isValidating: true }),
-        yieldingAlways: await run(scenario, { seed }, { yieldPolicy: { every: 1 } }),
-        yieldingAtRandom: await run(scenario, { seed }, { yieldPolicy: { random } }),
-        neverYielding: await run(scenario, { seed }, { yieldPolicy: "never" }),
+        again: await run(scenario, { seed, settings }),
+        traced: await run(scenario, { seed, settings }, { isTracing: true }),
+        checked: await run(scenario, { seed, settings }, { isDeepChecking: true }),
+        unwatched: await run(scenario, { seed, settings }, { hasMonitors: false }),
+        validated: await run(scenario, { seed, settings }, { isValidating: true }),
+        yieldingAlways: await run(scenario, { seed, settings }, { yieldPolicy: { every: 1 } }),
+        yieldingAtRandom: await run(scenario, { seed, settings }, { yieldPolicy: { random } }),
+        neverYielding: await run(scenario, { seed, settings }, { yieldPolicy: "never" }),
       };
       const digests = Object.fromEntries(Object.entries(variants).map(([variant, { digest }]) => [variant, digest]));
       for (const [variant, digest] of Object.entries(digests))
@@ -38,7 +41,7 @@ export function testNeutrality(cases: readonly (readonly [scenario: string, seed
     "%s, seed %s: the resolved input gives the digest and the result of its seed",
     async (name, seed) => {
       const scenario = await scenarioOf(name);
-      const first = await run(scenario, { seed });
+      const first = await run(scenario, { seed, settings });
       const again = await run(scenario, JSON.parse(JSON.stringify(first.input)));
       expect(again).toEqual(first);
     },

@@ -34,7 +34,7 @@ function passes(node: NodeBinary, suite: Suite): boolean {
   const vitest = path.join(repository, "node_modules", "vitest", "vitest.mjs");
   const { status, stdout, stderr } = spawnSync(
     node.execPath,
-    [vitest, "run", "--project", "span", `tests/${suite}`, "--reporter", "dot"],
+    [vitest, "run", "--project", "!long", `tests/${suite}`, "--reporter", "dot"],
     { cwd: repository, encoding: "utf8", env: { ...process.env, CI: "1", NO_COLOR: "1" } },
   );
   if (status !== 0) process.stderr.write(`tests/${suite} on Node ${node.version}:\n${stdout}\n${stderr}\n`);

@@ -13,17 +13,21 @@ afterEach(() => {
   for (const file of planted.splice(0)) fs.rmSync(file, { force: true });
 });
 
-/** What the linter says of a file that is written for this. */
+/** What the linter says of a file that is written for this. One rule only: others would read the whole project. */
 function lint(name: string, text: string): string {
   const file = path.join(repository, name);
   planted.push(file);
   fs.writeFileSync(file, text);
   try {
-    return execFileSync(path.join(repository, "node_modules/.bin/biome"), ["lint", name], {
-      cwd: repository,
-      encoding: "utf8",
-      stdio: "pipe",
-    });
+    return execFileSync(
+      path.join(repository, "node_modules/.bin/biome"),
+      ["lint", "--only=style/noRestrictedImports", name],
+      {
+        cwd: repository,
+        encoding: "utf8",
+        stdio: "pipe",
+      },
+    );
   } catch (error) {
     const { stdout, stderr } = error as { stdout: string; stderr: string };
     return stdout + stderr;

@@ -1,4 +1,5 @@
-/** Mutants of the specifications that only a long search rejects. */
-import { mutants, testMutants } from "./specs.test.help.ts";
+/** The specifications, and mutants of them, that need a long search. */
+import { mutants, testMutants, testTinyBounds } from "./specs.test.help.ts";
 
+testTinyBounds({ isLong: true });
 testMutants(mutants.filter(({ isLong }) => isLong === true));

@@ -92,3 +92,16 @@ export function testMutants(some: readonly SpecMutant[]): void {
     expect(violations[0]!.counterexample!.states.length).toBeGreaterThan(1);
   });
 }
+
+/** A search that generates more states takes a second or longer. */
+const QUICK_STATES_MAX = 7_000;
+
+/** A test for each specification at tiny bounds, of the quick ones or of the others. */
+export function testTinyBounds({ isLong }: { readonly isLong: boolean }): void {
+  const entries = expectations.filter(({ size, total }) => size === "tiny" && total > QUICK_STATES_MAX === isLong);
+  it.each(entries)("$spec with $config has the counts on record", (entry) => {
+    const { verdict, distinct, total, depth, notChecked } = checkEntry(entry);
+    expect({ ...entry, verdict, distinct, total, depth }).toEqual(entry);
+    expect(notChecked).toEqual([]);
+  });
+}

@@ -1,17 +1,10 @@
 /** The specifications of the repository hold at tiny bounds with the counts on record, and no mutant of theirs does. */
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { checkEntry, expectations, mutants, testMutants } from "./specs.test.help.ts";
+import { expectations, mutants, testMutants, testTinyBounds } from "./specs.test.help.ts";
 
 describe("specifications at tiny bounds", () => {
-  it.each(expectations.filter(({ size }) => size === "tiny"))(
-    "$spec with $config has the counts on record",
-    (entry) => {
-      const { verdict, distinct, total, depth, notChecked } = checkEntry(entry);
-      expect({ ...entry, verdict, distinct, total, depth }).toEqual(entry);
-      expect(notChecked).toEqual([]);
-    },
-  );
+  testTinyBounds({ isLong: false });
 });
 
 describe("mutants of specifications", () => {
