@@ -56,6 +56,7 @@ export {
   type ScenarioContext,
   scenario,
   type Specification,
+  type RunEnd,
   type Watch,
   type WatchOptions,
 } from "./run/scenario.ts";

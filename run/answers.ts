@@ -145,7 +145,16 @@ export function requireHosts(value: unknown, part: string, hosts: ReadonlySet<st
 export function requireWatch(value: unknown, part: string, targets: readonly string[]): Watch {
   const found = requireObject(value, part, "a record of targets, monitors, eventually, counts, witness and states");
   if (Object.getPrototypeOf(found) === Object.prototype)
-    requireFields(found, part, ["targets", "monitors", "eventually", "canRecover", "counts", "witness", "states"]);
+    requireFields(found, part, [
+      "targets",
+      "monitors",
+      "eventually",
+      "canRecover",
+      "counts",
+      "witness",
+      "states",
+      "sometimes",
+    ]);
   const watch = value as Watch;
   const given =
     watch.targets === undefined ? {} : requireObject(watch.targets, `${part}.targets`, "a record of functions");
@@ -167,6 +176,7 @@ export function requireWatch(value: unknown, part: string, targets: readonly str
   });
   if (watch.counts !== undefined) requireFunction(watch.counts, `${part}.counts`, "a function that gives numbers");
   if (watch.canRecover !== undefined) requireFunction(watch.canRecover, `${part}.canRecover`, "a function");
+  if (watch.sometimes !== undefined) requireFunction(watch.sometimes, `${part}.sometimes`, "a function");
   if (watch.witness !== undefined) requireFunction(watch.witness, `${part}.witness`, "a function");
   for (const [kind, read] of Object.entries(
     requireObject(watch.states ?? {}, `${part}.states`, "a record of functions"),
@@ -184,6 +194,12 @@ export function requireTraits(value: unknown, part: string): Traits {
 
 export function requireBoolean(value: unknown, part: string): boolean {
   return typeof value === "boolean" ? value : complain(part, "true or false", value);
+}
+
+export function requireBooleans(value: unknown, part: string): { readonly [name: string]: boolean } {
+  for (const [name, each] of Object.entries(requireObject(value, part, "a record of booleans")))
+    requireBoolean(each, `${part}.${name}`);
+  return value as { readonly [name: string]: boolean };
 }
 
 export function requirePending(value: unknown, part: string): string | null {

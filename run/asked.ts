@@ -7,7 +7,7 @@ import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
 import { LINK_DEFAULT } from "../sim/net/properties.ts";
 import { STREAM_DEFAULT } from "../sim/net/segment.ts";
 import * as answers from "./answers.ts";
-import type { Check, FaultPolicy, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import type { Check, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
 /** Asks, and says of whatever is thrown which function threw it. */
@@ -143,7 +143,11 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
     states: Object.fromEntries(states),
     monitors: (watch.monitors ?? []).map((monitor) => ({
       name: monitor.name,
-      verdict: guard(`monitor ${JSON.stringify(monitor.name)}`, () => monitor.verdict(), answers.requireVerdict),
+      verdict: guard(
+        `monitor ${JSON.stringify(monitor.name)}`,
+        (run: RunEnd) => monitor.verdict(run),
+        answers.requireVerdict,
+      ),
     })),
     eventually: (watch.eventually ?? []).map((claim) => ({
       name: claim.name,
@@ -156,6 +160,7 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
       answers.requireBoolean,
     ),
     counts: guard("watch().counts()", () => watch.counts?.() ?? {}, answers.requireCounts),
+    sometimes: guard("watch().sometimes()", (run: RunEnd) => watch.sometimes?.(run) ?? {}, answers.requireBooleans),
     witness: guard(
       "watch().witness()",
       () => watch.witness?.(),

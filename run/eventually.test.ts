@@ -54,3 +54,22 @@ test("without monitors a run waits in the same way, so that its digest is the sa
   const late = await run(settling(60_000_000, 2_000_000), { seed: "1" }, { hasMonitors: false });
   for (const { properties } of [alone, late]) expect(properties.map(({ name }) => name)).not.toContain("settles");
 });
+
+test("a watch says at the end what the run has reached", async () => {
+  const watch: Scenario["watch"] = () => ({
+    sometimes: ({ history, faultWindows }) => ({ asked: history.length > 0, struck: faultWindows.length > 0 }),
+  });
+  expect((await run({ ...settling(1, 1), watch }, { seed: "1" })).sometimes).toEqual({ asked: true, struck: false });
+});
+
+test.each([
+  [true, 2],
+  [false, 3],
+])("a majority that can recover (%s) has to do so alone", async (canRecover, running) => {
+  const watch: Scenario["watch"] = (control, { nodes }) => ({
+    canRecover: () => canRecover,
+    counts: () => ({ running: nodes.filter((node) => control.stateOf(node) === "up").length }),
+  });
+  const input = { seed: "1", settings: { nodes: 3, healing: "core" } };
+  expect((await run({ ...settling(1, 1), watch }, input)).counts["running"]).toBe(running);
+});

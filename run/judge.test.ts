@@ -71,7 +71,7 @@ function judged(checks: readonly Check[], change: Partial<Evidence> = {}): Retur
       [0, "invoke"],
     ]),
     watch: {},
-    properties: { violations: [], uncaught: [] } as unknown as Properties,
+    properties: { violations: [], uncaught: [], sometimes: [] } as unknown as Properties,
     liveness: null,
     eventually: [],
     bounds: [],
@@ -120,7 +120,11 @@ test("a check that sorts or empties the history leaves it to the next as it was"
 test("a claim that is violated many times is one property, and an error nobody caught another", () => {
   const violation = { property: "one-leader", host: "n1", timeUs: 1, eventIndex: 1, details: {} };
   const uncaught = { host: "n1", timeUs: 2, eventIndex: 2, error: "Error: no\n at x" };
-  const properties = { violations: [violation, violation], uncaught: [uncaught] } as unknown as Properties;
+  const properties = {
+    violations: [violation, violation],
+    uncaught: [uncaught],
+    sometimes: [],
+  } as unknown as Properties;
   expect(judged([valid], { properties }).properties.map(({ name, verdict }) => `${name} ${verdict}`)).toEqual([
     "valid valid",
     "one-leader invalid",

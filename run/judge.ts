@@ -5,7 +5,7 @@
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
-import type { Limits, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "./result.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
@@ -19,6 +19,7 @@ export type Judgement = {
   readonly properties: readonly PropertyResult[];
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
   readonly counts: { readonly [name: string]: number };
+  readonly sometimes: { readonly [name: string]: boolean };
 };
 
 type Evidence = {
@@ -58,19 +59,25 @@ export function judge(evidence: Evidence): Judgement {
   const measured = measure(history, evidence.windows, context.clients.length);
   const own = evidence.trouble === null ? inTrouble(troubles, () => watch.counts?.() ?? {}) : {};
   const counts = { ...measured, ...own };
+  const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
+  const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   named.unshift(...troubles.map(troubled));
   const { soleProperty } = evidence;
   if (soleProperty !== null && !named.some(({ verdict }) => verdict.kind === "invalid"))
-    return { ...judgedBy([soleNamed(named, soleProperty)]), counts };
+    return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
   const thin = evidence.isSpecificationAlone ? null : tooFewOperations(evidence, counts["completed"]!);
   if (!named.some(({ verdict }) => verdict.kind === "invalid")) {
     // First, as the root of what the checks could not say.
     named.unshift(...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }
-  return { ...judgedBy(named), counts };
+  return { ...judgedBy(named), counts, sometimes };
 }
 
-function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts"> {
+function endOf({ history, windows }: Evidence): RunEnd {
+  return { history: [...history], faultWindows: windows };
+}
+
+function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
   return {
     verdict: worst(named),
     properties: named.map(({ name, verdict, monitor }) => ({
@@ -145,7 +152,7 @@ function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerd
     for (const { name, check } of scenario.checks)
       if (soughtProperty === null || soughtProperty === name)
         add(name, false, () => check({ ...context, history: [...history], stepsMax, ...seen }));
-    for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict());
+    for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
   }
   named.push(...claims(evidence));
   if (evidence.liveness !== null)

@@ -400,7 +400,7 @@ export class Run {
       thrown: this.#workload.thrown(),
       ...this.#unused(),
       marks: Object.fromEntries(world.properties.marks),
-      sometimes: Object.fromEntries(world.properties.sometimes),
+      sometimes: judged.sometimes,
       ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),
       ...(this.#states === null ? {} : { states: this.#states }),
       counts: { ...judged.counts, messages: this.#control.network.datagramsSent },

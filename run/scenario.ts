@@ -76,12 +76,19 @@ export type Eventually = {
   pending(): string | null;
 };
 
+/** What a watch is shown at the end of a run. */
+export type RunEnd = {
+  readonly history: readonly HistoryEvent[];
+  /** When faults were in force, in true time. */
+  readonly faultWindows: readonly { readonly startUs: number; readonly endUs: number }[];
+};
+
 /** What watches a run from inside: monitors over observations, and what they know for symbolic targets. */
 export type Watch = {
   /** Symbolic names for faults: each gives the hosts that match now. */
   readonly targets?: { readonly [name: string]: () => readonly string[] };
   /** Named properties of monitors, judged once more at the end. */
-  readonly monitors?: readonly { readonly name: string; verdict(): Verdict }[];
+  readonly monitors?: readonly { readonly name: string; verdict(run: RunEnd): Verdict }[];
   /**
    * Must all hold at one moment after healing, each within its bound; the run goes on as soon as they do. Must be here
    * without monitors too: the run waits in the same way, so that its digest does not depend on who looks on, but
@@ -95,6 +102,11 @@ export type Watch = {
   readonly canRecover?: (core: readonly string[]) => boolean;
   /** Numbers for the floors and the summary, by name: "leaderChanges". */
   readonly counts?: () => { readonly [name: string]: number };
+  /**
+   * Reachability properties that only the whole run can tell, by name. As with `host.sometimes`, a campaign lists those that
+   * none of its runs has made true.
+   */
+  readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
   /** What monitors know of the run, for checks that clients alone leave undecided; asked once, at the end. */
   readonly witness?: () => unknown;
   /** What abstract states are made of, for a guided search (docs/strategies.md). */
