@@ -5,11 +5,18 @@
 import type { Bug } from "./bug.ts";
 import { BALANCER_BUGS } from "./families/balancer.ts";
 import { CRDT_BUGS } from "./families/crdt.ts";
+import { ETCD_BLIND_BUGS } from "./families/etcd-blind.ts";
 import { ETCD_BUGS } from "./families/etcd.ts";
 import { MEMBERSHIP_BUGS } from "./families/membership.ts";
 import { RAFT_BUGS } from "./families/raft.ts";
 
-export const FAMILIES: readonly (readonly Bug[])[] = [RAFT_BUGS, ETCD_BUGS, CRDT_BUGS, MEMBERSHIP_BUGS, BALANCER_BUGS];
+export const FAMILIES: readonly (readonly Bug[])[] = [
+  RAFT_BUGS,
+  [...ETCD_BUGS, ...ETCD_BLIND_BUGS],
+  CRDT_BUGS,
+  MEMBERSHIP_BUGS,
+  BALANCER_BUGS,
+];
 
 export const BUGS: readonly Bug[] = FAMILIES.flat();
 

@@ -4,9 +4,10 @@ import type { Command } from "../../systems/etcd/messages.ts";
 import { MemoryEngine } from "../../systems/etcd/memory-engine.ts";
 import type { ReplicaOptions } from "../../systems/etcd/replica.ts";
 import { instantQueue } from "../../systems/etcd/work-queue.ts";
+import { ETCD_BLIND_CASES } from "./etcd-blind.fixture.ts";
 import { ETCD_OPERATIONS_CASES } from "./etcd-operations.fixture.ts";
 import { ETCD_PLANTED_CASES } from "./etcd-planted.fixture.ts";
-import { openHandler, openMember } from "./etcd-store.fixture.ts";
+import { openHandler, openMember, openReplica } from "./etcd-store.fixture.ts";
 import { type Case, expectStep, load, type Verdict } from "./script.fixture.ts";
 
 function judged(violated: string | null, told: string): Verdict {
@@ -140,7 +141,7 @@ async function witnessEtcd1(root: string): Promise<Verdict> {
   store.lessor.promote(0, 0);
   await handler.handle("lease/grant", make("LeaseGrantRequest", { ID: "7", TTL: 9 }));
   const [checkpoint] = store.lessor.dueCheckpoints(0, 0);
-  const told = { checkpoints: [{ ID: "7", remaining_TTL: 1 }] };
+  const told = { checkpoints: [{ ID: "7", remaining_TTL: 1, nonce: "0" }] };
   expectStep(checkpoint?.ID === "7", "the checkpoint of the lease");
   await group.propose("lease_checkpoint", make("Command", { lease_checkpoint: told }));
   await handler.handle("lease/keepalive", make("LeaseKeepAliveRequest", { ID: "7" }));
@@ -151,14 +152,9 @@ async function witnessEtcd1(root: string): Promise<Verdict> {
 
 /** ETCD-2: two commands are proposed at one place of the log, in different terms. */
 async function witnessEtcd2(root: string): Promise<Verdict> {
-  const { Replica } = await load<typeof import("../../systems/etcd/replica.ts")>(root, "systems/etcd/replica.ts");
-  const { Store } = await load<typeof import("../../systems/etcd/store.ts")>(root, "systems/etcd/store.ts");
   const { make } = await load<typeof import("../../systems/etcd/messages.ts")>(root, "systems/etcd/messages.ts");
-  const timers = { after: (_us: number, wake: () => void) => wake() };
-  const host = { clock: { monotonicUs: () => 0 }, timers } as unknown as Host;
-  const replica = new Replica(host, new Store({ ttlMin: 1, nowUs: () => 0 }), replicaOptions(), () => undefined);
   const node = { isLeader: true, term: 3, propose: () => 5 };
-  replica.join(node as unknown as Parameters<typeof replica.join>[0]);
+  const replica = await openReplica(root, node);
   const put = make("Command", { put: make("PutRequest", { key: "a" }) });
   const first = replica.propose("put", put).then(
     () => "done",
@@ -183,4 +179,5 @@ export const ETCD_CASES: { readonly [id: string]: Case } = {
   "ETCD-2": { witness: witnessEtcd2, breaks: ["refused-and-done"] },
   ...ETCD_PLANTED_CASES,
   ...ETCD_OPERATIONS_CASES,
+  ...ETCD_BLIND_CASES,
 };

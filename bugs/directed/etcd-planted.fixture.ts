@@ -7,7 +7,7 @@ type Ask = <M extends Method>(method: M, fields?: Partial<RequestOf<M>>) => Prom
 
 const ALL = { key: "\0", range_end: "\0" };
 
-async function openClient(root: string): Promise<{ readonly ask: Ask; readonly make: Opened["make"] }> {
+export async function openClient(root: string): Promise<{ readonly ask: Ask; readonly make: Opened["make"] }> {
   const { METHODS } = await load<typeof import("../../systems/etcd/handler.ts")>(root, "systems/etcd/handler.ts");
   const { handler, make } = await openHandler(root);
   const ask: Ask = (method, fields = {}) =>

@@ -1,8 +1,12 @@
 /** The store of one member of any root, with a watch: what the museum's scripts of the etcd store stand on. */
+import type { Host } from "../../sim/host.ts";
 import type { InstantEngine } from "../../systems/etcd/engine.ts";
 import type { Group, Handler } from "../../systems/etcd/handler.ts";
 import type { Command, make, Message } from "../../systems/etcd/messages.ts";
+import type { Replica } from "../../systems/etcd/replica.ts";
 import type { Answer, Store } from "../../systems/etcd/store.ts";
+import { instantQueue } from "../../systems/etcd/work-queue.ts";
+import type { RaftNode } from "../../systems/raft/node.ts";
 import { load } from "./script.fixture.ts";
 
 export type LoadedMember = {
@@ -102,4 +106,16 @@ export async function openHandler(root: string): Promise<{
     newLeaseId: () => "1",
   };
   return { handler: new LoadedHandler(store, group, limits), store, group, make: messages.make };
+}
+
+/** A replica whose Raft node is played by the script. */
+export async function openReplica(root: string, node: Partial<RaftNode>, incarnation: number = 1): Promise<Replica> {
+  const loaded = await load<typeof import("../../systems/etcd/replica.ts")>(root, "systems/etcd/replica.ts");
+  const { store, engine } = await openMember(root);
+  const timers = { after: (_us: number, wake: () => void) => wake() };
+  const host = { clock: { monotonicUs: () => 0 }, timers, boot: { incarnation } } as unknown as Host;
+  const options = { clusterId: "1", hasForwarding: true, requestTimeoutUs: 1, pendingMax: 9, leaseExtraUs: 0 };
+  const replica = new loaded.Replica(host, store, { ...options, queue: instantQueue(engine) }, () => undefined);
+  replica.join(node as RaftNode);
+  return replica;
 }

@@ -7,7 +7,6 @@
  * An operation that took several has `{ requests: [{ method, asked, answered }], watches }`.
  */
 import { type HistoryEvent, type Operation, pairOperations, type PlainJson } from "../history.ts";
-import { canonicalText } from "../values.ts";
 import { type Change, deleted } from "./model.ts";
 import { type Fields, type KeyValue, listOf, partsOf, rangeOf, textOf } from "./requests.ts";
 import { RevisionLog } from "./revision-log.ts";
@@ -126,8 +125,9 @@ function unionOf(watches: readonly Watched[]): ReadonlyMap<number, readonly Chan
   for (const { responses } of watches.filter(({ isWhole }) => isWhole)) {
     for (const [revision, changes] of revisionsOf(responses.flat())) {
       // A transaction may write a key and then delete it.
-      const different = new Map(changes.map((change) => [textOfChanges([change]), change]));
-      if (!log.has(revision)) log.set(revision, [...different.values()]);
+      const isFirst = (change: Change, i: number): boolean =>
+        changes.findIndex((other) => isSameChange(change, other)) === i;
+      if (!log.has(revision)) log.set(revision, changes.filter(isFirst));
     }
   }
   return log;
@@ -165,9 +165,21 @@ function keptOf(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
   return kept;
 }
 
-export function textOfChanges(changes: readonly Change[]): string {
-  const texts = changes.map(({ type, kv }) => canonicalText({ type, ...kv }));
-  return texts.sort().join(" ");
+/** In whatever order. */
+export function isSameChanges(some: readonly Change[], others: readonly Change[]): boolean {
+  const isWithin = (part: readonly Change[], whole: readonly Change[]): boolean =>
+    part.every((change) => whole.some((other) => isSameChange(change, other)));
+  return some.length === others.length && isWithin(some, others) && isWithin(others, some);
+}
+
+function isSameChange(one: Change, other: Change): boolean {
+  return one.type === other.type && isSameRecord(one.kv, other.kv);
+}
+
+export function isSameRecord(one: KeyValue, other: KeyValue): boolean {
+  const isSameText = one.key === other.key && one.value === other.value && one.lease === other.lease;
+  const isSameAge = one.create_revision === other.create_revision && one.mod_revision === other.mod_revision;
+  return isSameText && isSameAge && one.version === other.version;
 }
 
 /** For a violation: which operation, and when. */

@@ -6,6 +6,7 @@ import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import { type Change, UnknownState } from "./model.ts";
 import { hasChanged } from "./order.ts";
 import { promisedUntilUs, renewalsOf } from "./renewals.ts";
+import { type Fields, type KeyValue, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
 /**
@@ -20,9 +21,9 @@ export type LeaseOptions = {
 
 export function judgeLeases(evidence: Evidence, options: LeaseOptions): readonly Violation[] {
   const isOwn = (answer: Answered): boolean =>
-    answer.method === "lock/unlock" || answer.method === "election/resign" || hasChanged(answer);
+    answer.method === "lock/unlock" || hasResigned(answer, evidence) || hasChanged(answer);
   const owned = new Set(evidence.answers.filter(isOwn).map(({ revision }) => revision));
-  const violations: Violation[] = [];
+  const violations: Violation[] = [...judgeTimesToLive(evidence)];
   for (const [revision, changes] of evidence.log.entries) {
     if (owned.has(revision)) continue;
     for (const change of changes) {
@@ -41,11 +42,35 @@ export function judgeLeases(evidence: Evidence, options: LeaseOptions): readonly
   return violations;
 }
 
+/** A resignation deletes the key only if that is still the one with which its caller has campaigned. */
+function hasResigned({ method, asked, revision }: Answered, evidence: Evidence): boolean {
+  if (method !== "election/resign") return false;
+  const { key, rev } = (asked["leader"] ?? {}) as Fields;
+  return recordAt(textOf(key), revision - 1, evidence)?.create_revision === rev;
+}
+
+/** A lease keeps the time to live that it was granted. An id that a client has chosen may be that of several leases. */
+function judgeTimesToLive({ answers }: Evidence): readonly Violation[] {
+  const grants = answers.filter(({ method, asked }) => method === "lease/grant" && asked["ID"] === undefined);
+  const byId = new Map(grants.map((grant) => [grant.answered["ID"], grant]));
+  return answers.flatMap(({ method, answered, operation }) => {
+    const grant = byId.get(answered["ID"]);
+    const ttl = answered[method === "lease/keepalive" ? "TTL" : "grantedTTL"];
+    if (grant === undefined || ttl === undefined || ttl === grant.answered["TTL"]) return [];
+    const message = `a lease that was granted ${grant.answered["TTL"]} s has a time to live of ${ttl} s (${nameOf(operation)})`;
+    return [{ property: "lease", message, proof: [grant.operation, operation] }];
+  });
+}
+
 /** Of a key that was deleted; null for another change, a key without a lease, and where it is not known. */
-function leaseBefore({ type, kv }: Change, { log }: Evidence): string | null {
-  if (type === "PUT") return null;
+function leaseBefore({ type, kv }: Change, evidence: Evidence): string | null {
+  return type === "PUT" ? null : recordAt(kv.key, kv.mod_revision - 1, evidence)?.lease || null;
+}
+
+/** Null also where it is not known. */
+function recordAt(key: string, revision: number, { log }: Evidence): KeyValue | null {
   try {
-    return log.viewAt(kv.mod_revision - 1).get(kv.key)?.lease || null;
+    return log.viewAt(revision).get(key);
   } catch (error) {
     if (error instanceof UnknownState) return null;
     throw error;

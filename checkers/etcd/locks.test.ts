@@ -61,3 +61,12 @@ test("rejects two holders while the lease of the first is alive", () => {
   story.answered(1, "lock/lock", { name: "l", lease: "8" }, 4, { key: "l/8" });
   expect(judge(story)).toEqual(["two processes hold"]);
 });
+
+test("rejects the winner of an election whose key is gone", () => {
+  const story = lockedStory();
+  story.changes.set(3, [placeOf("l/8", 3, "8")]);
+  story.changes.set(4, [goneOf("l/8", 4)]);
+  story.nowUs += SECOND_US;
+  story.answered(1, "election/campaign", { name: "l", lease: "8" }, 3, { leader: { key: "l/8" } });
+  expect(judge(story)).toEqual(["l/8 was given the lock when it was not there, or not the oldest"]);
+});

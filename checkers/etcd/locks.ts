@@ -5,7 +5,7 @@
 import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import type { Change } from "./model.ts";
 import { promisedUntilUs, renewalsOf } from "./renewals.ts";
-import { textOf } from "./requests.ts";
+import { type Fields, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
 type Holding = {
@@ -20,8 +20,11 @@ type Holding = {
 /** `clients`: how many there are; a process that had no answer goes on under a number that is larger by that. */
 export type LockOptions = { readonly clients: number; readonly driftPpmMax: number };
 
+/** An election is won as a lock is taken. */
+export const HOLDS: readonly string[] = ["lock/lock", "election/campaign"];
+
 export function judgeLocks(evidence: Evidence, options: LockOptions): readonly Violation[] {
-  const locks = evidence.answers.filter(({ method }) => method === "lock/lock");
+  const locks = evidence.answers.filter(({ method }) => HOLDS.includes(method));
   const holdings = locks.map((answer) => holdingOf(answer, evidence, options));
   return [...holdings.flatMap((holding) => judgeGrant(holding, evidence)), ...judgeExclusion(holdings)];
 }
@@ -35,7 +38,7 @@ function holdingOf(answer: Answered, evidence: Evidence, { clients, driftPpmMax 
   return {
     answer,
     name: textOf(asked["name"]),
-    key: textOf(answered["key"]),
+    key: textOf(((answered["leader"] ?? answered) as Fields)["key"]),
     fromUs: operation.returnUs,
     untilUs: Math.min(Math.max(0, ...promised), ...ends),
   };

@@ -36,7 +36,8 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
 
   applied(record: EtcdAppliedRecord): void {
     const { host, index, kind, refused, revision, session } = record;
-    if (index <= this.#index) return;
+    // Once they have parted, the model knows nothing of the revisions that requests name.
+    if (index <= this.#index || this.violations.length > 0) return;
     this.#index = index;
     this.#entries += 1;
     const isRepeated = session !== undefined && this.#done.has(session);

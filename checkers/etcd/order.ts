@@ -8,7 +8,7 @@
  */
 import type { PlainJson } from "../history.ts";
 import { canonicalText } from "../values.ts";
-import { type Answered, type Evidence, nameOf, textOfChanges } from "./evidence.ts";
+import { type Answered, type Evidence, isSameChanges, nameOf } from "./evidence.ts";
 import { execute, type Executed, UnknownState } from "./model.ts";
 import { type Fields, listOf, partsOf, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
@@ -55,13 +55,13 @@ function judgeAnswer(answer: Answered, { log }: Evidence): readonly Violation[] 
     const message = `at revision ${revision} it should have been refused: ${expected.refused} (${nameOf(operation)})`;
     return [{ property: "linearizable", message, proof: [operation] }];
   }
-  const found = canonicalText(withoutHeaders(answered));
-  if (canonicalText(expected.answer) !== found) {
+  if (!isAnswer(expected.answer, answered)) {
+    const found = canonicalText(withoutHeaders(answered));
     const message = `at revision ${revision} the answer is ${canonicalText(expected.answer)}, not ${found}`;
     return [{ property: "linearizable", message: `${message} (${nameOf(operation)})`, proof: [operation] }];
   }
   const made = isChange ? log.changesAt(revision) : null;
-  if (made === null || textOfChanges(made) === textOfChanges(expected.changes)) return [];
+  if (made === null || isSameChanges(made, expected.changes)) return [];
   const message = `revision ${revision} is not what it has changed (${nameOf(operation)})`;
   return [{ property: "linearizable", message, proof: [operation] }];
 }
@@ -161,6 +161,15 @@ function valuesOf(request: PlainJson): readonly string[] {
   const { key, value, compare: _compare, ...others } = request as Fields;
   const own = value === undefined ? [] : [`${textOf(key)} = ${textOf(value)}`];
   return [...own, ...Object.values(others).flatMap(valuesOf)];
+}
+
+/** Equal, but for the headers that the model leaves out. */
+function isAnswer(expected: PlainJson | undefined, found: PlainJson | undefined): boolean {
+  if (typeof expected !== "object" || typeof found !== "object" || expected === null || found === null)
+    return expected === found;
+  const names = Object.keys(expected);
+  if (names.length !== Object.keys(found).length - ("header" in found ? 1 : 0)) return false;
+  return names.every((name) => isAnswer((expected as Fields)[name], (found as Fields)[name]));
 }
 
 function withoutHeaders(value: PlainJson): PlainJson {

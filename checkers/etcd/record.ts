@@ -6,6 +6,8 @@
 /** The records, by the kind under which they are observed. */
 export type EtcdRecords = {
   readonly "etcd.applied": EtcdAppliedRecord;
+  /** A member has given a command this number, by which the leader tells repetitions and the member its answer. */
+  readonly "etcd.forwarded": { readonly member: number; readonly context: number };
   /** The host has no member, and waits until one is added for it. */
   readonly "etcd.waiting": { readonly host: string };
 };

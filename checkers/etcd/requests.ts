@@ -91,9 +91,15 @@ export function listOf(value: PlainJson | undefined): readonly Fields[] {
 
 /** All requests of a kind that a request or a plan of one holds, in nested transactions too. */
 export function partsOf(name: string, value: PlainJson): readonly Fields[] {
-  if (Array.isArray(value)) return value.flatMap((item: PlainJson) => partsOf(name, item));
-  if (value === null || typeof value !== "object") return [];
-  return Object.entries(value).flatMap(([field, inner]) => (field === name ? [inner as Fields] : partsOf(name, inner)));
+  const parts: Fields[] = [];
+  const visit = (inner: PlainJson): void => {
+    if (inner === null || typeof inner !== "object") return;
+    const part = (inner as Fields)[name];
+    if (part !== undefined) parts.push(part as Fields);
+    for (const other of Object.values(inner)) if (other !== part) visit(other);
+  };
+  visit(value);
+  return parts;
 }
 
 /** A record of the protocol as histories hold it: JSON without zero values, in lists and inner records too. */
@@ -109,7 +115,9 @@ export function plain(value: unknown): PlainJson {
 }
 
 export function withoutZeros(fields: Fields): Fields {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isZero(value)));
+  const kept: { [name: string]: PlainJson } = {};
+  for (const name in fields) if (!isZero(fields[name])) kept[name] = fields[name]!; // one of its names
+  return kept;
 }
 
 /** "0" is the number of no lease, cluster or member. */

@@ -3,7 +3,7 @@
  * ordered, unique, reliable, atomic, resumable and bookmarkable, and previous values are right.
  */
 import type { Evidence, Watched, WatchedEvent } from "./evidence.ts";
-import { nameOf, revisionsOf, textOfChanges } from "./evidence.ts";
+import { isSameChanges, isSameRecord, nameOf, revisionsOf } from "./evidence.ts";
 import { UnknownState } from "./model.ts";
 import type { KeyValue } from "./requests.ts";
 import type { Violation } from "./violation.ts";
@@ -51,7 +51,7 @@ function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violat
     const found = seen.get(revision);
     const changes = all.filter(isWanted);
     if (found === undefined && changes.length === 0) continue;
-    if (found !== undefined && textOfChanges(found) === textOfChanges(changes)) continue;
+    if (found !== undefined && isSameChanges(found, changes)) continue;
     const what = found === undefined ? "never came" : "has other changes than it should";
     const by = progress >= revision && found === undefined ? ", though the member said that it had" : "";
     const property = by === "" ? "reliable" : "bookmarkable";
@@ -64,8 +64,8 @@ function judgePrevious({ operation, responses }: Watched, { log }: Evidence): re
   for (const event of responses.flat()) {
     const before = stateBefore(event, log);
     // Of a compacted revision there is none.
-    if (before === undefined || (event.previous === null && before !== null)) continue;
-    if (JSON.stringify(before) === JSON.stringify(event.previous)) continue;
+    if (before === undefined || event.previous === null) continue;
+    if (before !== null && isSameRecord(before, event.previous)) continue;
     const { key, mod_revision: revision } = event.kv;
     const message = `the previous value of ${key} at revision ${revision} is wrong (${nameOf(operation)})`;
     return [{ property: "previous value", message, proof: [operation] }];

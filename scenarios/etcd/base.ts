@@ -1,5 +1,6 @@
 /** The etcd store on Raft as a scenario: what kv-etcd and kv-lease share. */
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
+import { linkOf } from "../../run/phases.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
@@ -78,6 +79,11 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken"],
         state: RAFT_STATES,
       },
+    },
+    network: ({ settings }) => {
+      const bytes = settings.windowBytes;
+      const stream = { sendBufferBytes: bytes, receiveBufferBytes: bytes, segmentBytesMax: Math.ceil(bytes / 8) };
+      return { link: linkOf(settings), stream };
     },
     targets: RAFT_TARGETS,
     watch: variant.watch ?? watchEtcd,

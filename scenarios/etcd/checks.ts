@@ -4,12 +4,13 @@ import { ENDS, type Evidence, readEvidence } from "../../checkers/etcd/evidence.
 import { judgeCaches } from "../../checkers/etcd/caches.ts";
 import { judgeHashes } from "../../checkers/etcd/hashes.ts";
 import { judgeLeases, type LeaseOptions } from "../../checkers/etcd/leases.ts";
-import { judgeLocks } from "../../checkers/etcd/locks.ts";
-import { judgeOrder } from "../../checkers/etcd/order.ts";
+import { HOLDS, judgeLocks } from "../../checkers/etcd/locks.ts";
+import { judgeOrder, type OrderVerdict } from "../../checkers/etcd/order.ts";
 import { type Fields, partsOf, rangeOf } from "../../checkers/etcd/requests.ts";
 import { RevisionLog } from "../../checkers/etcd/revision-log.ts";
 import type { Violation } from "../../checkers/etcd/violation.ts";
 import { judgeWatches } from "../../checkers/etcd/watches.ts";
+import { judgeWitness } from "../../checkers/etcd/witness.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
@@ -28,7 +29,7 @@ export function etcdLinearizable(): Check {
     name: "linearizable",
     check: ({ history, witness }) => {
       const evidence = evidenceOf(history);
-      const { violations, judged, skipped } = judgeOrder(evidence);
+      const { violations, judged, skipped } = orderOf(history);
       if (violations.length > 0 || skipped <= judged) return verdictOf("linearizable", judged, violations);
       const reason = `${skipped} answers lie where no watch has seen the changes`;
       if (!(witness instanceof RevisionLog)) return unknownVerdict("linearizable", judged, reason);
@@ -44,6 +45,17 @@ export function etcdLinearizable(): Check {
   };
 }
 
+/**
+ * The second verdict: with the applied log as witness. Clients and log have to tell the same story, so a run fails where the
+ * log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
+ */
+export function witnessVerdict(history: RunData["history"], applied: RevisionLog | null): Verdict {
+  if (applied === null) return unknownVerdict("witness", 0, "the members have not followed the log");
+  const byClients = orderOf(history);
+  const violations = byClients.violations.length > 0 ? [] : judgeWitness(evidenceOf(history), byClients, applied);
+  return verdictOf("witness", byClients.judged + byClients.skipped, violations);
+}
+
 export function etcdWatches(): Check {
   return checkOf("watches", ({ watches }) => watches.length, judgeWatches);
 }
@@ -54,7 +66,7 @@ export function etcdLocks(): Check {
     name: "locks",
     check: ({ history, clients }) => {
       const evidence = evidenceOf(history);
-      const judged = evidence.answers.filter(({ method }) => method === "lock/lock").length;
+      const judged = evidence.answers.filter(({ method }) => HOLDS.includes(method)).length;
       const options = { clients: clients.length, driftPpmMax: DRIFT_PPM_MAX };
       return verdictOf("locks", judged, judgeLocks(evidence, options));
     },
@@ -111,13 +123,28 @@ function pendingEnds({ history, clients }: RunData): Pick<LeaseOptions, "revoked
   return { revoked: new Set(revoked), mayBeDeleted: (key) => ranges.some((isIn) => isIn(key)) };
 }
 
-/** All checks of a run read the same evidence, and none changes it. */
-const EVIDENCE = new WeakMap<RunData["history"], Evidence>();
+type Reading = { readonly history: RunData["history"]; readonly evidence: Evidence; order?: OrderVerdict };
+
+/** All checks of a run read the same events, each in a list of its own: by the first event. */
+const READINGS = new WeakMap<object, Reading>();
+
+function readingOf(history: RunData["history"]): Reading {
+  const first = history[0] ?? history;
+  const known = READINGS.get(first);
+  if (known?.history.length === history.length && known.history.every((event, i) => event === history[i])) return known;
+  const reading = { history, evidence: readEvidence(history) };
+  READINGS.set(first, reading);
+  return reading;
+}
 
 function evidenceOf(history: RunData["history"]): Evidence {
-  const evidence = EVIDENCE.get(history) ?? readEvidence(history);
-  EVIDENCE.set(history, evidence);
-  return evidence;
+  return readingOf(history).evidence;
+}
+
+function orderOf(history: RunData["history"]): OrderVerdict {
+  const reading = readingOf(history);
+  reading.order ??= judgeOrder(reading.evidence);
+  return reading.order;
 }
 
 function checkOf(

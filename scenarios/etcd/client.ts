@@ -12,12 +12,12 @@ import { isMethod, METHODS, type Method } from "../../systems/etcd/handler.ts";
 import { isStreamMethod } from "../../systems/etcd/streams.ts";
 import { Knowledge } from "./knowledge.ts";
 import { messageOf } from "./message-of.ts";
-import { observeFor, readBackup } from "./streaming.ts";
-import { watchFor, type WatchPlan } from "./watching.ts";
+import { keepAliveFor, observeFor, readBackup } from "./streaming.ts";
+import { followFor, watchFor, type WatchPlan } from "./watching.ts";
 
 /** True for what EtcdProcess can do. */
 export function isRequest(f: string): boolean {
-  return f === "watch" || f === "hashes" || isMethod(f) || isStreamMethod(f);
+  return f === "watch" || f === "hashes" || f === "keep-alive" || isMethod(f) || isStreamMethod(f);
 }
 
 type Planned = { readonly [name: string]: PlainJson };
@@ -41,6 +41,8 @@ export class EtcdProcess implements Client {
     const planned = value as Planned;
     if (f === "watch") return await this.#watch(planned);
     if (f === "hashes") return await this.#hashes();
+    if (f === "keep-alive")
+      return await keepAliveFor(this.#host, this.#client, this.#knowledge.lease, Number(planned["forUs"]));
     if (f === "maintenance/snapshot") return await readBackup(this.#host, this.#client);
     if (f === "election/observe")
       return await observeFor(this.#host, this.#client, String(planned["name"]), Number(planned["forUs"]));
@@ -101,7 +103,8 @@ export class EtcdProcess implements Client {
       if (target === 0) return { type: "fail", error: "no answer in time" };
     }
     const newest = planned["isRestless"] === true ? { newest: () => this.#newest() } : {};
-    const seen = await watchFor(this.#host, this.#client, { ...planned, from, target, ...newest } as WatchPlan);
+    const watch = planned["isFollowed"] === true ? followFor : watchFor;
+    const seen = await watch(this.#host, this.#client, { ...planned, from, target, ...newest } as WatchPlan);
     if (seen === null) return { type: "fail", error: "no connection" };
     this.#watchFrom = Math.max(from, seen.last + 1, seen.progress + 1, seen.compacted);
     if (target > 0 && seen.compacted === 0 && Math.max(seen.last, seen.progress) < target)

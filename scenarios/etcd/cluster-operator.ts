@@ -2,10 +2,11 @@
  * An operator who knows the group through etcd's API alone. It replaces members that have stopped answering, and during
  * the chaos phase healthy ones too: it adds a member on a free host, has it promoted, and only then removes a voter.
  */
+import { MemberLists } from "../../checkers/etcd/member-lists.ts";
 import type { Host } from "../../sim/host.ts";
 import { EtcdClient } from "../../systems/etcd/client.ts";
 import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";
-import type { Method, RequestOf } from "../../systems/etcd/handler.ts";
+import type { RequestOf } from "../../systems/etcd/handler.ts";
 import type { Id, Message } from "../../systems/etcd/messages.ts";
 import { clientOptions, membersOf } from "./base.ts";
 import type { EtcdContext } from "./settings.ts";
@@ -33,6 +34,7 @@ export class ClusterOperator {
   /** A removal whose fate is unknown may happen yet: until this voter is gone no other is removed. */
   #leaving: Id | null = null;
   #additions = 0;
+  readonly #lists = new MemberLists();
 
   constructor(host: Host, context: EtcdContext) {
     const options = clientOptions(context);
@@ -54,6 +56,7 @@ export class ClusterOperator {
 
   async #takeTurn(members: readonly Member[]): Promise<void> {
     const { random, clock } = this.#host;
+    this.#judge(members);
     const lost = await this.#findLost(members);
     const learner = members.find(({ isLearner }) => isLearner);
     const isRestless = clock.monotonicUs() < this.#chaosUs && this.#additions < REPLACEMENTS_MAX;
@@ -93,13 +96,25 @@ export class ClusterOperator {
 
   async #remove(wanted: Id): Promise<void> {
     const ID = this.#leaving ?? wanted;
+    this.#lists.removing(ID);
     if ((await this.#change("cluster/member/remove", { ID })) === "unknown") this.#leaving = ID;
   }
 
-  async #change<M extends Method>(method: M, request: RequestOf<M>): Promise<string> {
-    const { kind } = await this.#client.call(method, request);
-    if (kind === "answered") this.#host.mark(`etcd.operator.${method}`);
-    return kind;
+  async #change<M extends `cluster/member/${"add" | "promote" | "remove"}`>(
+    method: M,
+    request: RequestOf<M>,
+  ): Promise<string> {
+    const outcome = await this.#client.call(method, request);
+    if (outcome.kind === "answered") {
+      this.#host.mark(`etcd.operator.${method}`);
+      this.#judge((outcome.response as Message<"MemberListResponse">).members);
+    }
+    return outcome.kind;
+  }
+
+  #judge(members: readonly Member[]): void {
+    const objection = this.#lists.judge(members);
+    this.#host.always(objection === null, "etcd.members", () => ({ objection }));
   }
 
   #hostOf({ peerURLs }: Member): EtcdMember {

@@ -25,11 +25,14 @@ export function drawRange({ random, keys }: Draw): Fields {
   return { ...interval, ...limit, ...back, ...sort, ...shown, ...drawBound(random) };
 }
 
-/** Revisions begin at 1, and grow to some hundreds in a run. */
+/** Revisions begin at 1, and grow to some hundreds in a run. Half of the bounds lie among the keys, where a limit shows them. */
 function drawBound(random: Random): Fields {
   if (!random.chance(150_000)) return {};
   const name = random.pick(["min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision"]);
-  return { [name]: random.between(1, 150) };
+  return {
+    [name]: random.between(1, 150),
+    ...(random.chance(500_000) ? { ...ALL_KEYS, limit: 1, boundBack: random.between(0, BACK_MAX) } : {}),
+  };
 }
 
 function drawInterval(random: Random, keys: readonly string[]): Fields {

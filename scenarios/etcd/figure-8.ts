@@ -41,6 +41,9 @@ const STAGES: readonly Stage[] = [
 export const kvFigure8: Scenario = etcdScenario({
   ...listed("kv-figure-8"),
   settings: {
+    pace: { kind: "choice", of: ["usual"], about: "clients write all the time" },
+    compactions: { kind: "choice", of: ["none"], about: "and do nothing else" },
+    hasLeases: { kind: "choice", of: [false], about: "to keys without leases" },
     nodes: { kind: "choice", of: [NODES.length], about: "as in the figure" },
     clients: { kind: "integer", min: 20, max: 32, about: "some wait at the old leader, and others are left to ask it" },
     thinkUsMax: { kind: "choice", of: [2_000_000], about: "so that not all of them wait at once" },

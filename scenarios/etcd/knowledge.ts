@@ -3,12 +3,16 @@
  * what only the run can tell in terms of what the client will know:
  *
  * - `back: n` in a range or compaction: at the revision that many before the newest that the client has heard of;
+ * - `boundBack: n` in a range: its bound of revisions lies that many before the newest;
  * - `isLeased: true` in a put: with the client's own lease;
  * - `near: n` in a comparison: with what the client has seen of the key, n more;
- * - `isLock: true` in a comparison: the key by which the client holds a lock.
+ * - `isLock: true` in a comparison: the key by which the client holds a lock;
+ * - `isFormer: true` in a resignation or proclamation: with the place in the election that the client had before its last.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Fields, type KeyValue, listOf, partsOf, textOf } from "../../checkers/etcd/requests.ts";
+
+const RELATIVE: readonly string[] = ["back", "boundBack", "isLeased", "near", "isLock", "isFormer"];
 
 /** There is nothing yet that the request could speak of. */
 class NothingKnown extends Error {}
@@ -21,6 +25,7 @@ export class Knowledge {
   lock = "";
   /** The place in an election that this process holds, or held last. */
   #leader: Fields | null = null;
+  #formerLeader: Fields | null = null;
   /** When this process read or wrote each key last; what is absent is not here. */
   readonly #seen: Map<string, KeyValue> = new Map();
 
@@ -40,7 +45,7 @@ export class Knowledge {
       return "lease" in planned ? {} : { lease: required(this.lease) };
     if (method === "lock/unlock") return "key" in planned ? {} : { key: required(this.lock) };
     if (method === "election/proclaim" || method === "election/resign")
-      return "leader" in planned ? {} : { leader: required(this.#leader) };
+      return "leader" in planned ? {} : { leader: required("isFormer" in planned ? this.#formerLeader : this.#leader) };
     const isOfLease = ["lease/keepalive", "lease/revoke", "lease/timetolive"].includes(method);
     return isOfLease && !("ID" in planned) ? { ID: required(this.lease) } : {};
   }
@@ -48,10 +53,14 @@ export class Knowledge {
   #completed(value: PlainJson): PlainJson {
     if (Array.isArray(value)) return value.map((item: PlainJson) => this.#completed(item));
     if (value === null || typeof value !== "object") return value;
-    const { back, isLeased, near, isLock, ...fields } = value as Fields;
+    const fields = value as Fields;
+    const { back, boundBack, isLeased, near, isLock } = fields;
     const completed: { [name: string]: PlainJson } = {};
-    for (const [name, inner] of Object.entries(fields)) completed[name] = this.#completed(inner);
+    for (const [name, inner] of Object.entries(fields))
+      if (!RELATIVE.includes(name)) completed[name] = this.#completed(inner);
     if (back !== undefined) completed["revision"] = Math.max(1, this.revision - Number(back));
+    const bound = boundBack === undefined ? undefined : Object.keys(fields).find((name) => /^m(in|ax)_/.test(name));
+    if (bound !== undefined) completed[bound] = Math.max(1, this.revision - Number(boundBack));
     if (isLeased === true) completed["lease"] = required(this.lease);
     if (isLock === true) completed["key"] = required(this.lock);
     return near === undefined ? completed : { ...completed, ...this.#operand(fields, Number(near)) };
@@ -82,7 +91,8 @@ export class Knowledge {
     else if (method === "kv/put") this.#learnPut(asked, revision);
     else if (method === "kv/txn") this.#learnTxn(asked, answered, revision);
     else if (method === "lock/lock") this.lock = textOf(answered["key"]);
-    else if (method === "election/campaign") this.#leader = answered["leader"] as Fields;
+    else if (method === "election/campaign")
+      [this.#formerLeader, this.#leader] = [this.#leader, answered["leader"] as Fields];
     else if (method === "lease/grant") this.lease = textOf(answered["ID"]);
     else if (method === "lease/keepalive" && answered["TTL"] === undefined && answered["ID"] === this.lease)
       this.lease = "";

@@ -78,8 +78,16 @@ function electionOf(random: Random, value: string): readonly Step[] {
       { f: "election/leader", value: { name: ELECTION } },
     ]),
   );
+  if (random.chance(300_000)) held.push({ f: "keep-alive", value: { forUs: random.between(1, PAUSE_US_MAX) } });
   const grant = { f: "lease/grant", value: { TTL: random.between(1, TTL_MAX) } };
-  const end = random.pick<readonly Step[]>([[], [{ f: "election/resign", value: {} }]]);
+  const resign = { f: "election/resign", value: {} };
+  // As if the first resignation had been repeated, and arrived late.
+  const again = [
+    resign,
+    { f: "election/campaign", value: { name: ELECTION, value: `${value}+` } },
+    { ...resign, value: { isFormer: true } },
+  ];
+  const end = random.pick<readonly Step[]>([[], [resign], again]);
   return [grant, { f: "election/campaign", value: { name: ELECTION, value } }, ...held, ...end];
 }
 

@@ -76,6 +76,17 @@ const OWN_SETTINGS = {
     about: "how often members compare their keys with the leader's; 0: never",
   },
   quotaBytes: { kind: "choice", of: [2_147_483_648], about: "of the store; beyond it the alarm NOSPACE is raised" },
+  windowBytes: {
+    kind: "choice",
+    of: [65_536],
+    about:
+      "buffers of a connection, which hold eight segments; with small ones answers are cut, and members wait for room",
+  },
+  hasCoverage: {
+    kind: "boolean",
+    truePerMillion: 0,
+    about: "every method, option and refusal is a `sometimes`; off, as that adds 20 kB to the result of each run",
+  },
   hasLeases: { kind: "boolean", about: "some keys have a lease, which clients keep alive or forget" },
 } as const;
 

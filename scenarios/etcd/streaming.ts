@@ -1,11 +1,11 @@
-/** Operations on the Snapshot and Observe streams. Both are recorded as the reads that they amount to, and judged as such. */
+/** Operations that last: streams and renewals. They are recorded as the requests that they amount to, and judged as such. */
 import { plain } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { imageOfBackup, restoreImage } from "../../systems/etcd/backup.ts";
 import type { EtcdClient } from "../../systems/etcd/client.ts";
-import { fetchBackup } from "../../systems/etcd/client-tasks.ts";
+import { fetchBackup, keepAlive } from "../../systems/etcd/client-tasks.ts";
 import { runNow } from "../../systems/etcd/engine.ts";
 import { MemoryEngine } from "../../systems/etcd/memory-engine.ts";
 import { make } from "../../systems/etcd/messages.ts";
@@ -39,4 +39,18 @@ export async function observeFor(host: Host, client: EtcdClient, name: string, f
   return requests.length === 0
     ? { type: "fail", error: "no leader was reported" }
     : { type: "ok", value: { requests } };
+}
+
+/** Renews a lease by the client's own `keepAlive`. */
+export async function keepAliveFor(host: Host, client: EtcdClient, ID: string, forUs: number): Promise<Outcome> {
+  if (ID === "") return { type: "fail", error: "there is nothing to ask for yet" };
+  const requests: PlainJson[] = [];
+  const call: EtcdClient["call"] = async (method, asked) => {
+    const outcome = await client.call(method, asked);
+    if (outcome.kind === "answered") requests.push({ method, asked: plain(asked), answered: plain(outcome.response) });
+    return outcome;
+  };
+  const deadlineUs = host.clock.monotonicUs() + forUs;
+  await keepAlive(host, { call }, ID, () => host.clock.monotonicUs() < deadlineUs);
+  return requests.length === 0 ? { type: "fail", error: "no answer in time" } : { type: "ok", value: { requests } };
 }

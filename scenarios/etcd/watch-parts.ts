@@ -2,6 +2,7 @@
  * Watches above all: half of the clients write, the others watch single keys, ranges and kinds of changes, in parts and
  * with word of their progress. What each was sent is compared with what those see who watch everything.
  */
+import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
@@ -14,6 +15,7 @@ import { etcdOperations, watching, WATCHERS } from "./workload.ts";
 export const kvWatch: Scenario = etcdScenario({
   ...listed("kv-watch"),
   settings: {
+    windowBytes: { kind: "choice", of: [65_536, 2_048], about: "small buffers: members wait for room" },
     compactions: { kind: "choice", of: ["far", "near"], about: "slow watchers are overtaken, often or now and then" },
   },
   operations: watchOperations,
@@ -37,6 +39,6 @@ function partOf(random: Random, context: EtcdContext): PlainJson {
     fragment: random.chance(500_000),
     progress_notify: random.chance(500_000),
     watch_id: random.below(3),
-    isCanceled: random.chance(300_000),
+    ...random.pick<Fields>([{}, { isCanceled: true }, { isFollowed: true }]),
   };
 }

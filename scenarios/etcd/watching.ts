@@ -1,7 +1,8 @@
 /** One watch of a client, from a revision on, for some time; and what it was sent. */
 import type { Host } from "../../sim/host.ts";
 import type { EtcdStub } from "./stub.ts";
-import type { Message } from "../../systems/etcd/messages.ts";
+import { follow } from "../../systems/etcd/client-tasks.ts";
+import { make, type Message } from "../../systems/etcd/messages.ts";
 
 export type WatchPlan = {
   readonly from: number;
@@ -29,29 +30,25 @@ type Response = Message<"WatchResponse">;
 
 /** How long a watch waits for the word that it has seen everything. */
 const PROGRESS_US = 150_000;
-const POLL_US = 5_000;
 /** Between two questions for the newest revision: a member that has not sent by now what was there before is behind. */
 const LOOK_US = 100_000;
+const BREAKS_PER_MILLION = 50_000;
 
 /** Null: there was no connection. */
 export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen | null> {
-  const { from: start_revision, target, forUs, key = "\0", range_end = "\0", filters = [] } = plan;
-  const { fragment = false, progress_notify = false, watch_id = 0, newest } = plan;
-  const until = async (isDone: () => boolean, limitUs: number): Promise<void> => {
-    const deadlineUs = host.clock.monotonicUs() + limitUs;
-    while (!isDone() && host.clock.monotonicUs() < deadlineUs) await host.timers.sleep(POLL_US);
-  };
-  const create_request = {
-    key,
-    range_end,
-    start_revision,
-    filters,
-    fragment,
-    progress_notify,
-    watch_id,
-    prev_kv: true,
-  };
+  const { from: start_revision, target, forUs, watch_id = 0, newest } = plan;
+  const create_request = createRequestOf(plan);
   const seen = new Seen({ create_request });
+  const until = (isDone: () => boolean, limitUs: number): Promise<void> =>
+    new Promise((resolve) => {
+      if (isDone() || limitUs <= 0) return resolve();
+      const timer = host.timers.after(limitUs, resolve);
+      seen.onChange = () => {
+        if (!isDone()) return;
+        timer.cancel();
+        resolve();
+      };
+    });
   const watch = await client.watch(
     create_request,
     (response) => seen.take(response),
@@ -79,6 +76,42 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
   return seen;
 }
 
+/** The same by the client's own `follow`, which goes from member to member: all that it hands on counts as one watch. */
+export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen> {
+  const create = createRequestOf(plan);
+  const seen = new Seen({ create_request: create, follow: {} });
+  const deadlineUs = host.clock.monotonicUs() + plan.forUs;
+  const cancelation = await follow(host, brittle(host, client), {
+    create,
+    onEvents: (events) => seen.take(make("WatchResponse", { events })),
+    lookEveryUs: LOOK_US,
+    isWanted: () => host.clock.monotonicUs() < deadlineUs,
+  });
+  if (cancelation !== null) seen.take(cancelation);
+  return seen;
+}
+
+/** Its watches break after any response now and then: faults hardly ever strike between two fragments. */
+function brittle({ random }: Host, client: EtcdStub): EtcdStub {
+  return {
+    call: (method, fields) => client.call(method, fields),
+    watch: (create, onResponse, onClose) => {
+      let isBroken = false;
+      const take = (response: Response): void => {
+        isBroken ||= random.chance(BREAKS_PER_MILLION);
+        if (!isBroken) onResponse(response);
+      };
+      return client.watch(create, take, onClose);
+    },
+  };
+}
+
+function createRequestOf(plan: WatchPlan): Message<"WatchCreateRequest"> {
+  const { from: start_revision, key = "\0", range_end = "\0", filters = [] } = plan;
+  const { fragment = false, progress_notify = false, watch_id = 0 } = plan;
+  return { key, range_end, start_revision, filters, fragment, progress_notify, watch_id, prev_kv: true };
+}
+
 /** What a watch was sent. */
 export class Seen {
   /** The events of each response; one that came in parts is put together, and left out while parts are missing. */
@@ -92,6 +125,7 @@ export class Seen {
   isClosed = false;
   /** What the member was asked for, each kind of request once. */
   readonly asked: { [request: string]: object };
+  onChange: () => void = () => undefined;
   #parts: Response["events"] = [];
 
   constructor(asked: { [request: string]: object }) {
@@ -107,12 +141,13 @@ export class Seen {
       this.last = Math.max(this.last, this.#parts.at(-1)?.kv?.mod_revision ?? 0);
     } else if (watch_id === -1 || (!created && !canceled)) this.progress = header?.revision ?? 0;
     this.#parts = [];
-    if (!canceled) return;
-    this.compacted = compact_revision;
-    this.isClosed = true;
+    if (canceled) this.compacted = compact_revision;
+    this.isClosed = canceled;
+    this.onChange();
   }
 
   close(): void {
     this.isClosed = true;
+    this.onChange();
   }
 }

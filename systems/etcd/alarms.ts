@@ -36,11 +36,11 @@ export class Alarms {
     if (this.#raised.length === 0) return;
     const { put, delete_range, txn, compaction, lease_grant, lease_revoke } = command;
     const isChange = (put ?? delete_range ?? txn ?? compaction ?? lease_grant ?? lease_revoke) !== null;
-    if (isChange && this.#has("CORRUPT")) throw new EtcdError("corrupt");
-    if (needsSpace(command) && this.#has("NOSPACE")) throw new EtcdError("no-space");
+    if (isChange && this.has("CORRUPT")) throw new EtcdError("corrupt");
+    if (needsSpace(command) && this.has("NOSPACE")) throw new EtcdError("no-space");
   }
 
-  #has(type: Alarm["alarm"]): boolean {
+  has(type: Alarm["alarm"]): boolean {
     return this.#raised.some(({ alarm }) => alarm === type);
   }
 

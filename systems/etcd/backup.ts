@@ -16,7 +16,8 @@ export function* takeImage(): Work<readonly Uint8Array[]> {
 
 /** Replaces all that the store and its engine hold. */
 export function* restoreImage(store: Store, image: readonly Uint8Array[]): Work<void> {
-  const frames = new StreamFrames();
+  // A chunk is as long as its longest record, and an image has a checksum.
+  const frames = new StreamFrames(Number.POSITIVE_INFINITY);
   yield* ask(
     "restore",
     image.flatMap((part) => frames.push(part)),

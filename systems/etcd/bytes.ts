@@ -9,12 +9,15 @@ export type Bytes = string;
 
 /** As many as one call of a function surely takes. */
 const PART_BYTES = 4_096;
+/** Such a text is its own UTF-8. */
+const PRINTABLE_ASCII = /^[ -~]*$/;
 
 /** The end of a range that has none, as requests write it: everything from the key on. */
 export const FROM_KEY: Bytes = "\0";
 
 /** The UTF-8 bytes of a text. */
 export function bytesOfText(text: string): Bytes {
+  if (PRINTABLE_ASCII.test(text)) return text;
   const writer = new ByteWriter(sizeOfText32(text));
   writer.text32(text);
   return bytesOfArray(writer.finish().subarray(4));
@@ -22,6 +25,7 @@ export function bytesOfText(text: string): Bytes {
 
 /** The text whose UTF-8 bytes these are. Throws DecodeError for others. */
 export function textOfBytes(bytes: Bytes): string {
+  if (PRINTABLE_ASCII.test(bytes)) return bytes;
   const writer = new ByteWriter(bytes.length + 4);
   writer.u32(bytes.length);
   writer.raw(arrayOfBytes(bytes));

@@ -29,11 +29,12 @@ function checkShape({ compare, success, failure }: Message<"TxnRequest">, operat
 }
 
 function checkOperation(operation: RequestOp, operationsMax: number): void {
+  // It is one of the four, as the protocol says; etcd has this error for none.
+  if (Object.values(operation).filter((request) => request !== null).length !== 1) throw new EtcdError("key-not-found");
   if (operation.request_range !== null) checkKey(operation.request_range);
   else if (operation.request_put !== null) checkPut(operation.request_put);
   else if (operation.request_delete_range !== null) checkKey(operation.request_delete_range);
   else if (operation.request_txn !== null) checkShape(operation.request_txn, operationsMax);
-  else throw new EtcdError("key-not-found");
 }
 
 type Writes = { readonly puts: ReadonlySet<Bytes>; readonly deletes: readonly KeyRange[] };

@@ -20,7 +20,7 @@ export type Following = {
  */
 export async function follow(
   host: Host,
-  client: EtcdClient,
+  client: Pick<EtcdClient, "call" | "watch">,
   following: Following,
 ): Promise<Message<"WatchResponse"> | null> {
   const { create, onEvents, lookEveryUs, isWanted } = following;
@@ -31,7 +31,7 @@ export async function follow(
     const parts: Event[] = [];
     const onResponse = (response: Message<"WatchResponse">): void => {
       if (response.canceled) cancelation = response;
-      parts.push(...response.events);
+      for (const event of response.events) parts.push(event);
       if (response.fragment || response.created || response.canceled) return;
       next = Math.max(next, 1 + (parts.at(-1)?.kv?.mod_revision ?? response.header?.revision ?? 0));
       if (parts.length > 0) onEvents(parts.splice(0));
@@ -39,11 +39,12 @@ export async function follow(
     const watch = await client.watch({ ...create, start_revision: next }, onResponse, () => undefined);
     let isKeepingUp = true;
     while (isKeepingUp && isWanted() && cancelation === null) {
-      const before = next;
+      const before = { next, parts: parts.length };
       const newest = await client.call("kv/range", { key: "\0", count_only: true });
       watch?.requestProgress();
       await host.timers.sleep(lookEveryUs);
-      isKeepingUp = next > before || (newest.kind === "answered" && next > (newest.response.header?.revision ?? 0));
+      const hasMoved = next > before.next || parts.length > before.parts;
+      isKeepingUp = hasMoved || (newest.kind === "answered" && next > (newest.response.header?.revision ?? 0));
     }
     watch?.close();
   }
@@ -54,7 +55,12 @@ export async function follow(
  * Renews a lease three times in its time to live, at whoever leads, for as long as it is wanted. Resolves with false when the
  * lease has ended. It needs a client of its own.
  */
-export async function keepAlive(host: Host, client: EtcdClient, ID: Id, isWanted: () => boolean): Promise<boolean> {
+export async function keepAlive(
+  host: Host,
+  client: Pick<EtcdClient, "call">,
+  ID: Id,
+  isWanted: () => boolean,
+): Promise<boolean> {
   while (isWanted()) {
     const outcome = await client.call("lease/keepalive", { ID });
     if (outcome.kind !== "answered") continue;

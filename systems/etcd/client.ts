@@ -7,12 +7,12 @@
  */
 import type { Address, Host } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
-import { arrayOfBytes, type Bytes, bytesOfArray } from "./bytes.ts";
+import type { Bytes } from "./bytes.ts";
 import { type EtcdError, refusalOf } from "./errors.ts";
 import { METHODS, type Method, type RequestOf, type ResponseOf } from "./handler.ts";
 import { Link, type WireResponse } from "./link.ts";
 import { make, type Message } from "./messages.ts";
-import { decode, encode } from "./protobuf.ts";
+import { decodeBytes, encodeBytes } from "./protobuf.ts";
 import type { Session } from "./sessions.ts";
 import { STREAMS, type StreamMethod, type StreamRequest, type StreamResponse } from "./streams.ts";
 import { isReadOnly } from "./txn.ts";
@@ -69,6 +69,8 @@ export class EtcdClient {
   readonly #options: EtcdClientOptions;
   /** Index of the member to ask next. */
   #target: number;
+  /** Index of the member of the last watch or stream. */
+  #streamTarget: number;
   #link: Link | null = null;
   #nextId = 1;
   /**
@@ -84,6 +86,7 @@ export class EtcdClient {
     this.#options = options;
     this.#commandUs = options.settings.attemptTimeoutUs;
     this.#target = host.random.below(options.servers.length);
+    this.#streamTarget = this.#target;
   }
 
   /** Never rejects. `server`: ask this member alone, by its place in the list. */
@@ -96,11 +99,11 @@ export class EtcdClient {
     const [asked, answered] = METHODS[method];
     const request = make(asked, fields as Partial<Message<typeof asked>>);
     const isRead = READS.includes(method) || (method === "kv/txn" && isReadOnly(request as Message<"TxnRequest">));
-    const body = bytesOfArray(encode(asked, request));
+    const body = encodeBytes(asked, request);
     const deadlineUs = clock.monotonicUs() + this.#options.settings.requestTimeoutUs;
     const outcome = await this.#askInSession({ method, body, isRead, deadlineUs }, server);
     if (outcome.kind !== "answered") return outcome;
-    return { kind: "answered", response: decode(answered, arrayOfBytes(outcome.response)) as ResponseOf<M> };
+    return { kind: "answered", response: decodeBytes(answered, outcome.response) as ResponseOf<M> };
   }
 
   async #askInSession(request: Request, server: number | undefined): Promise<Outcome<Bytes>> {
@@ -118,11 +121,11 @@ export class EtcdClient {
   }
 
   async #openSession(TTL: number, deadlineUs: number): Promise<Session | null> {
-    const body = bytesOfArray(encode("LeaseGrantRequest", { ID: "0", TTL }));
+    const body = encodeBytes("LeaseGrantRequest", { ID: "0", TTL });
     // Repeated as a read is: a lease that nobody has heard of ends by itself.
     const outcome = await this.#ask({ method: "lease/grant", body, isRead: true, deadlineUs }, null, undefined);
     if (outcome.kind !== "answered") return null;
-    return { lease: decode("LeaseGrantResponse", arrayOfBytes(outcome.response)).ID, sequence: 0 };
+    return { lease: decodeBytes("LeaseGrantResponse", outcome.response).ID, sequence: 0 };
   }
 
   async #ask(request: Request, session: Session | null, server: number | undefined): Promise<Outcome<Bytes>> {
@@ -165,12 +168,12 @@ export class EtcdClient {
     onClose: () => void,
   ): Promise<{ close(): void } | null> {
     const [asked, answered] = STREAMS[method];
-    const link = await this.#open(this.#host.random.below(this.#options.servers.length));
+    const link = await this.#openStream();
     if (link === null) return null;
     link.onPush = ({ body, error }) =>
-      error === "" ? onResponse(decode(answered, arrayOfBytes(body)) as StreamResponse<M>) : link.close();
+      error === "" ? onResponse(decodeBytes(answered, body) as StreamResponse<M>) : link.close();
     link.onClose = onClose;
-    link.send({ id: 0, method, body: bytesOfArray(encode(asked, request as Message<typeof asked>)), session: null });
+    link.send({ id: 0, method, body: encodeBytes(asked, request as Message<typeof asked>), session: null });
     return link;
   }
 
@@ -183,11 +186,11 @@ export class EtcdClient {
     onResponse: (response: Message<"WatchResponse">) => void,
     onClose: () => void,
   ): Promise<Watch | null> {
-    const link = await this.#open(this.#host.random.below(this.#options.servers.length));
+    const link = await this.#openStream();
     if (link === null) return null;
     let watch_id = 0;
     link.onPush = ({ body }) => {
-      const response = decode("WatchResponse", arrayOfBytes(body));
+      const response = decodeBytes("WatchResponse", body);
       if (response.created) ({ watch_id } = response);
       onResponse(response);
     };
@@ -196,7 +199,7 @@ export class EtcdClient {
       link.send({
         id: 0,
         method: "watch",
-        body: bytesOfArray(encode("WatchRequest", make("WatchRequest", request))),
+        body: encodeBytes("WatchRequest", make("WatchRequest", request)),
         session: null,
       });
     send({ create_request: make("WatchCreateRequest", create) });
@@ -213,6 +216,12 @@ export class EtcdClient {
     if (this.#link !== null && !this.#link.isClosed) return this.#link;
     this.#link = await this.#open(server);
     return this.#link;
+  }
+
+  /** Members take turns: drawn each time, those that are cut off or removed might come up many times in a row. */
+  #openStream(): Promise<Link | null> {
+    this.#streamTarget = (this.#streamTarget + 1) % this.#options.servers.length;
+    return this.#open(this.#streamTarget);
   }
 
   #open(server: number): Promise<Link | null> {

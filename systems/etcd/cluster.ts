@@ -47,6 +47,7 @@ export function peerUrlOf({ host, raftPort }: EtcdMember): string {
 export class Cluster {
   readonly #group: Group;
   readonly #hosts: readonly EtcdMember[];
+  #isAdding = false;
 
   constructor(group: Group, hosts: readonly EtcdMember[]) {
     this.#group = group;
@@ -59,7 +60,18 @@ export class Cluster {
     return await this.#group.read(this.#members());
   }
 
-  async add({ peerURLs, isLearner }: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
+  /** One at a time: two would be given the same id, and the one that is refused would overwrite the other's record. */
+  async add(request: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
+    if (this.#isAdding) throw new EtcdError("too-many-requests");
+    this.#isAdding = true;
+    try {
+      return await this.#add(request);
+    } finally {
+      this.#isAdding = false;
+    }
+  }
+
+  async #add({ peerURLs, isLearner }: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
     const host = this.#hosts.find((each) => peerURLs.length === 1 && peerUrlOf(each) === peerURLs[0]);
     if (host === undefined) throw new EtcdError("bad-urls");
     await this.#group.confirmLead();

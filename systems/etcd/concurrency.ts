@@ -22,16 +22,11 @@ type Place = { readonly key: Bytes; readonly revision: number; readonly header: 
 export async function lock(
   handler: Handler,
   { name, lease }: Message<"LockRequest">,
+  isWanted: () => boolean,
 ): Promise<Message<"LockResponse">> {
   const prefix = `${name}/`;
   const place = await queueUp(handler, prefix, await sessionOf(handler, lease), "");
-  const holder = await ask(() => handler.handle("kv/range", oldest(prefix)));
-  if (holder.kvs[0]?.create_revision === place.revision) return { header: place.header, key: place.key };
-  await isFirst(handler, prefix, place.revision);
-  // The lease may have ended while its owner waited: then the key is gone, and another holds the lock.
-  const own = await ask(() => handler.handle("kv/range", make("RangeRequest", { key: place.key })));
-  if (own.kvs[0]?.create_revision !== place.revision) throw new EtcdError("session-expired");
-  return { header: own.header, key: place.key };
+  return { header: await awaitTurn(handler, prefix, place, isWanted), key: place.key };
 }
 
 export async function unlock(handler: Handler, { key }: Message<"UnlockRequest">): Promise<Message<"UnlockResponse">> {
@@ -43,14 +38,15 @@ export async function unlock(handler: Handler, { key }: Message<"UnlockRequest">
 export async function campaign(
   handler: Handler,
   { name, lease: wanted, value }: Message<"CampaignRequest">,
+  isWanted: () => boolean,
 ): Promise<Message<"CampaignResponse">> {
   const prefix = `${name}/`;
   const lease = await sessionOf(handler, wanted);
-  const { key, revision, header, value: before } = await queueUp(handler, prefix, lease, value);
-  const leader = { name, key, rev: revision, lease };
-  if (before !== value) await proclaim(handler, { leader, value });
-  await isFirst(handler, prefix, revision);
-  return { header, leader };
+  const place = await queueUp(handler, prefix, lease, value);
+  const leader = { name, key: place.key, rev: place.revision, lease };
+  if (place.value !== value) await proclaim(handler, { leader, value });
+  await awaitTurn(handler, prefix, place, isWanted);
+  return { header: place.header, leader };
 }
 
 export async function proclaim(
@@ -109,15 +105,24 @@ async function queueUp(handler: Handler, prefix: Bytes, lease: Id, value: Bytes)
   return { key, revision: known.create_revision, header, value: known.value };
 }
 
-/** Resolves once no key below the prefix is older. */
-async function isFirst(handler: Handler, prefix: Bytes, revision: number): Promise<void> {
-  for (;;) {
+/**
+ * Resolves with the header of a revision at which the place is the oldest below the prefix. The place of a caller who has left
+ * stays until it is given up or its lease ends: the caller may have asked again at another member.
+ */
+async function awaitTurn(handler: Handler, prefix: Bytes, place: Place, isWanted: () => boolean): Promise<Header> {
+  const request = { ...oldest(prefix), max_create_revision: place.revision };
+  while (isWanted()) {
     const changed = handler.changed();
-    const request = { ...oldest(prefix), max_create_revision: revision - 1 };
-    const { kvs } = await ask(() => handler.handle("kv/range", request));
-    if (kvs.length === 0) return;
+    const { kvs, header } = await handler.handle("kv/range", request).catch((error: unknown) => {
+      // The place is taken: a refusal would say that nothing has happened.
+      throw error instanceof EtcdError ? new EtcdError("timeout", "UNKNOWN") : error;
+    });
+    // The lease may have ended while its owner waited: then the key is gone, and it is the turn of another.
+    if (kvs[0] === undefined) throw new EtcdError("session-expired");
+    if (kvs[0].create_revision === place.revision) return header;
     await changed;
   }
+  throw new EtcdError("timeout", "UNKNOWN");
 }
 
 function ifCreatedAt(

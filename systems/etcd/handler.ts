@@ -13,9 +13,10 @@ import { Cluster, type EtcdMember } from "./cluster.ts";
 import { campaign, leaderOf, lock, proclaim, resign, unlock } from "./concurrency.ts";
 import { ask, look, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
+import { type Checkpoint, NO_NONCE } from "./lessor.ts";
 import { defragment, hashOfEngine, hashOfKeys, statusOf } from "./maintenance.ts";
 import { type Command, type Id, make, type Message, type MessageName } from "./messages.ts";
-import { encode } from "./protobuf.ts";
+import { encodeBytes } from "./protobuf.ts";
 import { answerRange } from "./range.ts";
 import type { Session } from "./sessions.ts";
 import type { Answers, CommandKind, Store } from "./store.ts";
@@ -104,7 +105,7 @@ export type HandlerOptions = {
   /** All that may have a member. */
   readonly hosts: readonly EtcdMember[];
   readonly nowUs: () => number;
-  /** For leases that ask for none: never one that was there before. */
+  /** For leases that ask for none, and as the nonce of each: never one that was there before. */
   readonly newLeaseId: () => Id;
 };
 
@@ -127,13 +128,17 @@ export class Handler {
     this.cluster = new Cluster(group, options.hosts);
   }
 
-  /** Rejects with EtcdError. With a session, a change of keys or leases happens once, however often it is asked for. */
+  /**
+   * Rejects with EtcdError. With a session, a change of keys or leases happens once, however often it is asked for. A lock or
+   * campaign stops waiting once nobody wants its answer.
+   */
   async handle<M extends Method>(
     method: M,
     request: RequestOf<M>,
     session: Session | null = null,
+    isWanted: () => boolean = () => true,
   ): Promise<ResponseOf<M>> {
-    const answer = (await this.#handlers[method](request, session)) as ResponseOf<M>;
+    const answer = (await this.#handlers[method](request, session, isWanted)) as ResponseOf<M>;
     return { ...answer, header: this.headerOf(answer.header) };
   }
 
@@ -152,7 +157,11 @@ export class Handler {
   }
 
   readonly #handlers: {
-    readonly [M in Method]: (request: RequestOf<M>, session: Session | null) => Promise<ResponseOf<M>>;
+    readonly [M in Method]: (
+      request: RequestOf<M>,
+      session: Session | null,
+      isWanted: () => boolean,
+    ) => Promise<ResponseOf<M>>;
   } = {
     "kv/range": async (request) => {
       checkKey(request);
@@ -175,8 +184,9 @@ export class Handler {
     },
     "kv/compaction": (compaction, session) => this.#propose("compaction", make("Command", { compaction, session })),
     "lease/grant": (request, session) => {
-      const grant = request.ID === "0" ? { ...request, ID: this.#options.newLeaseId() } : request;
-      return this.#propose("lease_grant", make("Command", { lease_grant: grant, session }));
+      const nonce = this.#options.newLeaseId();
+      const grant = request.ID === "0" ? { ...request, ID: nonce } : request;
+      return this.#propose("lease_grant", make("Command", { lease_grant: grant, session, nonce }));
     },
     "lease/revoke": (request, session) =>
       this.#propose("lease_revoke", make("Command", { lease_revoke: request, session })),
@@ -184,11 +194,7 @@ export class Handler {
       await this.#group.confirmLead();
       const { lessor } = this.#store;
       // The next leader would go by what the log says.
-      const whole = { checkpoints: [{ ID, remaining_TTL: 0 }] };
-      for (let known = lessor.checkpointOf(ID); known > 0; known = lessor.checkpointOf(ID)) {
-        await this.#group.propose("lease_checkpoint", make("Command", { lease_checkpoint: whole }));
-        lessor.mended(ID, known);
-      }
+      await lessor.undoCheckpoints(ID, (whole) => this.#checkpoint([whole]));
       return make("LeaseKeepAliveResponse", { ID, TTL: lessor.renew(ID, this.#options.nowUs()) });
     },
     "lease/timetolive": async ({ ID, keys }) => {
@@ -214,9 +220,9 @@ export class Handler {
     "cluster/member/remove": ({ ID }) => this.cluster.remove(ID),
     "cluster/member/promote": ({ ID }) => this.cluster.promote(ID),
     "cluster/member/start": (request) => this.cluster.start(request),
-    "lock/lock": (request) => lock(this, request),
+    "lock/lock": (request, _session, isWanted) => lock(this, request, isWanted),
     "lock/unlock": (request) => unlock(this, request),
-    "election/campaign": (request) => campaign(this, request),
+    "election/campaign": (request, _session, isWanted) => campaign(this, request, isWanted),
     "election/proclaim": (request) => proclaim(this, request),
     "election/leader": (request) => leaderOf(this, request),
     "election/resign": (request) => resign(this, request),
@@ -229,11 +235,13 @@ export class Handler {
 
   /** Revokes the leases that nobody has kept alive; only the leader knows of any. To be called now and then. */
   async revokeExpired(): Promise<void> {
+    // Each revocation would be committed, refused, and proposed again.
+    if (this.#store.alarms.has("CORRUPT")) return;
     const revoke = async (ID: Id): Promise<void> => {
       // Asked again at each tick, a log that is slower than the ticks would never catch up.
       if (this.#revoking.has(ID)) return;
       this.#revoking.add(ID);
-      const command = make("Command", { lease_revoke: { ID } });
+      const command = make("Command", { lease_revoke: { ID }, nonce: this.#store.lessor.find(ID)?.nonce ?? NO_NONCE });
       await this.#group.propose("lease_revoke", command).finally(() => this.#revoking.delete(ID));
     };
     // All at once: after any wait this member may lead in another term, in which the rest were renewed.
@@ -243,7 +251,10 @@ export class Handler {
   /** Tells the log how long leases have left, each this often. To be called now and then. */
   async checkpointLeases(everyUs: number): Promise<void> {
     const checkpoints = this.#store.lessor.dueCheckpoints(this.#options.nowUs(), everyUs);
-    if (checkpoints.length === 0) return;
+    if (checkpoints.length > 0) await this.#checkpoint(checkpoints);
+  }
+
+  async #checkpoint(checkpoints: readonly Checkpoint[]): Promise<void> {
     await this.#group.propose("lease_checkpoint", make("Command", { lease_checkpoint: { checkpoints } }));
   }
 
@@ -277,7 +288,7 @@ export class Handler {
   }
 
   async #propose<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>> {
-    const bytes = encode("Command", command).length + COMMAND_HEADER_BYTES;
+    const bytes = encodeBytes("Command", command).length + COMMAND_HEADER_BYTES;
     if (bytes > this.#options.requestBytesMax) throw new EtcdError("request-too-large");
     if (needsSpace(command)) await this.#requireSpace(bytes);
     return await this.#group.submit(kind, command);

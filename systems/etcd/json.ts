@@ -3,17 +3,7 @@
  * zero values left out.
  */
 import type { Bytes } from "./bytes.ts";
-import {
-  ENUMS,
-  type Field,
-  fieldsOf,
-  isEnum,
-  isMessage,
-  make,
-  type Message,
-  type MessageName,
-  zeroOf,
-} from "./messages.ts";
+import { ENUMS, type Field, fieldsOf, isEnum, isMessage, make, type Message, type MessageName } from "./messages.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
@@ -25,7 +15,7 @@ export function toJson<N extends MessageName>(message: N, record: Message<N>): J
     if (field.isList) {
       const items = value as readonly unknown[];
       if (items.length > 0) json[field.name] = items.map((item) => itemToJson(field.type, item));
-    } else if (value !== zeroOf(field)) json[field.name] = itemToJson(field.type, value);
+    } else if (value !== field.zero) json[field.name] = itemToJson(field.type, value);
   }
   return json;
 }

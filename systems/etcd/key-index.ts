@@ -71,7 +71,7 @@ export class KeyIndex {
       while (keep + 1 < states.length && states[keep + 1]!.main <= main) keep += 1;
       const oldest = states[keep]!; // no list is empty
       if (oldest.version === 0 && oldest.main < main) keep += 1;
-      removed.push(...states.splice(0, keep));
+      for (const state of states.splice(0, keep)) removed.push(state);
       if (states.length > 0) continue;
       this.#states.delete(key);
       this.#keys.delete(key);

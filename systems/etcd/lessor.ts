@@ -10,20 +10,24 @@ import { EtcdError } from "./errors.ts";
 import type { Id } from "./messages.ts";
 
 export const NO_LEASE: Id = "0";
+export const NO_NONCE: Id = "0";
 const SECOND_US = 1_000_000;
 /** Seconds, as in etcd. */
 const TTL_MAX = 9_000_000_000;
 
 export type Lease = {
   readonly id: Id;
+  /**
+   * An id that a client has chosen may be revoked and granted again while the leader's verdict on the first lease is still on
+   * its way through the log. This tells the two apart.
+   */
+  readonly nonce: Id;
   /** Seconds. */
   readonly ttl: number;
   readonly keys: ReadonlySet<Bytes>;
 };
 
-type KnownLease = {
-  readonly id: Id;
-  readonly ttl: number;
+type KnownLease = Omit<Lease, "keys"> & {
   readonly keys: Set<Bytes>;
   expiresUs: number;
   /** Seconds that the log says it had left; 0: its whole time. The same on all members. */
@@ -36,9 +40,11 @@ type KnownLease = {
    */
   checkpoints: number;
   mended: number;
+  /** Renewals that wait for the log. */
+  renewals: number;
 };
 
-export type Checkpoint = { readonly ID: Id; readonly remaining_TTL: number };
+export type Checkpoint = { readonly ID: Id; readonly remaining_TTL: number; readonly nonce: Id };
 
 export type LessorOptions = {
   /** Seconds; who asks for less gets this. etcd takes one and a half election timeouts, rounded up. */
@@ -60,19 +66,21 @@ export class Lessor {
     return this.#isPrimary;
   }
 
-  find(id: Id): Lease | null {
-    return this.#leases.get(id) ?? null;
+  /** With a nonce: only the lease that has it. */
+  find(id: Id, nonce: Id = NO_NONCE): Lease | null {
+    const lease = this.#leases.get(id) ?? null;
+    return nonce === NO_NONCE || nonce === lease?.nonce ? lease : null;
   }
 
   /** Throws EtcdError for a lease that is there, or would live too long. Returns its time to live in seconds. */
-  grant(id: Id, ttl: number, nowUs: number): number {
+  grant(id: Id, ttl: number, nowUs: number, nonce: Id = NO_NONCE): number {
     if (id === NO_LEASE) throw new EtcdError("lease-not-found");
     if (ttl > TTL_MAX) throw new EtcdError("lease-ttl-too-large");
     if (this.#leases.has(id)) throw new EtcdError("lease-exists");
     const granted = Math.max(ttl, this.#options.ttlMin);
     const expiresUs = nowUs + granted * SECOND_US;
-    const told = { remaining: 0, toldUs: nowUs, checkpoints: 0, mended: 0 };
-    this.#leases.set(id, { id, ttl: granted, keys: new Set(), expiresUs, ...told });
+    const told = { remaining: 0, toldUs: nowUs, checkpoints: 0, mended: 0, renewals: 0 };
+    this.#leases.set(id, { id, nonce, ttl: granted, keys: new Set(), expiresUs, ...told });
     return granted;
   }
 
@@ -140,27 +148,33 @@ export class Lessor {
   dueCheckpoints(nowUs: number, everyUs: number): readonly Checkpoint[] {
     if (!this.#isPrimary) return [];
     const due = [...this.#leases.values()].filter(
-      ({ toldUs, expiresUs }) => nowUs - toldUs >= everyUs && expiresUs > nowUs,
+      ({ toldUs, expiresUs, renewals }) => renewals === 0 && nowUs - toldUs >= everyUs && expiresUs > nowUs,
     );
     return due.map((lease) => {
       lease.toldUs = nowUs;
       lease.checkpoints += 1;
-      return { ID: lease.id, remaining_TTL: Math.min(lease.ttl, Math.ceil((lease.expiresUs - nowUs) / SECOND_US)) };
+      const remaining_TTL = Math.min(lease.ttl, Math.ceil((lease.expiresUs - nowUs) / SECOND_US));
+      return { ID: lease.id, remaining_TTL, nonce: lease.nonce };
     });
   }
 
   /**
-   * Not 0: the log says, or may yet say, that the lease has less than its whole time left. Then it has to be told otherwise,
-   * and `mended` be called with this number, before a renewal counts.
+   * Where the log says, or may yet say, that the lease has less than its whole time left, it has to be told otherwise before a
+   * renewal counts. No new checkpoint is due meanwhile: with a slow log the renewal would never catch up.
    */
-  checkpointOf(id: Id): number {
-    const lease = this.#leases.get(id);
-    return lease === undefined || lease.checkpoints === lease.mended ? 0 : lease.checkpoints;
-  }
-
-  mended(id: Id, checkpoint: number): void {
-    const lease = this.#leases.get(id);
-    if (lease !== undefined) lease.mended = Math.max(lease.mended, checkpoint);
+  async undoCheckpoints(id: Id, tellLog: (whole: Checkpoint) => Promise<unknown>): Promise<void> {
+    for (;;) {
+      const lease = this.#leases.get(id);
+      if (lease === undefined || lease.mended === lease.checkpoints) return;
+      const { checkpoints, nonce } = lease;
+      lease.renewals += 1;
+      try {
+        await tellLog({ ID: id, remaining_TTL: 0, nonce });
+      } finally {
+        lease.renewals -= 1;
+      }
+      lease.mended = Math.max(lease.mended, checkpoints);
+    }
   }
 
   /** Returns the time to live that it has again, in seconds; 0 when there is no such lease, or it has ended. */

@@ -20,7 +20,8 @@ export class Link {
 
   static async open(host: Host, to: Address, timeoutUs: number): Promise<Link | null> {
     const link = new Link(host);
-    const frames = new StreamFrames();
+    // A range may be as long as the store.
+    const frames = new StreamFrames(Number.POSITIVE_INFINITY);
     try {
       link.#connection = await host.net.connect(
         to,

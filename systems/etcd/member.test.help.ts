@@ -33,7 +33,7 @@ export class TestMember {
       requestBytesMax: 1_000_000,
       operationsMax: 128,
       quotaBytes: 1_000_000,
-      hosts: [{ id: 1, host: "n1", raftPort: 2380, clientPort: 2379 }],
+      hosts: [1, 2].map((id) => ({ id, host: `n${id}`, raftPort: 2380, clientPort: 2379 })),
       nowUs: () => this.nowUs,
       newLeaseId: () => String(this.#leases++),
     });

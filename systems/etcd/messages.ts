@@ -112,7 +112,7 @@ export const MESSAGES = {
     keys: [5, "bytes[]"],
   },
   /** How long a lease has left, in seconds; 0: its whole time. */
-  LeaseCheckpoint: { ID: [1, "id"], remaining_TTL: [2, "int64"] },
+  LeaseCheckpoint: { ID: [1, "id"], remaining_TTL: [2, "int64"], nonce: [212, "id"] },
   LeaseCheckpointRequest: { checkpoints: [1, "LeaseCheckpoint[]"] },
   LeaseCheckpointResponse: { header: [1, "ResponseHeader"] },
   LeaseLeasesRequest: {},
@@ -225,17 +225,19 @@ export const MESSAGES = {
     // These two may accompany any command.
     origin: [210, "Origin"],
     session: [211, "Session"],
+    /** Of the lease that is granted, or of the one that has expired (lessor.ts). */
+    nonce: [212, "id"],
   },
   /** The member that has forwarded a command, and waits for its answer. */
   Origin: { member: [1, "int64"], context: [2, "int64"] },
   /** Names a request in all its attempts (sessions.ts). */
   Session: { lease: [1, "id"], sequence: [2, "int64"] },
-  SessionRecord: { sequence: [1, "int64"], answer: [2, "bytes"] },
+  SessionRecord: { sequence: [1, "int64"], answer: [2, "bytes"], kind: [3, "string"] },
   /** Of a member that was added. `boot`: of its host, in which it started; 0: it has not. */
   MemberRecord: { ID: [1, "id"], isLearner: [2, "bool"], boot: [3, "int64"] },
   HashCheckResponse: { header: [1, "ResponseHeader"], isDifferent: [2, "bool"] },
   /** What the store keeps of a lease. */
-  Lease: { ID: [1, "id"], TTL: [2, "int64"], RemainingTTL: [3, "int64"] },
+  Lease: { ID: [1, "id"], TTL: [2, "int64"], RemainingTTL: [3, "int64"], nonce: [212, "id"] },
 
   /** Between our own clients and servers. `id` is the same in a request and all that answers it. */
   WireRequest: { id: [1, "int64"], method: [2, "string"], body: [3, "bytes"], session: [4, "Session"] },
@@ -270,19 +272,42 @@ export type RequestOp = Message<"RequestOp">;
 export type ResponseOp = Message<"ResponseOp">;
 
 /** A field as the code that goes through the table sees it. */
-export type Field = { readonly name: string; readonly number: number; readonly type: string; readonly isList: boolean };
+export type Field = {
+  readonly name: string;
+  readonly number: number;
+  readonly type: string;
+  readonly kind: keyof Scalars | "enum" | "message";
+  readonly isList: boolean;
+  /** What it holds when it is absent. */
+  readonly zero: unknown;
+};
 
-const FIELDS: ReadonlyMap<string, readonly Field[]> = new Map(
-  Object.entries(MESSAGES).map(([message, fields]) => [message, Object.entries(fields).map(fieldOf)]),
+export type Layout = { readonly fields: readonly Field[]; readonly byNumber: ReadonlyMap<number, Field> };
+
+const ZEROS: Scalars = { bytes: "", string: "", int64: 0, id: "0", bool: false };
+
+const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
+  Object.entries(MESSAGES).map(([message, table]) => {
+    const fields = Object.entries(table).map(fieldOf);
+    return [message, { fields, byNumber: new Map(fields.map((field) => [field.number, field])) }];
+  }),
 );
 
-function fieldOf([name, [number, type]]: [string, readonly [number, string]]): Field {
-  const isList = type.endsWith("[]");
-  return { name, number, type: isList ? type.slice(0, -2) : type, isList };
+function fieldOf([name, [number, declared]]: [string, readonly [number, string]]): Field {
+  const isList = declared.endsWith("[]");
+  const type = isList ? declared.slice(0, -2) : declared;
+  const scalar = type as keyof Scalars;
+  const kind = isEnum(type) ? "enum" : isMessage(type) ? "message" : scalar;
+  const zero = isEnum(type) ? ENUMS[type][0] : (ZEROS[scalar] ?? null);
+  return { name, number, type, kind, isList, zero: isList ? [] : zero };
+}
+
+export function layoutOf(message: MessageName): Layout {
+  return LAYOUTS.get(message)!; // the map has all names
 }
 
 export function fieldsOf(message: MessageName): readonly Field[] {
-  return FIELDS.get(message)!; // the map has all names
+  return layoutOf(message).fields;
 }
 
 export function isMessage(type: string): type is MessageName {
@@ -293,23 +318,9 @@ export function isEnum(type: string): type is EnumName {
   return Object.hasOwn(ENUMS, type);
 }
 
-const ZEROS: { readonly [type: string]: unknown } = { bytes: "", string: "", int64: 0, id: "0", bool: false };
-
-/** What an absent field holds. */
-export function zeroOf({ type, isList }: Field): unknown {
-  if (isList) return [];
-  return isEnum(type) ? ENUMS[type][0] : isMessage(type) ? null : ZEROS[type];
-}
-
-/** Only ever copied; a frozen object would be copied more slowly. */
-const EMPTY: ReadonlyMap<string, object> = new Map(
-  [...FIELDS].map(([message, fields]) => [
-    message,
-    Object.fromEntries(fields.map((field) => [field.name, zeroOf(field)])),
-  ]),
-);
-
 /** A message with these fields; the others have their zero value. */
 export function make<N extends MessageName>(message: N, fields?: Partial<Message<N>>): Message<N> {
-  return Object.assign({ ...(EMPTY.get(message) as Message<N>) }, fields);
+  const values: { [field: string]: unknown } = {};
+  for (const { name, zero } of fieldsOf(message)) values[name] = zero;
+  return Object.assign(values, fields) as Message<N>;
 }

@@ -2,13 +2,12 @@
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
-import { arrayOfBytes, bytesOfArray } from "./bytes.ts";
 import type { Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { type Handler, isMethod, METHODS, type Method } from "./handler.ts";
 import { make, type Message } from "./messages.ts";
 import type { Mvcc } from "./mvcc.ts";
-import { decode, encode } from "./protobuf.ts";
+import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { isStreamMethod, STREAMS, type StreamMethod } from "./streams.ts";
 import { type WatchOptions, WatchStream } from "./watch.ts";
 import type { WorkQueue } from "./work-queue.ts";
@@ -93,7 +92,7 @@ export class ClientPort {
     };
     if (method === "watch") {
       const stream = caller.watches.get(id) ?? this.#openWatches(caller, id);
-      void this.#init.queue.run(stream.request(decode("WatchRequest", arrayOfBytes(body))));
+      void this.#init.queue.run(stream.request(decodeBytes("WatchRequest", body)));
     } else if (isMethod(method)) this.#answer(caller, method, request).catch(refuse);
     else if (isStreamMethod(method)) this.#stream(caller, method, request).catch(refuse);
     else throw new DecodeError(0, `there is no method ${JSON.stringify(method)}.`);
@@ -103,7 +102,7 @@ export class ClientPort {
     const { mvcc, watching, handler } = this.#init;
     const stream = new WatchStream(mvcc, watching, (response) => {
       const header = handler.headerOf(response.header);
-      return reply(caller, { id, body: bytesOfArray(encode("WatchResponse", { ...response, header })) });
+      return reply(caller, { id, body: encodeBytes("WatchResponse", { ...response, header }) });
     });
     caller.watches.set(id, stream);
     this.#streams.add(stream);
@@ -113,16 +112,16 @@ export class ClientPort {
   #answer(caller: Caller, method: Method, { id, body, session }: WireRequest): Promise<unknown> {
     const [asked, answered] = METHODS[method];
     return this.#init.handler
-      .handle(method, decode(asked, arrayOfBytes(body)), session)
-      .then((response) => reply(caller, { id, body: bytesOfArray(encode(answered, response)) }));
+      .handle(method, decodeBytes(asked, body), session, () => caller.isOpen)
+      .then((response) => reply(caller, { id, body: encodeBytes(answered, response) }));
   }
 
   #stream(caller: Caller, method: StreamMethod, { id, body }: WireRequest): Promise<void> {
     const [asked, answered] = STREAMS[method];
-    return this.#init.handler.stream(method, decode(asked, arrayOfBytes(body)), {
+    return this.#init.handler.stream(method, decodeBytes(asked, body), {
       isOpen: () => caller.isOpen,
       send: async (response) => {
-        const takesMore = reply(caller, { id, body: bytesOfArray(encode(answered, response)) });
+        const takesMore = reply(caller, { id, body: encodeBytes(answered, response) });
         if (!takesMore && caller.isOpen) await new Promise<void>((resume) => caller.stalled.push(resume));
       },
     });

@@ -188,6 +188,7 @@ export class Replica implements Group, StateMachine {
         resolve: resolve as Waiting["resolve"],
         reject,
       });
+      this.#host.observe("etcd.forwarded", () => ({ member: node.id, context }));
       node.forward(data, context);
     });
   }

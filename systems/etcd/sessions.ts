@@ -4,7 +4,7 @@
  * A session is a lease. The store keeps the answer to its last command for as long as the lease lives, and gives it again
  * when the command comes again. Refusals are not kept: a client that has repeated a command learns nothing from one.
  */
-import { arrayOfBytes, type Bytes, bytesOfArray } from "./bytes.ts";
+import type { Bytes } from "./bytes.ts";
 import { ask, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Lessor } from "./lessor.ts";
@@ -18,18 +18,19 @@ export function sessionKey(lease: Id): Bytes {
 }
 
 /** The answer that the command has had; null when it is new. Throws EtcdError when nobody can tell any more. */
-export function* recall({ lease, sequence }: Session, lessor: Lessor): Work<Uint8Array | null> {
+export function* recall({ lease, sequence }: Session, kind: string, lessor: Lessor): Work<Bytes | null> {
   if (lessor.find(lease) === null) throw new EtcdError("no-session");
   const bytes = yield* ask("get", sessionKey(lease));
   if (bytes === null) return null;
   const last = decode("SessionRecord", bytes);
-  if (sequence < last.sequence) throw new EtcdError("no-session");
-  return sequence === last.sequence ? arrayOfBytes(last.answer) : null;
+  if (sequence > last.sequence) return null;
+  if (sequence < last.sequence || kind !== last.kind) throw new EtcdError("no-session");
+  return last.answer;
 }
 
-export function* remember({ lease, sequence }: Session, lessor: Lessor, answer: Uint8Array): Work<void> {
+export function* remember({ lease, sequence }: Session, kind: string, lessor: Lessor, answer: Bytes): Work<void> {
   // The command may have ended its own session.
   if (lessor.find(lease) === null) return;
-  const value = encode("SessionRecord", { sequence, answer: bytesOfArray(answer) });
+  const value = encode("SessionRecord", { sequence, answer, kind });
   yield* ask("write", [{ key: sessionKey(lease), value }]);
 }

@@ -9,9 +9,9 @@ import { ask, type EngineWrite, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Lessor, type LessorOptions, NO_LEASE } from "./lessor.ts";
 import { writeMember } from "./members.ts";
-import { type Command, make, type Message } from "./messages.ts";
+import { type Command, type Id, make, type Message } from "./messages.ts";
 import { Mvcc, type MvccWriter } from "./mvcc.ts";
-import { decode, encode } from "./protobuf.ts";
+import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { recall, remember, sessionKey } from "./sessions.ts";
 import { checkDecided, decide, execute, isReadOnly } from "./txn.ts";
 import { StoreWriter } from "./writer.ts";
@@ -63,11 +63,11 @@ export class Store {
   *apply(command: Command): Work<Answer> {
     const { session } = command;
     if (session === null) return yield* this.#execute(command);
-    const name = ANSWERS[kindOf(command)];
-    const known = yield* recall(session, this.lessor);
-    if (known !== null) return decode(name, known);
+    const kind = kindOf(command);
+    const known = yield* recall(session, kind, this.lessor);
+    if (known !== null) return decodeBytes(ANSWERS[kind], known);
     const answer = yield* this.#execute(command);
-    yield* remember(session, this.lessor, encode(name, answer));
+    yield* remember(session, kind, this.lessor, encodeBytes(ANSWERS[kind], answer));
     return answer;
   }
 
@@ -83,8 +83,8 @@ export class Store {
       yield* this.mvcc.compact(command.compaction.revision);
       return { header: this.#header() };
     }
-    if (command.lease_grant !== null) return yield* this.#grant(command.lease_grant);
-    if (command.lease_revoke !== null) return yield* this.#revoke(command.lease_revoke);
+    if (command.lease_grant !== null) return yield* this.#grant(command.lease_grant, command.nonce);
+    if (command.lease_revoke !== null) return yield* this.#revoke(command.lease_revoke, command.nonce);
     if (command.lease_checkpoint !== null) return yield* this.#checkpoint(command.lease_checkpoint);
     if (command.alarm !== null)
       return make("AlarmResponse", { header: this.#header(), alarms: yield* this.alarms.apply(command.alarm) });
@@ -120,9 +120,9 @@ export class Store {
     return yield* this.#write((writer) => writer.put(request));
   }
 
-  *#grant({ ID: id, TTL: ttl }: Message<"LeaseGrantRequest">): Work<Message<"LeaseGrantResponse">> {
-    const granted = this.lessor.grant(id, ttl, this.#options.nowUs());
-    const value = encode("Lease", { ID: id, TTL: granted, RemainingTTL: 0 });
+  *#grant({ ID: id, TTL: ttl }: Message<"LeaseGrantRequest">, nonce: Id): Work<Message<"LeaseGrantResponse">> {
+    const granted = this.lessor.grant(id, ttl, this.#options.nowUs(), nonce);
+    const value = encode("Lease", { ID: id, TTL: granted, RemainingTTL: 0, nonce });
     yield* ask("write", [{ key: LEASES + id, value }]);
     return make("LeaseGrantResponse", { header: this.#header(), ID: id, TTL: granted });
   }
@@ -130,18 +130,22 @@ export class Store {
   /** A lease that has ended in the meantime is left out. */
   *#checkpoint({ checkpoints }: Message<"LeaseCheckpointRequest">): Work<Message<"LeaseCheckpointResponse">> {
     const batch: EngineWrite[] = [];
-    for (const { ID: id, remaining_TTL: RemainingTTL } of checkpoints) {
-      const lease = this.lessor.find(id);
+    for (const { ID: id, remaining_TTL: RemainingTTL, nonce } of checkpoints) {
+      const lease = this.lessor.find(id, nonce);
       if (lease === null) continue;
       this.lessor.checkpoint(id, RemainingTTL);
-      batch.push({ key: LEASES + id, value: encode("Lease", { ID: id, TTL: lease.ttl, RemainingTTL }) });
+      batch.push({
+        key: LEASES + id,
+        value: encode("Lease", { ID: id, TTL: lease.ttl, RemainingTTL, nonce: lease.nonce }),
+      });
     }
     if (batch.length > 0) yield* ask("write", batch);
     return { header: this.#header() };
   }
 
   /** The lease and its keys go together, in one revision. */
-  *#revoke({ ID: id }: Message<"LeaseRevokeRequest">): Work<Message<"LeaseRevokeResponse">> {
+  *#revoke({ ID: id }: Message<"LeaseRevokeRequest">, nonce: Id): Work<Message<"LeaseRevokeResponse">> {
+    if (this.lessor.find(id, nonce) === null) throw new EtcdError("lease-not-found");
     const changes = this.mvcc.begin();
     for (const key of this.lessor.revoke(id)) changes.delete({ key, range_end: "" });
     yield* this.mvcc.commit(changes, [
@@ -168,8 +172,8 @@ export class Store {
     this.lessor.clear();
     const range = { from: LEASES, to: `${LEASES}\xff`, limit: Number.MAX_SAFE_INTEGER };
     for (const { value } of yield* ask("range", range)) {
-      const { ID: id, TTL: ttl, RemainingTTL: remaining } = decode("Lease", value);
-      this.lessor.grant(id, ttl, this.#options.nowUs());
+      const { ID: id, TTL: ttl, RemainingTTL: remaining, nonce } = decode("Lease", value);
+      this.lessor.grant(id, ttl, this.#options.nowUs(), nonce);
       this.lessor.checkpoint(id, remaining);
     }
     yield* this.mvcc.restore(({ key, lease }) => this.lessor.attach(key, lease));

@@ -109,6 +109,7 @@ export class WatchStream {
   /** Tells those who asked for it up to where they have seen everything. */
   *notifyProgress(): Work<void> {
     yield* this.settle();
+    if (this.#isFull) return;
     for (const watcher of this.#watchers.values())
       if (watcher.request.progress_notify && !this.#isBehind(watcher)) this.#answer({ watch_id: watcher.id });
   }

@@ -49,7 +49,12 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
 
 /** Cuts what comes on a connection into the payloads of its frames. */
 export class StreamFrames {
+  readonly #bytesMax: number;
   #pending: Uint8Array = new Uint8Array(0);
+
+  constructor(bytesMax: number = STREAM_FRAME_BYTES_MAX) {
+    this.#bytesMax = bytesMax;
+  }
 
   /**
    * Takes the next bytes; returns the payloads that are complete now. Throws DecodeError for a length beyond the limit.
@@ -60,7 +65,7 @@ export class StreamFrames {
     let at = 0;
     while (all.length - at >= LENGTH_BYTES) {
       const length = getU32(all, at);
-      if (length > STREAM_FRAME_BYTES_MAX) throw new DecodeError(at, `a frame of ${length} bytes is too long.`);
+      if (length > this.#bytesMax) throw new DecodeError(at, `a frame of ${length} bytes is too long.`);
       if (all.length - at - LENGTH_BYTES < length) break;
       payloads.push(all.slice(at + LENGTH_BYTES, at + LENGTH_BYTES + length));
       at += LENGTH_BYTES + length;

@@ -35,9 +35,15 @@ export function reachedByQuorum({ voters, outgoing }: Configuration, reachedBy: 
 }
 
 function reachedByMajority(voters: readonly NodeId[], reachedBy: (id: NodeId) => number): number {
-  if (voters.length === 0) return 0;
-  const values = voters.map(reachedBy).sort((a, b) => b - a);
-  return values[Math.floor(voters.length / 2)]!;
+  // Descending, by insertion: for a handful of voters, at every reply, several times as fast as `sort`.
+  const values: number[] = [];
+  for (const id of voters) {
+    const value = reachedBy(id);
+    let place = values.length;
+    for (; place > 0 && values[place - 1]! < value; place--) values[place] = values[place - 1]!;
+    values[place] = value;
+  }
+  return values[Math.floor(voters.length / 2)] ?? 0;
 }
 
 /** Do these members suffice to decide? */

@@ -5,7 +5,7 @@ import { METHODS } from "../../systems/etcd/handler.ts";
 import type { MessageName } from "../../systems/etcd/messages.ts";
 import { STREAMS } from "../../systems/etcd/streams.ts";
 import { DIFFERENCES } from "./differences.ts";
-import { expectedOf, note } from "./options.ts";
+import { expectedOf, note } from "../../scenarios/etcd/options.ts";
 import { readRecording } from "./recording.ts";
 import { type Compared, isEqual, replay } from "./replay.ts";
 import type { Call, Step } from "./step.ts";

@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { MemberLists } from "./member-lists.ts";
+
+const added = { ID: "6", name: "", isLearner: true };
+const voter = { ID: "6", name: "n1", isLearner: false };
+
+test.each([
+  [true, [[added], [], [added], [voter], []], []],
+  [false, [[added], []], ["member 6 is gone, and nobody has removed it"]],
+  [false, [[voter], [added]], ["member 6 was a voter, and is a learner again"]],
+  [true, [[voter], [], [voter]], ["member 6 was removed, and is back"]],
+])("a removal asked for: %s; lists %j", (isRemoved, answers, objections) => {
+  const lists = new MemberLists();
+  if (isRemoved) lists.removing("6");
+  expect(answers.flatMap((members) => lists.judge(members) ?? [])).toEqual(objections);
+});

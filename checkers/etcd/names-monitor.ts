@@ -1,0 +1,21 @@
+/** No two forwarded commands have one name, over all boots of a member: one would get the answer to the other. */
+import type { Monitor, Violation } from "../monitor.ts";
+import type { EtcdRecords } from "./record.ts";
+
+export class EtcdNamesMonitor implements Monitor<EtcdRecords> {
+  readonly name: string = "etcd.names";
+  readonly listens: Monitor<EtcdRecords>["listens"] = {
+    "etcd.forwarded": ({ member, context }, { host }) => {
+      const name = `${member}/${context}`;
+      if (this.#names.has(name))
+        this.violations.push({ message: `${host} forwards a second command as ${name}.`, host });
+      this.#names.add(name);
+    },
+  };
+  readonly violations: Violation[] = [];
+  readonly #names: Set<string> = new Set();
+
+  judged(): number {
+    return this.#names.size;
+  }
+}

@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { judgeOrder } from "./order.ts";
+import { RevisionLog } from "./revision-log.ts";
+import { shortStory, type Story } from "./story.fixture.ts";
+import { judgeWitness } from "./witness.ts";
+
+function objections({ evidence, changes }: Story): readonly string[] {
+  const byClients = judgeOrder(evidence);
+  expect(byClients.violations).toEqual([]);
+  return judgeWitness(evidence, byClients, new RevisionLog(changes)).map(({ message }) => message);
+}
+
+test("the log confirms right answers, watched or not", () => {
+  const story = shortStory();
+  expect(objections(story)).toEqual([]);
+  story.watched(3, 1);
+  expect(objections(story)).toEqual([]);
+});
+
+test("the log refutes an answer that no watch could judge", () => {
+  const story = shortStory();
+  story.answered(2, "kv/range", { key: "k1" }, 5, {});
+  expect(objections(story)).toEqual([expect.stringContaining("at revision 5 the answer is")]);
+});
+
+test("a revision on which all clients agree has to be in the log", () => {
+  const story = shortStory();
+  story.watched(3, 1);
+  story.changes.delete(5);
+  expect(objections(story)).toEqual(["watches were sent other changes for revision 5 than the log has made"]);
+});
