@@ -80,7 +80,7 @@ export const ETCD_BUGS: readonly Bug[] = [
       "It does not notice the end of its term as far as leases go. When it leads again it knows nothing of the renewals in between, and ends leases that clients have kept alive at the other leader.",
     invariant: "a lease lives for its whole time after each renewal, whoever leads",
     scenario: "kv-lease",
-    checks: ["leases", "locks"],
+    checks: ["etcd.witness", "leases", "locks"],
     difficulty: "medium",
   },
   {
@@ -91,7 +91,7 @@ export const ETCD_BUGS: readonly Bug[] = [
       "The log was told that a lease has a second left. The leader renews the lease and says so to the client, the next leader goes by the log.",
     invariant: "a lease lives for its whole time after each renewal, whoever leads",
     scenario: "kv-lease",
-    checks: ["leases", "locks"],
+    checks: ["etcd.witness", "leases", "locks"],
     difficulty: "medium",
   },
   {
@@ -124,7 +124,7 @@ export const ETCD_BUGS: readonly Bug[] = [
       "The leader counts the time of a lease down, and is about to end it. A renewal comes in between and is granted, then the lease ends.",
     invariant: "a lease lives for its whole time after each renewal",
     scenario: "kv-lease",
-    checks: ["leases", "locks"],
+    checks: ["etcd.witness", "leases", "locks"],
     difficulty: "medium",
   },
   {

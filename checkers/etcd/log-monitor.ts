@@ -5,6 +5,7 @@
  */
 import type { Monitor, Violation } from "../monitor.ts";
 import { AlarmModel } from "./alarms.ts";
+import { LeaseLog } from "./lease-log.ts";
 import { type Change, deleted, execute } from "./model.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
 import { type Fields, plain, textOf } from "./requests.ts";
@@ -15,14 +16,15 @@ const METHODS: { readonly [kind: string]: string } = { put: "kv/put", delete_ran
 export class EtcdLogMonitor implements Monitor<EtcdRecords> {
   readonly name: string = "etcd.follows-log";
   readonly listens: Monitor<EtcdRecords>["listens"] = {
-    "etcd.applied": (record, { isQuarantined }) => {
+    "etcd.applied": (record, { isQuarantined, timeUs }) => {
       // The log of a quarantined replica may be one that the group never had.
-      if (!isQuarantined) this.applied(record);
+      if (!isQuarantined) this.applied(record, timeUs);
     },
   };
   readonly violations: Violation[] = [];
   /** What the log makes of the store. */
   readonly log: RevisionLog = new RevisionLog();
+  readonly leases: LeaseLog = new LeaseLog();
   /** Of the last entry; whoever applies one first has applied all before it, or a snapshot of them. */
   #index = 0;
   #entries = 0;
@@ -34,12 +36,13 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     return this.#entries;
   }
 
-  applied(record: EtcdAppliedRecord): void {
+  applied(record: EtcdAppliedRecord, timeUs: number = 0): void {
     const { host, index, kind, refused, revision, session } = record;
     // Once they have parted, the model knows nothing of the revisions that requests name.
     if (index <= this.#index || this.violations.length > 0) return;
     this.#index = index;
     this.#entries += 1;
+    this.leases.add(record, timeUs);
     const isRepeated = session !== undefined && this.#done.has(session);
     if (session !== undefined && refused === null) this.#done.add(session);
     const objection = isRepeated ? null : this.#alarms.judge(record);

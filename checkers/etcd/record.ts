@@ -22,6 +22,8 @@ export type EtcdAppliedRecord = {
   readonly request: object;
   /** The same in all attempts at a command of a session. */
   readonly session?: string | undefined;
+  /** The leader has proposed this revocation, since the lease has expired. */
+  readonly isExpiry?: boolean;
   /** The text of the refusal; null when it was done. */
   readonly refused: string | null;
   /** Of the store afterwards. */

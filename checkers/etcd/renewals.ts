@@ -3,7 +3,7 @@ import type { Answered, Evidence } from "./evidence.ts";
 import { textOf } from "./requests.ts";
 
 const RENEWALS: readonly string[] = ["lease/grant", "lease/keepalive"];
-const SECOND_US = 1_000_000;
+export const SECOND_US = 1_000_000;
 
 /** The answers that promised a lease its time to live, again. */
 export function renewalsOf({ answers }: Evidence, lease: string): readonly Answered[] {

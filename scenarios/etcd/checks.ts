@@ -5,6 +5,7 @@ import { judgeCaches } from "../../checkers/etcd/caches.ts";
 import { judgeHashes } from "../../checkers/etcd/hashes.ts";
 import { judgeLeases, type LeaseOptions } from "../../checkers/etcd/leases.ts";
 import { HOLDS, judgeLocks } from "../../checkers/etcd/locks.ts";
+import type { EtcdLogMonitor } from "../../checkers/etcd/log-monitor.ts";
 import { judgeOrder, type OrderVerdict } from "../../checkers/etcd/order.ts";
 import { type Fields, partsOf, rangeOf } from "../../checkers/etcd/requests.ts";
 import { RevisionLog } from "../../checkers/etcd/revision-log.ts";
@@ -49,10 +50,14 @@ export function etcdLinearizable(): Check {
  * The second verdict: with the applied log as witness. Clients and log have to tell the same story, so a run fails where the
  * log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
  */
-export function witnessVerdict(history: RunData["history"], applied: RevisionLog | null): Verdict {
-  if (applied === null) return unknownVerdict("witness", 0, "the members have not followed the log");
+export function witnessVerdict(history: RunData["history"], applied: EtcdLogMonitor): Verdict {
+  if (applied.violations.length > 0) return unknownVerdict("witness", 0, "the members have not followed the log");
+  const evidence = evidenceOf(history);
   const byClients = orderOf(history);
-  const violations = byClients.violations.length > 0 ? [] : judgeWitness(evidenceOf(history), byClients, applied);
+  const violations = [
+    ...(byClients.violations.length > 0 ? [] : judgeWitness(evidence, byClients, applied.log)),
+    ...applied.leases.judge(evidence, DRIFT_PPM_MAX),
+  ];
   return verdictOf("witness", byClients.judged + byClients.skipped, violations);
 }
 
@@ -102,25 +107,28 @@ export function etcdLeases(): Check {
 
 /** Clients that want to end a lease, or delete keys, and have no answer: it may have happened. */
 function pendingEnds({ history, clients }: RunData): Pick<LeaseOptions, "revoked" | "mayBeDeleted"> {
-  // A process that has no answer goes on under another number.
-  const clientOf = ({ process }: HistoryEvent): number => process % clients.length;
-  const mayEnd = ({ f, type }: HistoryEvent): boolean =>
-    (f === "lease/revoke" && type !== "fail") || (ENDS.includes(f) && type === "info");
-  const revokers = new Set(history.filter(mayEnd).map(clientOf));
-  const revoked = history.flatMap((event) => {
-    // A client may end a lease that another one has.
-    const { ID: named } = (event.value ?? {}) as { readonly ID?: string };
-    if (event.f === "lease/revoke" && event.type !== "fail" && named !== undefined) return [named];
-    if (!revokers.has(clientOf(event)) || event.type !== "ok") return [];
-    const { answered } = event.value as { readonly answered?: { readonly ID?: string } };
-    return answered?.ID ?? [];
-  });
   const deletions = history.flatMap(({ f, type, value }) => {
     if (type !== "info") return [];
     return f === "kv/deleterange" ? [value as Fields] : partsOf("request_delete_range", value);
   });
   const ranges = deletions.map(rangeOf);
-  return { revoked: new Set(revoked), mayBeDeleted: (key) => ranges.some((isIn) => isIn(key)) };
+  return { revoked: givenUp(history, clients.length), mayBeDeleted: (key) => ranges.some((isIn) => isIn(key)) };
+}
+
+/** An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before. */
+function givenUp(history: readonly HistoryEvent[], clients: number): ReadonlySet<string> {
+  const leases = new Set<string>();
+  const own = Array.from({ length: clients }, () => ({ granted: "", held: new Set<string>() }));
+  for (const { process, f, type, value } of history) {
+    // A process that has no answer goes on under another number.
+    const client = own[process % clients]!; // below the length
+    const { ID, answered } = (value ?? {}) as { readonly ID?: string; readonly answered?: { readonly ID?: string } };
+    if (type === "ok" && f === "lease/grant") client.granted = answered?.ID ?? "";
+    else if (type === "ok" && HOLDS.includes(f)) client.held.add(client.granted);
+    else if (type === "invoke" && f === "lease/revoke") leases.add(ID ?? client.granted);
+    else if (type === "info" && ENDS.includes(f)) for (const lease of client.held) leases.add(lease);
+  }
+  return leases;
 }
 
 type Reading = { readonly history: RunData["history"]; readonly evidence: Evidence; order?: OrderVerdict };

@@ -39,6 +39,6 @@ export function watchEtcd(
     ofLog,
   ]);
   const witness = (): RevisionLog | null => (ofLog.violations.length === 0 ? ofLog.log : null);
-  const byWitness = { name: "etcd.witness", verdict: ({ history }: RunEnd) => witnessVerdict(history, witness()) };
+  const byWitness = { name: "etcd.witness", verdict: ({ history }: RunEnd) => witnessVerdict(history, ofLog) };
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors, byWitness], witness };
 }

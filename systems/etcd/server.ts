@@ -16,6 +16,7 @@ import type { EtcdMember } from "./cluster.ts";
 import { EtcdError } from "./errors.ts";
 import { Handler } from "./handler.ts";
 import { awaitAdmission, makeWayForSuccessor } from "./joining.ts";
+import { NO_NONCE } from "./lessor.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 import type { Command } from "./messages.ts";
 import { ClientPort } from "./port.ts";
@@ -190,7 +191,8 @@ class EtcdServer {
       const { revision, compacted } = mvcc;
       const request = command[kind] ?? {};
       const session = command.session === null ? undefined : `${command.session.lease}/${command.session.sequence}`;
-      return { host: this.#host.name, index, kind, request, session, refused, revision, compacted, hash };
+      const isExpiry = kind === "lease_revoke" && command.nonce !== NO_NONCE;
+      return { host: this.#host.name, index, kind, request, session, isExpiry, refused, revision, compacted, hash };
     });
   }
 }

@@ -1,0 +1,58 @@
+/**
+ * What the log allows leases, compared with what clients were promised. Clients see a broken promise only where the lease has
+ * a key and the leader changes at the wrong moment; the log shows it as soon as any next leader would break it.
+ */
+import { type Evidence, nameOf } from "./evidence.ts";
+import type { EtcdAppliedRecord } from "./record.ts";
+import { promisedUntilUs, renewalsOf, SECOND_US } from "./renewals.ts";
+import { type Fields, listOf, textOf } from "./requests.ts";
+import type { Violation } from "./violation.ts";
+
+/** From this true time on, a new leader would let the lease live for so long. */
+type Allowance = { readonly timeUs: number; readonly seconds: number };
+
+export class LeaseLog {
+  /** By lease, in the order of the log. */
+  readonly #allowances: Map<string, Allowance[]> = new Map();
+
+  /** To be called when an entry is first applied. */
+  add(
+    { request, isExpiry, refused }: Pick<EtcdAppliedRecord, "request" | "isExpiry" | "refused">,
+    timeUs: number,
+  ): void {
+    if (refused !== null) return;
+    const { ID, checkpoints } = request as Fields;
+    if (isExpiry === true) this.#allow(textOf(ID), { timeUs, seconds: 0 });
+    for (const { ID, remaining_TTL } of listOf(checkpoints))
+      this.#allow(textOf(ID), { timeUs, seconds: Number(remaining_TTL) || Number.POSITIVE_INFINITY });
+  }
+
+  judge(evidence: Evidence, driftPpmMax: number): readonly Violation[] {
+    for (const [lease, allowances] of this.#allowances) {
+      const renewals = renewalsOf(evidence, lease);
+      // An id that a client has chosen may be that of several leases.
+      if (!renewals.some(({ method, asked }) => method === "lease/grant" && asked["ID"] === undefined)) continue;
+      for (const renewal of renewals) {
+        const { operation } = renewal;
+        const inForce = Math.max(
+          0,
+          allowances.findLastIndex(({ timeUs }) => timeUs <= operation.returnUs),
+        );
+        const isShort = ({ timeUs, seconds }: Allowance): boolean =>
+          Math.max(timeUs, operation.returnUs) + seconds * SECOND_US < promisedUntilUs(renewal, driftPpmMax);
+        const short = allowances.slice(inForce).find(isShort);
+        if (short === undefined) continue;
+        const what = short.seconds === 0 ? "ends a lease" : "lets the next leader end a lease";
+        const message = `the log ${what} before its promised time (${nameOf(operation)})`;
+        return [{ property: "lease", message, proof: [operation] }];
+      }
+    }
+    return [];
+  }
+
+  #allow(lease: string, allowance: Allowance): void {
+    const before = this.#allowances.get(lease);
+    if (before === undefined) this.#allowances.set(lease, [allowance]);
+    else before.push(allowance);
+  }
+}
