@@ -19,7 +19,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
     mechanism: "Restore grants the lease with its checkpointed remainder, which becomes its TTL for good.",
     invariant: "a lease ends no earlier than its granted TTL after the last renewal; grantedTTL never changes",
     scenario: "kv-lease",
-    checks: ["leases"],
+    checks: ["etcd.replicas-agree", "leases"],
     difficulty: "medium",
   },
   {

@@ -8,6 +8,8 @@ export type EtcdRecords = {
   readonly "etcd.applied": EtcdAppliedRecord;
   /** A member has given a command this number, by which the leader tells repetitions and the member its answer. */
   readonly "etcd.forwarded": { readonly member: number; readonly context: number };
+  /** A snapshot with this checksum was taken or restored, and the store is in this state. */
+  readonly "etcd.image": { readonly checksum: number; readonly state: string };
   /** The host has no member, and waits until one is added for it. */
   readonly "etcd.waiting": { readonly host: string };
 };

@@ -36,3 +36,12 @@ test("rejects a revision that goes back", () => {
     "The revision went back from 3 to 2 at entry 3.",
   ]);
 });
+
+test("rejects a snapshot that restores another store than it was taken of", () => {
+  const monitor = new EtcdReplicasMonitor();
+  monitor.imaged({ checksum: 1, state: "revision 3" }, "n1");
+  monitor.imaged({ checksum: 2, state: "revision 4" }, "n1");
+  monitor.imaged({ checksum: 1, state: "revision 3" }, "n2");
+  monitor.imaged({ checksum: 2, state: "revision 3" }, "n3");
+  expect(monitor.violations.map(({ host }) => host)).toEqual(["n3"]);
+});

@@ -1,6 +1,7 @@
 /**
  * Replicas that have applied the same commands hold the same store: at each index of the log they come to the same
- * outcome, revision and records. And the revision of the log never goes back.
+ * outcome, revision and records. The revision of the log never goes back, and a snapshot restores the store that it was
+ * taken of.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
@@ -11,10 +12,13 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
   readonly name: string = "etcd.replicas-agree";
   readonly listens: Monitor<EtcdRecords>["listens"] = {
     "etcd.applied": (record, moment) => this.applied(record, moment),
+    "etcd.image": (record, { host }) => this.imaged(record, host),
   };
   readonly violations: Violation[] = [];
   /** What the first replica came to, by index. */
   readonly #first: Map<number, EtcdAppliedRecord> = new Map();
+  /** The state of the first store that had an image, by its checksum. */
+  readonly #images: Map<number, string> = new Map();
   #newest: EtcdAppliedRecord | null = null;
 
   judged(): number {
@@ -37,6 +41,16 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
       this.violations.push({ message, host, evidence: { index } });
       return;
     }
+  }
+
+  imaged({ checksum, state }: EtcdRecords["etcd.image"], host: string): void {
+    const first = this.#images.get(checksum) ?? state;
+    this.#images.set(checksum, first);
+    if (state === first) return;
+    this.violations.push({
+      message: `A snapshot stands for two stores: at ${host} for ${state}; before for ${first}.`,
+      host,
+    });
   }
 
   #follow(record: EtcdAppliedRecord): void {

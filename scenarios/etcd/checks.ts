@@ -172,6 +172,8 @@ function checkOf(
 function verdictOf(name: string, judged: number, violations: readonly Violation[]): Verdict {
   const [first] = violations;
   if (first === undefined) return validVerdict(name, judged);
-  const lines = violations.slice(0, SHOWN_MAX).map(({ property, message }) => `${property}: ${message}`);
+  const lines = violations
+    .slice(0, SHOWN_MAX)
+    .map(({ property, message }) => (property === name ? message : `${property}: ${message}`));
   return invalidVerdict(first.property, judged, lines, first.proof);
 }

@@ -15,6 +15,7 @@ import { imageOfBackup } from "./backup.ts";
 import type { EtcdMember } from "./cluster.ts";
 import { EtcdError } from "./errors.ts";
 import { Handler } from "./handler.ts";
+import { observingImages } from "./images.ts";
 import { awaitAdmission, makeWayForSuccessor } from "./joining.ts";
 import { NO_NONCE } from "./lessor.ts";
 import { MemoryEngine } from "./memory-engine.ts";
@@ -88,7 +89,7 @@ export function etcdServer(options: EtcdServerOptions): Program {
         addressOf: (id) => addressOf(hostOf(hosts, id)!), // no member has the id 0
       },
       options: settings.raft,
-      stateMachine: server.replica,
+      stateMachine: observingImages(host, server.replica, server.store),
       directory: DIRECTORY,
       ...first,
     });
@@ -101,10 +102,10 @@ export function etcdServer(options: EtcdServerOptions): Program {
 
 class EtcdServer {
   readonly replica: Replica;
+  readonly store: Store;
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
-  readonly #store: Store;
   readonly #handler: Handler;
   readonly #port: ClientPort;
   /** The last check of the hashes has failed here, and no alarm was raised for it yet. */
@@ -116,9 +117,9 @@ class EtcdServer {
     this.#host = host;
     this.#settings = settings;
     this.#queue = queue;
-    this.#store = new Store({ ttlMin: settings.ttlMin, nowUs });
+    this.store = new Store({ ttlMin: settings.ttlMin, nowUs });
     const options = { ...settings, queue, clusterId: String(settings.raft.cluster) };
-    this.replica = new Replica(host, this.#store, options, ({ index }, command, outcome) => {
+    this.replica = new Replica(host, this.store, options, ({ index }, command, outcome) => {
       if ("isDifferent" in outcome) this.#isDifferent = outcome.isDifferent === true;
       this.#observe(index, command, outcome);
       this.#port.settle();
@@ -127,12 +128,12 @@ class EtcdServer {
       const high = BigInt(1 + host.random.below(0x7fffffff));
       return String((high << 32n) | BigInt(host.random.uint32()));
     };
-    this.#handler = new Handler(this.#store, this.replica, { ...settings, hosts, nowUs, newLeaseId });
+    this.#handler = new Handler(this.store, this.replica, { ...settings, hosts, nowUs, newLeaseId });
     const leader = (): number => hostOf(hosts, Number(this.replica.status().leaderId))?.id ?? 0;
     this.#port = new ClientPort({
       host,
       handler: this.#handler,
-      mvcc: this.#store.mvcc,
+      mvcc: this.store.mvcc,
       queue,
       watching: settings,
       leader,
@@ -146,7 +147,7 @@ class EtcdServer {
     this.#every("tick", tickUs, () => this.#tick());
     if (hashCheckEveryUs === 0) return;
     this.#every("hashes", hashCheckEveryUs, () => {
-      if (this.#store.lessor.isPrimary) this.#try(this.#handler.checkHashes());
+      if (this.store.lessor.isPrimary) this.#try(this.#handler.checkHashes());
     });
   }
 
@@ -167,7 +168,7 @@ class EtcdServer {
     if (this.#isDifferent) this.#try(this.#handler.raise("CORRUPT"));
     this.#isDifferent = false;
     this.#try(this.replica.followLead());
-    if (!this.#store.lessor.isPrimary) return;
+    if (!this.store.lessor.isPrimary) return;
     this.#try(this.#handler.revokeExpired());
     this.#try(this.#handler.cluster.promoteDue());
     if (checkpointEveryUs > 0) this.#try(this.#handler.checkpointLeases(checkpointEveryUs));
@@ -183,7 +184,7 @@ class EtcdServer {
 
   #observe(index: number, command: Command, outcome: object): void {
     this.#host.observe("etcd.applied", (): EtcdAppliedRecord => {
-      const { mvcc } = this.#store;
+      const { mvcc } = this.store;
       // An observation must not take the time of an engine.
       const hash = index % HASH_EVERY === 0 && this.#queue.isInstant ? (this.#queue.run(mvcc.hash(0)) as number) : null;
       const kind = kindOf(command);
