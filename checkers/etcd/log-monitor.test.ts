@@ -65,3 +65,11 @@ test.each([
   monitor.applied({ ...put, index: 2, revision: last });
   expect(monitor.violations).toHaveLength(violations);
 });
+
+test("rejects a command that is done in a session whose lease has ended", () => {
+  const monitor = follow(["lease_revoke", { ID: "7" }, 1]);
+  const put = { host: "n1", kind: "put", request: { key: "a" }, refused: null, compacted: -1, hash: null };
+  monitor.applied({ ...put, index: 2, revision: 2, session: "8/1" });
+  monitor.applied({ ...put, index: 3, revision: 3, session: "7/1" });
+  expect(monitor.violations).toMatchObject([{ message: "Entry 3 (put at n1) was done in a session that has ended." }]);
+});

@@ -30,6 +30,8 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
   #entries = 0;
   /** Commands of sessions that were done. */
   readonly #done: Set<string> = new Set();
+  /** Leases that were revoked, and not granted again. */
+  readonly #ended: Set<string> = new Set();
   readonly #alarms = new AlarmModel();
 
   judged(): number {
@@ -45,10 +47,10 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     this.leases.add(record, timeUs);
     const isRepeated = session !== undefined && this.#done.has(session);
     if (session !== undefined && refused === null) this.#done.add(session);
-    const objection = isRepeated ? null : this.#alarms.judge(record);
+    const objection = isRepeated ? null : (this.#alarms.judge(record) ?? this.#judgeSession(record));
     if (objection !== null)
       this.violations.push({
-        message: `At ${host}, entry ${index} (${kind}) ${objection}.`,
+        message: `Entry ${index} (${kind} at ${host}) ${objection}.`,
         host,
         evidence: { index },
       });
@@ -57,6 +59,16 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     if (revision === this.log.last || this.violations.length > 0) return;
     const message = `${host} is at revision ${revision} after entry ${index} (${kind}), which leads to ${this.log.last}.`;
     this.violations.push({ message, host, evidence: { index } });
+  }
+
+  /** A session is a lease. Once that has ended, nobody can tell a repetition any more. */
+  #judgeSession({ kind, request, refused, session = "" }: EtcdAppliedRecord): string | null {
+    if (refused !== null) return null;
+    const [lease = ""] = session.split("/");
+    if (this.#ended.has(lease)) return "was done in a session that has ended";
+    if (kind === "lease_revoke") this.#ended.add(textOf((request as Fields)["ID"]));
+    if (kind === "lease_grant") this.#ended.delete(textOf((request as Fields)["ID"]));
+    return null;
   }
 
   #changesOf({ kind, request }: EtcdAppliedRecord): readonly Change[] {

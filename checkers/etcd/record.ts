@@ -22,7 +22,7 @@ export type EtcdAppliedRecord = {
   readonly kind: string;
   /** The request itself, as a record of etcd's protocol. */
   readonly request: object;
-  /** The same in all attempts at a command of a session. */
+  /** Lease and number, as "7/1": the same in all attempts at a command of a session. */
   readonly session?: string | undefined;
   /** The leader has proposed this revocation, since the lease has expired. */
   readonly isExpiry?: boolean;

@@ -32,7 +32,7 @@ type Response = Message<"WatchResponse">;
 const PROGRESS_US = 150_000;
 /** Between two questions for the newest revision: a member that has not sent by now what was there before is behind. */
 const LOOK_US = 100_000;
-const BREAKS_PER_MILLION = 50_000;
+const BREAKS_PER_MILLION = 300_000;
 
 /** Null: there was no connection. */
 export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen | null> {
@@ -91,15 +91,16 @@ export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): 
   return seen;
 }
 
-/** Its watches break after any response now and then: faults hardly ever strike between two fragments. */
+/** Its watches often break between two fragments, where faults hardly ever strike. */
 function brittle({ random }: Host, client: EtcdStub): EtcdStub {
   return {
     call: (method, fields) => client.call(method, fields),
     watch: (create, onResponse, onClose) => {
       let isBroken = false;
       const take = (response: Response): void => {
-        isBroken ||= random.chance(BREAKS_PER_MILLION);
-        if (!isBroken) onResponse(response);
+        if (isBroken) return;
+        onResponse(response);
+        isBroken = response.fragment && random.chance(BREAKS_PER_MILLION);
       };
       return client.watch(create, take, onClose);
     },
