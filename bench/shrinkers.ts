@@ -104,7 +104,7 @@ async function subjectOf(bug: Bug): Promise<Subject & { readonly ours: Pass; rea
     bug,
     failing: failingOf(details)!, // it has kept its plan and its workload
     signatures: signaturesOf(details),
-    ours: everyPass(least),
+    ours: everyPass(scenario),
     hierarchical: inTurn([clients, fewerNodes(least), faults, operations]),
   };
 }

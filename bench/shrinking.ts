@@ -1,12 +1,11 @@
 /**
- * `npm run bench:shrinking [-- id …]`: shrinks the first failure of each bug of the museum, and prints the rows of the
+ * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each bug of the museum, and prints the rows of the
  * table in docs/shrinking.md. The failures are those that `seedbed bugs run --starts 1` has kept;
  * what is left of each lies next to it.
- *
- * One runner does it all, and the seconds are its processor time and ours, however busy the machine is.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { parseArgs } from "node:util";
 import type { Bug } from "../bugs/bug.ts";
 import { BUGS } from "../bugs/entries.ts";
 import { REPROS_FOLDER } from "../bugs/keep.ts";
@@ -14,7 +13,6 @@ import { buildMutant } from "../bugs/mutant.ts";
 import { loadScenario } from "../campaign/catalog.ts";
 import { type InputSize, makeRepro, Provenance, readRepro } from "../campaign/repro.ts";
 import { type Laboratory, RunnerLaboratory } from "../campaign/shrink/laboratory.ts";
-import { leastSettings } from "../campaign/shrink/least.ts";
 import { everyPass } from "../campaign/shrink/passes.ts";
 import { reproduce } from "../campaign/shrink/recorded.ts";
 import { shrink } from "../campaign/shrink/shrink.ts";
@@ -22,13 +20,14 @@ import { describeSignature } from "../campaign/signature.ts";
 import { writeWhole } from "../campaign/store.ts";
 import { execute } from "../run/execute.ts";
 
-/** Beyond this, what is left of a row is marked as cut. */
-const ATTEMPTS_MAX = 1000;
+/** Beyond its attempts or this time, what is left of a row is marked as cut. */
+const MS_MAX = 59_000;
 
-const secondsOfProcessor = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
-};
+const { values, positionals: wanted } = parseArgs({
+  options: { attempts: { type: "string", default: "1000" }, workers: { type: "string", default: "1" } },
+  allowPositionals: true,
+});
+const [attemptsMax, workers] = [Number(values.attempts), Number(values.workers)];
 
 const sizeText = ({ faults, messages, operations, clients, nodes }: InputSize): string =>
   `${faults}${messages === undefined ? "" : `+${messages}`} / ${operations} / ${clients} / ${nodes}`;
@@ -41,15 +40,10 @@ async function cellsOf(bug: Bug, runner: Laboratory, patch: string): Promise<rea
   if (found.kind !== "failing") return ["the kept failure is gone", "", "", "", "", "", ""];
   const { failing, signatures } = found;
   const scenario = await loadScenario(as.scenario);
-  let seconds = -secondsOfProcessor();
-  const run: Laboratory["run"] = async (...asked) => {
-    const results = await runner.run(...asked);
-    for (const result of results) if (result?.type === "done") seconds += result.cpuMs / 1000;
-    return results;
-  };
-  const limits = { pass: everyPass(leastSettings(scenario)), attemptsMax: ATTEMPTS_MAX };
-  const { smallest, record } = await shrink({ workers: 1, run }, as, failing, signatures, limits);
-  seconds += secondsOfProcessor();
+  const startMs = performance.now();
+  const limits = { pass: everyPass(scenario), attemptsMax, untilMs: startMs + MS_MAX };
+  const { smallest, record } = await shrink(runner, as, failing, signatures, limits);
+  const seconds = (performance.now() - startMs) / 1000;
   const [again] = await runner.run(as, [smallest.input]);
   if (again?.type !== "done" || again.summary.digest !== smallest.details.result.digest)
     throw new Error(`${bug.id}: its shrunk run runs differently`);
@@ -58,7 +52,7 @@ async function cellsOf(bug: Bug, runner: Laboratory, patch: string): Promise<rea
   const repro = makeRepro(as.scenario, smallest.details.result, new Provenance(), { id: bug.id, patch });
   writeWhole(path.join(REPROS_FOLDER, `${bug.id}-shrunk.json`), `${JSON.stringify({ ...repro, shrunk: record })}\n`);
   return [
-    describeSignature(signatures[0]!),
+    describeSignature(signatures[0]!).replaceAll("|", "\\|"),
     sizeText(record.before),
     sizeText(record.after),
     `${record.attempts}${record.isComplete ? "" : ", cut"}`,
@@ -68,13 +62,12 @@ async function cellsOf(bug: Bug, runner: Laboratory, patch: string): Promise<rea
   ];
 }
 
-const wanted = process.argv.slice(2);
 const HEADS = ["bug", "failure", "before", "after", "attempts", "seconds", "run, ms", "without the bug"];
 process.stdout.write(`| ${HEADS.join(" | ")} |\n|${"---|".repeat(HEADS.length)}\n`);
 for (const bug of BUGS) {
   if (wanted.length > 0 && !wanted.includes(bug.id)) continue;
   const { runnerEntry, patchHash } = buildMutant(bug);
-  const runner = new RunnerLaboratory({ workers: 1 }, runnerEntry);
+  const runner = new RunnerLaboratory({ workers }, runnerEntry);
   const cells = await cellsOf(bug, runner, patchHash).finally(() => runner.close());
   process.stdout.write(`| ${bug.id} | ${cells.join(" | ")} |\n`);
 }

@@ -18,7 +18,6 @@ import { readRepro } from "../campaign/repro.ts";
 import type { FailureDetails } from "../campaign/protocol.ts";
 import { failingOf } from "../campaign/shrink/failing.ts";
 import { RunnerLaboratory } from "../campaign/shrink/laboratory.ts";
-import { leastSettings } from "../campaign/shrink/least.ts";
 import { everyPass } from "../campaign/shrink/passes.ts";
 import { shrink } from "../campaign/shrink/shrink.ts";
 import { describeSignature, isSameSignature, type Signature, signaturesOf } from "../campaign/signature.ts";
@@ -79,7 +78,7 @@ async function judged({ first, second, signature }: Pair): Promise<string | null
       const signatures = details === null ? [] : signaturesOf(details);
       const isOfBoth = signatures.length > 0 && isSameSignature(signatures[0]!, signature);
       if (!isOfBoth || (await runIn(mended, input)) !== null) continue;
-      const limits = { attemptsMax: ATTEMPTS_MAX, pass: everyPass(leastSettings(await loadScenario(as.scenario))) };
+      const limits = { attemptsMax: ATTEMPTS_MAX, pass: everyPass(await loadScenario(as.scenario)) };
       const { smallest, record } = await shrink(both, as, failingOf(details!)!, signatures, limits);
       const { faults, messages = 0, operations } = record.after;
       const isSlipped = (await runIn(mended, smallest.input)) !== null;

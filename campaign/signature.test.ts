@@ -144,3 +144,16 @@ test("a stale read and a read of what nobody wrote are two anomalies of one chec
   expect(later).toBe(stale);
   expect(signatureOf([...write(0, "a"), ...read(2, "z")])).not.toBe(stale);
 });
+
+test("a sentence of a proof that begins with 'at' is no frame of a stack", () => {
+  const [signature] = signaturesOf(judged([{ name: "sane", lines: ["it is wrong", "at revision 7, too"] }]));
+  expect(signature).toEqual({ property: "sane", anomaly: "it is wrong" });
+});
+
+test("the monitor that has stopped a run comes before what clients had seen by then", () => {
+  const run = judged([
+    { name: "check", lines: ["x"] },
+    { name: "monitor", lines: ["y"], monitor: true },
+  ]);
+  expect(signaturesOf(run).map(({ property }) => property)).toEqual(["monitor", "check"]);
+});

@@ -24,10 +24,14 @@ export type JudgedRun = {
   readonly history: readonly HistoryEvent[];
 };
 
-/** One for each property that failed, the first one first; empty for a run that did not fail. */
+/**
+ * One for each property that failed; empty for a run that did not fail. Monitors come first: one of them has stopped the run, and
+ * whether a client had seen something by then is chance.
+ */
 export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly Signature[] {
   const keys = new Set(history.flatMap(({ key }) => (key === undefined ? [] : [key])));
-  return result.properties.flatMap((judged, i) => {
+  const ordered = [...result.properties.entries()].sort(([, x], [, y]) => Number(y.monitor) - Number(x.monitor));
+  return ordered.flatMap(([i, judged]) => {
     if (judged.verdict !== "invalid") return [];
     const found = verdicts[i]!.verdict; // the two lists are made together
     const anomaly = found.kind === "invalid" ? anomalyOf(found.evidence, judged, keys) : "";
@@ -48,7 +52,7 @@ function anomalyOf(
   { name, monitor }: PropertyResult,
   keys: ReadonlySet<string>,
 ): string {
-  const frame = lines.findIndex((line) => /^\s*at /.test(line));
+  const frame = lines.findIndex((line) => /^\s+at /.test(line));
   if (frame > 0) return `${sentenceKind(lines[frame - 1]!, keys)} ${placeKind(lines[frame]!)}`;
   // A monitor may watch several invariants, each with a name of its own.
   if (monitor && property !== name) return property;

@@ -4,6 +4,8 @@
  * the branch on which attempts fail.
  */
 import type { WholeInput } from "../../run/resolve.ts";
+import type { PlannedOperation } from "../../run/scenario.ts";
+import { Random } from "../../sim/random.ts";
 import type { Failing } from "./failing.ts";
 import { aimedAnew } from "./plans.ts";
 
@@ -94,7 +96,26 @@ function neighbourOf(input: WholeInput, number: number, now: Failing): WholeInpu
   const atEvent = 1 + Math.floor(share * now.details.result.events);
   const plan = number % 8 < 4 ? input.plan : aimedAnew(input.plan);
   const before = input.reseeds.filter((reseed) => reseed.atEvent < atEvent);
-  return { ...input, plan, reseeds: [...before, { atEvent, seed: `${input.seed}~${number}` }] };
+  const seed = `${input.seed}~${number}`;
+  // Without faults and with equal latencies hardly anything is left to draw, but the order of the calls.
+  const isRigid = input.plan.faults.length === 0 && input.settings["isSteady"] === true;
+  const isMoved = number > NEIGHBOURS && (isRigid ? number % 4 !== 0 : number % 5 === 0);
+  const workload = isMoved ? movedCalls(input, new Random(seed, "calls")) : input.workload;
+  return { ...input, plan, workload, reseeds: [...before, { atEvent, seed }] };
+}
+
+/** One operation is called earlier, or two change places. */
+function movedCalls({ workload }: WholeInput, random: Random): WholeInput["workload"] {
+  if (workload.length === 0) return workload;
+  const from = random.below(workload.length);
+  const to = random.below(workload.length);
+  const { afterUs } = workload[from]!; // below the length
+  if (random.chance(500_000)) return workload.with(from, { ...workload[from]!, afterUs: random.between(0, afterUs) });
+  const timed = (what: number, when: number): PlannedOperation => {
+    const { process, afterUs } = workload[when]!;
+    return { ...workload[what]!, process, afterUs };
+  };
+  return workload.with(from, timed(to, from)).with(to, timed(from, to));
 }
 
 /**

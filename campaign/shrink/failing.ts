@@ -1,6 +1,7 @@
 /** A failing run, as the shrinker sees it: its whole input, and when its operations really were called. */
 import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
+import type { SettingValue } from "../../run/settings.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { FailureDetails } from "../protocol.ts";
 import type { InputSize } from "../repro.ts";
@@ -81,4 +82,19 @@ export function workloadOf(
     freeUs.set(process, each.freeUs);
     return { ...each.planned, process, afterUs: Math.max(0, each.calledUs - sinceUs) };
   });
+}
+
+export function withSettings(input: WholeInput, settings: { readonly [name: string]: SettingValue }): WholeInput {
+  return { ...input, settings: { ...input.settings, ...settings } };
+}
+
+export function withFaults(input: WholeInput, kept: WholeInput["plan"]["faults"]): WholeInput {
+  return { ...input, plan: { ...input.plan, faults: kept } };
+}
+
+/** When it went wrong: at the last answer of a check's proof, or else at the end of the run, which a monitor has stopped. */
+export function failedUs({ details }: Failing): number {
+  const proof = details.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
+  const times = proof.map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));
+  return times.length === 0 ? details.result.virtualUs : times.reduce((latest, timeUs) => Math.max(latest, timeUs));
 }

@@ -11,7 +11,6 @@ import { makeRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts
 import type { RunLine } from "../run-line.ts";
 import { writeWhole } from "../store.ts";
 import { RunnerLaboratory } from "./laboratory.ts";
-import { leastSettings } from "./least.ts";
 import { reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { shrink } from "./shrink.ts";
@@ -95,7 +94,7 @@ export async function shrinkFailures(
       const untilMs = performance.now() + (endMs - performance.now()) / (kinds.length - i);
       const limits = {
         untilMs,
-        pass: everyPass(leastSettings(entry.scenario)),
+        pass: everyPass(entry.scenario),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);

@@ -1,6 +1,7 @@
 /** What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first. */
 import type { Fault } from "../../nemesis/index.ts";
-import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
+import type { WholeInput } from "../../run/resolve.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
 import {
   inTurn,
@@ -12,10 +13,12 @@ import {
   stubbornly,
   untilNothingChanges,
 } from "./attempts.ts";
-import { calledIn, type Failing, workloadOf } from "./failing.ts";
-import type { LeastSettings } from "./least.ts";
+import { bluntFault } from "./blunt.ts";
+import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
+import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
-import { anchoredFaults, milderFaults, planSince, type Rename, roundedDown, withHosts } from "./plans.ts";
+import { anchoredFaults, milderFaults, type Rename, withHosts } from "./plans.ts";
+import { aroundFailure, chaos, lately, sooner } from "./time.ts";
 
 const faults = removing(
   "faults",
@@ -152,49 +155,6 @@ const localDraws = replacing(
   },
 );
 
-/** The chaos ends right after the last operation, or earlier. */
-const chaos = replacing(
-  "chaos",
-  () => 1,
-  (failing) => {
-    const { input, details } = failing;
-    const chaosUs = Number(input.settings["chaosUs"]);
-    const startUs = chaosEndUs(input.settings) - chaosUs;
-    const lastUs = Math.max(
-      0,
-      ...details.history.filter(({ timeUs }) => timeUs <= startUs + chaosUs).map(({ timeUs }) => timeUs),
-    );
-    const shorter = [lastUs - startUs, roundedDown(chaosUs / 2)].map((us) => Math.ceil(us / 1000) * 1000);
-    return shorter.filter((us) => us > 0 && us < chaosUs).map((us) => withSettings(input, { chaosUs: us }));
-  },
-);
-
-/**
- * Only the last half of what led to the failure, as if the run had begun there, and again the half of that: most of a
- * long run is over and forgotten by then, though no single piece of it can go without moving the rest.
- */
-const lately = replacing(
-  "time",
-  () => 1,
-  (failing) => {
-    const { input, details } = failing;
-    const called = calledIn(failing);
-    const chaosUs = Number(input.settings["chaosUs"]);
-    const startUs = chaosEndUs(input.settings) - chaosUs;
-    const lengthUs = Math.min(chaosUs, details.result.virtualUs - startUs);
-    const leftUs = Math.ceil(lengthUs / 2000) * 1000;
-    if (leftUs >= lengthUs || input.plan.faults.length + called.length <= HALVED_MIN) return [];
-    const fromUs = startUs + lengthUs - leftUs;
-    const kept = called.filter(({ calledUs }) => calledUs >= fromUs);
-    const workload = workloadOf(called, kept, undefined, fromUs - startUs);
-    const plan = planSince(input.plan, fromUs, startUs);
-    return [{ ...withSettings(input, { chaosUs: leftUs }), plan, workload }];
-  },
-);
-
-/** Fewer faults and operations than this are taken one by one. */
-const HALVED_MIN = 8;
-
 function simplerFaults(part: string, formsOf: (fault: Fault) => readonly Fault[]): Pass {
   return replacing(
     part,
@@ -224,7 +184,7 @@ const pairs = replacing(
 const PAIRED_MAX = 10;
 
 /**
- * Limits of the system at their least: fewer operations reach them. Where few are left nothing is won by it.
+ * Limits of the system at their least, or nearer to it: fewer operations reach them. Where few are left nothing is won by it.
  */
 function lowerLimits(least: LeastSettings): Pass {
   const names = Object.keys(least).filter((name) => !HELD_ELSEWHERE.has(name));
@@ -234,8 +194,10 @@ function lowerLimits(least: LeastSettings): Pass {
     (failing, place) => {
       const name = names[place]!; // place is below the count
       const { input } = failing;
-      const isNeeded = calledIn(failing).length > FEW && Number(input.settings[name]) > least[name]!;
-      return isNeeded ? [withSettings(input, { [name]: least[name]! })] : [];
+      const [now, lowest] = [Number(input.settings[name]), least[name]!];
+      if (calledIn(failing).length <= FEW || now <= lowest) return [];
+      const between = now > 2 * lowest && now < 16 * lowest ? [Math.ceil(now / 2), Math.floor((now * 3) / 4)] : [];
+      return [lowest, ...between].map((value) => withSettings(input, { [name]: value }));
     },
   );
 }
@@ -251,9 +213,10 @@ const COARSE_PIECES_MAX = 8;
 const SCHEDULES_OF_SINGLES = 800;
 const MANY = 24;
 
-/** Schedules for a step that takes half of everything away. Where one was easy, a hard one is not worth as many. */
+/** Schedules for a step that takes half of everything away. Of few parts half can hardly go, and where one step was easy, a hard one is not worth as many. */
 const MOST = 200;
-const halving: Patience = (_input, _from, needed) => (needed === null ? MOST : Math.min(MOST, 12 + 4 * needed));
+const halving: Patience = (_input, from, needed) =>
+  Math.min(MOST, needed === null ? 2 * partsOf(from) : 12 + 4 * needed);
 
 const thorough: Patience = (_, from) =>
   isSmall(from) ? MANY : Math.min(MOST, Math.max(MANY, Math.floor(SCHEDULES_OF_SINGLES / partsOf(from))));
@@ -278,7 +241,9 @@ const schedules = removing(
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
 );
 
-export function everyPass(least: LeastSettings): Pass {
+export function everyPass(scenario: Scenario): Pass {
+  const least = leastSettings(scenario);
+  const isLarge = (input: WholeInput): boolean => !isSmall(input);
   const hosts = [clients, mergedClients, fewerNodes(least)];
   const coarse = [faults, fewerOperations(COARSE_PIECES_MAX), fewerSorts("key"), fewerSorts("f"), ...hosts];
   const fine = [faults, fewerOperations(PIECES_MAX), ...hosts];
@@ -292,15 +257,23 @@ export function everyPass(least: LeastSettings): Pass {
     // Without any operation a run costs next to nothing, and many failures of a protocol need none.
     where(({ workload }) => workload.length > MOST, stubbornly(fewerOperations(0))),
     where(
-      (input) => !isSmall(input),
+      ({ workload }) => workload.length > PIECES_MAX,
+      inTurn([stubbornly(localDraws), stubbornly(aroundFailure, () => 2 * MANY)]),
+    ),
+    where(isLarge, bluntFault(scenario)),
+    where(
+      isLarge,
       stubbornly(localDraws, () => MOST),
     ),
     untilNothingChanges(inTurn([chaos, ...coarse, plainSettings])),
+    lowerLimits(least),
     inTurn(fine),
+    stubbornly(sooner),
     stubbornly(lately, halving),
     // Not with the settings: each of them would begin the costly round again.
     untilNothingChanges(inTurn(coarse.map((pass) => stubbornly(pass)))),
-    inTurn([chaos, plainSettings]),
+    where(isLarge, bluntFault(scenario)),
+    inTurn([sooner, chaos, plainSettings]),
     lowerLimits(least),
     untilNothingChanges(inTurn([...fine.map((pass) => stubbornly(pass)), pairs])),
     where(
@@ -311,12 +284,4 @@ export function everyPass(least: LeastSettings): Pass {
     schedules,
     singleMessages,
   ]);
-}
-
-function withSettings(input: WholeInput, settings: { readonly [name: string]: SettingValue }): WholeInput {
-  return { ...input, settings: { ...input.settings, ...settings } };
-}
-
-function withFaults(input: WholeInput, kept: WholeInput["plan"]["faults"]): WholeInput {
-  return { ...input, plan: { ...input.plan, faults: kept } };
 }

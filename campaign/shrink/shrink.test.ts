@@ -7,6 +7,7 @@ import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { makeRepro, Provenance, type Repro } from "../repro.ts";
 import { signaturesOf } from "../signature.ts";
 import { type Attempt, replacing, stubbornly } from "./attempts.ts";
+import { bluntFault } from "./blunt.ts";
 import { failingOf, sizeOf } from "./failing.ts";
 import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
 import { type Reproduced, reproduce } from "./recorded.ts";
@@ -26,7 +27,7 @@ async function shrunkOf(
 ): Promise<Shrunk> {
   const details = await detailsOf(execute, subject, input);
   const laboratory = localLaboratory(execute, subject, workers, interruptedAfter);
-  const limits = { pass: everyPass({}), ...(attemptsMax === undefined ? {} : { attemptsMax }) };
+  const limits = { pass: everyPass(subject), ...(attemptsMax === undefined ? {} : { attemptsMax }) };
   return shrink(laboratory, AS, failingOf(details)!, signaturesOf(details), limits);
 }
 
@@ -42,7 +43,7 @@ const writes = (checks: readonly Check[]): Scenario =>
   scenario({
     name: "writes",
     title: "t",
-    settings: { nodes: { kind: "choice", of: [2], about: "a" } },
+    settings: { nodes: { kind: "choice", of: [2, 1], about: "a" } },
     faults: { kinds: ["partition", "delay", "pause"], intensityPerMille: 9000 },
     node: () => () => {},
     client: () => ({ invoke: async ({ value }) => ({ type: "ok", value }) }),
@@ -51,7 +52,7 @@ const writes = (checks: readonly Check[]): Scenario =>
     checks,
   });
 
-const SEED = { seed: "1", settings: { hasFaults: true, chaosUs: 3_000_000 } };
+const SEED = { seed: "1", settings: { nodes: 2, hasFaults: true, chaosUs: 3_000_000 } };
 
 test("what is left is what the failure needs, and nothing else", async () => {
   const pair = writes([failsWhen("pair", (run) => wrote(run, 7) && wrote(run, 19))]);
@@ -61,6 +62,16 @@ test("what is left is what the failure needs, and nothing else", async () => {
   expect(record.after).toMatchObject({ faults: 0, operations: 2, clients: 1, nodes: 1 });
   expect(smallest.input.workload.map(({ value }) => value)).toEqual([7, 19]);
   expect(record.isComplete).toBe(true);
+});
+
+test("a plan gives way to one blunt fault, of a kind that the scenario draws", async () => {
+  const subject = writes([failsWhen("always", () => true)]);
+  const failing = failingOf(await detailsOf(execute, subject, SEED))!;
+  const plans = new Set<string>();
+  for (let attempt = bluntFault(subject)(failing, () => null); attempt !== null; attempt = attempt.next(null))
+    plans.add(attempt.input.plan.faults.map(({ kind }) => kind).join());
+  expect([...plans]).toEqual(["partition"]);
+  expect(bluntFault({ ...subject, plan: () => failing.input.plan })(failing, () => null)).toBeNull();
 });
 
 test("a failure that needs no fault and no operation leaves neither, and the search ends", async () => {

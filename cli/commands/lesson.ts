@@ -7,7 +7,6 @@ import { explain } from "../../campaign/explain/explain.ts";
 import { makeRepro, Provenance } from "../../campaign/repro.ts";
 import { failingOf } from "../../campaign/shrink/failing.ts";
 import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
-import { leastSettings } from "../../campaign/shrink/least.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
 import { signaturesOf } from "../../campaign/signature.ts";
@@ -58,7 +57,7 @@ export async function lessonCommand(args: { readonly color?: boolean | undefined
     const as = { scenario: ref };
     const signatures = signaturesOf(failing.details);
     const { smallest, record } = await shrink(laboratory, as, failing, signatures, {
-      pass: everyPass(leastSettings(scenario)),
+      pass: everyPass(scenario),
     });
     const document = { ...makeRepro(ref, smallest.details.result, new Provenance()), shrunk: record };
     writeWhole(shrunkFile, `${JSON.stringify(document, null, 1)}\n`);

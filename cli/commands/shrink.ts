@@ -5,7 +5,6 @@
 import * as path from "node:path";
 import { makeRepro, Provenance, soleOf } from "../../campaign/repro.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
-import { leastSettings } from "../../campaign/shrink/least.ts";
 import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { type Shrunk, shrink } from "../../campaign/shrink/shrink.ts";
@@ -56,7 +55,7 @@ export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
   try {
     const { found, as } = await reproduced(laboratory, opened);
     if (found.kind === "failing") {
-      const limits = { ...attempts, pass: everyPass(leastSettings(opened.entry.scenario)) };
+      const limits = { ...attempts, pass: everyPass(opened.entry.scenario) };
       const shrunk = await shrink(laboratory, as, found.failing, found.signatures, limits);
       const file = args.out ?? path.join(path.dirname(target), "shrunk.json");
       const document = write(file, opened, shrunk);

@@ -1,0 +1,96 @@
+/** Passes that take time out of a run: at its end, at its beginning, or all but the moments before its failure. */
+import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
+import { type Pass, replacing } from "./attempts.ts";
+import { calledIn, type Failing, failedUs, withFaults, withSettings, workloadOf } from "./failing.ts";
+import { planSince, roundedDown } from "./plans.ts";
+
+/** Less time is not worth an attempt. */
+const IDLE_US_MIN = 300_000;
+
+/** The chaos ends at the failure, right after the last operation, or earlier. */
+export const chaos: Pass = replacing(
+  "chaos",
+  () => 1,
+  (failing) => {
+    const { input, details } = failing;
+    const chaosUs = Number(input.settings["chaosUs"]);
+    const startUs = chaosEndUs(input.settings) - chaosUs;
+    const lastUs = Math.max(
+      0,
+      ...details.history.filter(({ timeUs }) => timeUs <= startUs + chaosUs).map(({ timeUs }) => timeUs),
+    );
+    const wrongUs = failedUs(failing);
+    const early = wrongUs + IDLE_US_MIN < lastUs ? [wrongUs - startUs] : [];
+    const shorter = [...early, lastUs - startUs, roundedDown(chaosUs / 2)].map((us) => Math.ceil(us / 1000) * 1000);
+    return shorter.filter((us) => us > 0 && us < chaosUs).map((us) => withSettings(input, { chaosUs: us }));
+  },
+);
+
+/**
+ * Only the last half of what led to the failure, as if the run had begun there, and again the half of that: most of a
+ * long run is over and forgotten by then, though no single piece of it can go without moving the rest.
+ */
+export const lately: Pass = replacing(
+  "time",
+  () => 1,
+  (failing) => {
+    const { input, details } = failing;
+    const called = calledIn(failing);
+    const chaosUs = Number(input.settings["chaosUs"]);
+    const startUs = chaosEndUs(input.settings) - chaosUs;
+    const lengthUs = Math.min(chaosUs, details.result.virtualUs - startUs);
+    const leftUs = Math.ceil(lengthUs / 2000) * 1000;
+    if (leftUs >= lengthUs || input.plan.faults.length + called.length <= HALVED_MIN) return [];
+    return [withoutBeginning(failing, lengthUs - leftUs, leftUs)];
+  },
+);
+
+/** Without the time in which nothing is asked and nothing strikes yet: every later attempt would pay for it. */
+export const sooner: Pass = replacing(
+  "time",
+  () => 1,
+  (failing) => {
+    const { settings, plan } = failing.input;
+    const chaosUs = Number(settings["chaosUs"]);
+    const struckUs = plan.faults.map(({ struck, atUs }) => struck?.timeUs ?? atUs ?? 0);
+    const firstUs = Math.min(calledIn(failing)[0]?.calledUs ?? Number.POSITIVE_INFINITY, ...struckUs);
+    const goneUs = firstUs - (chaosEndUs(settings) - chaosUs);
+    return goneUs < IDLE_US_MIN || goneUs >= chaosUs ? [] : [withoutBeginning(failing, goneUs, chaosUs - goneUs)];
+  },
+);
+
+/** As if the chaos phase had begun `goneUs` later, and lasted for `chaosUs` from there. */
+function withoutBeginning(failing: Failing, goneUs: number, chaosUs: number): WholeInput {
+  const { input } = failing;
+  const called = calledIn(failing);
+  const startUs = chaosEndUs(input.settings) - Number(input.settings["chaosUs"]);
+  const kept = called.filter(({ calledUs }) => calledUs >= startUs + goneUs && calledUs <= startUs + goneUs + chaosUs);
+  const workload = workloadOf(called, kept, undefined, goneUs);
+  return { ...withSettings(input, { chaosUs }), plan: planSince(input.plan, startUs + goneUs, startUs), workload };
+}
+
+/** Fewer faults and operations than this are taken one by one. */
+const HALVED_MIN = 8;
+
+/** Of what came before the failure. */
+const WINDOWS_US: readonly number[] = [700_000, 1_600_000];
+
+/**
+ * A rare failure has to be found again under draws that removals do not move. It is looked for where it is likeliest and runs
+ * are cheapest: in what was asked shortly before it, without faults and then with those of that time.
+ */
+export const aroundFailure: Pass = replacing(
+  "time",
+  () => 1,
+  (failing) => {
+    const { settings } = failing.input;
+    if (settings["isSliced"] === true) return [];
+    const chaosUs = Number(settings["chaosUs"]);
+    const untilUs = Math.min(chaosUs, failedUs(failing) - (chaosEndUs(settings) - chaosUs));
+    return WINDOWS_US.flatMap((windowUs) => {
+      const window = withoutBeginning(failing, Math.max(0, untilUs - windowUs), Math.min(chaosUs, windowUs));
+      const sliced = withSettings({ ...window, reseeds: [] }, { isSliced: true });
+      return [withFaults(sliced, []), sliced];
+    });
+  },
+);
