@@ -41,7 +41,7 @@ export async function buildOf(entry) {
   const folder = path.join(placeOf(root), STARTED.includes(name) ? "tool" : name.replace(/\W+/g, "-"));
   try {
     const outputs = readKept(folder, root) ?? (await build(folder, root, names));
-    for (const each of names) built.set(urlOf(root, each), urlOf(outputs, each.replace(/ts$/, "js")));
+    for (const each of names) built.set(urlOf(root, each), urlOf(outputs, each.replace(/\.m?[jt]s$/, ".js")));
     return built.get(urlOf(root, name)) ?? null;
   } catch {
     // tsx reports what is wrong with a source.
