@@ -1,6 +1,7 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
 import * as vm from "node:vm";
+import { finishEarlierBoots } from "../runtime/event-hooks.ts";
 import type { Host } from "../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
 import type { Bundle } from "./bundle/bundle.ts";
@@ -17,6 +18,7 @@ import { systemCallsOf } from "../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
+import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
 import { makeProcess } from "./process.ts";
 import { scrutinize } from "./scrutiny.ts";
@@ -45,6 +47,7 @@ function compile(bundle: Bundle): Code {
 
 /** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
 export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
+  finishEarlierBoots();
   const internals = findInternals();
   const boot = makeBoot(host, options, internals, bundle);
   host.identify(bundle.name, bundle.hash);
@@ -52,7 +55,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   systemCallsOf(host.disk).install(foldersOf(process.cwd()));
   const timers = makeTimers(boot);
   const globals = makeGlobals(process);
-  const modules: { [id: string]: unknown } = { process, console: globals["console"] };
+  const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
   const library = new Library({
     internals,
     hostName: host.name,

@@ -6,11 +6,13 @@
  * turn must find the real globals, so the host has them only from its first callback on (`resumeEvent`).
  */
 import type { HostGlobals } from "../sim/engine.ts";
-import { current, setCurrent } from "./guards/kit.ts";
+import { current, runAs, setCurrent } from "./guards/kit.ts";
 
 export type EventHooks = {
   /** Called when the queues are empty after an event of the host, with the real globals. */
   readonly afterEvent: (() => void)[];
+  /** Called once the boot is over, with the real globals: when its host boots again, or the run ends. */
+  readonly afterBoot: (() => void)[];
   readonly afterRun: (() => void)[];
   needsTurn: boolean;
 };
@@ -35,9 +37,20 @@ export function startRun(wanted: Scrutiny): void {
 
 /** The hooks of the boot whose event runs now. */
 export function eventHooks(): EventHooks {
-  const found = hooks.get(current()) ?? { afterEvent: [], afterRun: [], needsTurn: false };
+  const found = hooks.get(current()) ?? { afterEvent: [], afterBoot: [], afterRun: [], needsTurn: false };
   hooks.set(current(), found);
   return found;
+}
+
+/** Forgets the earlier boots of the host whose event runs now. What they left for the end of the run still waits. */
+export function finishEarlierBoots(): void {
+  const { hostName, incarnation } = current()!;
+  for (const [owner, { afterBoot, afterRun }] of hooks) {
+    if (owner?.hostName !== hostName || owner.incarnation >= incarnation) continue;
+    hooks.delete(owner);
+    for (const hook of afterRun) eventHooks().afterRun.push(hook);
+    for (const hook of afterBoot) runAs(null, hook);
+  }
 }
 
 /** Called first by every callback that a native immediate may make. */
@@ -66,5 +79,5 @@ export function finishEvent(goOn: () => void): boolean {
 export function finishRun(): void {
   const all = [...hooks.values()];
   hooks.clear();
-  for (const { afterRun } of all) for (const hook of afterRun) hook();
+  for (const { afterBoot, afterRun } of all) for (const hook of [...afterBoot, ...afterRun]) runAs(null, hook);
 }

@@ -2,11 +2,17 @@
  * When requests began, in virtual time. Node keeps this in native code, by the real clock: a server would end requests
  * that took long to simulate.
  */
+import { eventHooks } from "../../runtime/event-hooks.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
 type Callback = (this: object, ...args: unknown[]) => unknown;
-type Native = { initialize(...args: unknown[]): void; remove(): void; [event: number]: Callback | undefined };
+type Native = {
+  initialize(...args: unknown[]): void;
+  remove(): void;
+  close(): void;
+  [event: number]: Callback | undefined;
+};
 type Events = {
   readonly kOnMessageBegin: number;
   readonly kOnHeadersComplete: number;
@@ -20,6 +26,11 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
   const RealParser = real["HTTPParser"] as new () => Native;
   const { kOnMessageBegin, kOnHeadersComplete, kOnMessageComplete } = real["HTTPParser"] as Events;
   const nowMs = (): number => host.clock.monotonicUs() / 1000;
+  // Native code holds a parser until it is closed, also one in the library's pool, and the parser holds the whole boot.
+  const open = new Set<Native>();
+  eventHooks().afterBoot.push(() => {
+    for (const parser of open) parser.close();
+  });
 
   class ConnectionsList {
     readonly #connections: Map<object, Progress> = new Map();
@@ -68,6 +79,7 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
 
     constructor() {
       super();
+      open.add(this);
       this[kOnMessageBegin] = () => void Object.assign(this.#progress, begun());
       this.#follow(kOnHeadersComplete, { hasHeaders: true });
       this.#follow(kOnMessageComplete, { sinceMs: null });
@@ -77,6 +89,10 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
       super.initialize(...args.slice(0, 4));
       this.#list = (args[4] as ConnectionsList | undefined) ?? null;
       if (this.#list !== null) this.#progress = this.#list.add(this);
+    }
+
+    override close(): void {
+      if (open.delete(this)) super.close();
     }
 
     override remove(): void {

@@ -7,11 +7,13 @@ import { eventHooks, resumeEvent } from "../../runtime/event-hooks.ts";
 import { current } from "../../runtime/guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
+import { remains } from "./http2-remains.ts";
 
 type Callback = (this: unknown, ...args: unknown[]) => unknown;
 type NativeSession = {
   ping(payload: Uint8Array, callback: Callback): boolean;
   settings(callback: Callback): boolean;
+  destroy(...args: unknown[]): void;
 };
 
 /** The binding has one set of callbacks for the process, and each boot its own copy of the library. */
@@ -30,6 +32,18 @@ const resuming = (callback: Callback): Callback =>
     resumeEvent();
     return current() === null ? 0 : callback.apply(this, args);
   };
+
+/** A callback that native code calls once, and that does not hold the boot beyond its end. */
+function releasable(request: { callback?: Callback }): Callback {
+  remains().requests.add(request);
+  return (...args) => {
+    if (request.callback === undefined) return;
+    resumeEvent();
+    if (current() === null) return;
+    remains().requests.delete(request);
+    request.callback(...args);
+  };
+}
 
 /** A native class whose named callbacks are made `resuming` when the library sets them. */
 function withResuming(Real: new () => object, names: readonly string[]): new () => object {
@@ -50,17 +64,24 @@ export function makeHttp2({ host, internals }: Boot): { readonly [name: string]:
   /** Native code measures round trips by the real clock. */
   const timed = (callback: Callback): Callback => {
     const startUs = host.clock.monotonicUs();
-    return resuming((isAcknowledged, _realMs, ...rest) =>
-      callback(isAcknowledged, (host.clock.monotonicUs() - startUs) / 1000, ...rest),
-    );
+    return releasable({
+      callback: (isAcknowledged, _realMs, ...rest) =>
+        callback(isAcknowledged, (host.clock.monotonicUs() - startUs) / 1000, ...rest),
+    });
   };
   const RealSession = real["Http2Session"] as new (...args: unknown[]) => NativeSession;
   class Http2Session extends RealSession {
     constructor(...args: unknown[]) {
       super(...args);
       eventHooks().needsTurn = true;
+      remains().sessions.add(this);
       callbacksOf.set(current()!, callbacks);
       real["setCallbackFunctions"](...callbacks.map((_, i) => routerOf(i)));
+    }
+
+    override destroy(...args: unknown[]): void {
+      remains().sessions.delete(this);
+      super.destroy(...args);
     }
 
     /** The default payload would be the real time. */
@@ -86,8 +107,17 @@ export function adaptForHttp2(id: string, exports: Internal): object {
   // The writes of a destroyed stream are cancelled from a native immediate.
   const adapted =
     (write: Callback): Callback =>
-    (...args) =>
-      write(...args.with(-1, resuming(args.at(-1) as Callback)));
+    (...args) => {
+      const { requests } = remains();
+      let request: Internal = {};
+      const done: Callback = (...results) => {
+        requests.delete(request);
+        return (args.at(-1) as Callback)(...results);
+      };
+      request = write(...args.with(-1, resuming(done))) as Internal;
+      if (request?.["async"] === true) requests.add(request);
+      return request;
+    };
   return {
     ...exports,
     writeGeneric: adapted(exports["writeGeneric"]),
