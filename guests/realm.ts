@@ -27,7 +27,7 @@ import { watchStart } from "./start.ts";
 /** Free variables of the guest's code that are not those of the process it runs in. */
 const GLOBALS = `process console globalThis global setTimeout clearTimeout setInterval clearInterval setImmediate
   clearImmediate fetch performance WebAssembly WeakRef FinalizationRegistry`.split(/\s+/);
-const PARAMETERS = ["exports", "require", "module", "__filename", "__dirname", "__import", ...GLOBALS];
+const PARAMETERS = ["exports", "require", "module", "__filename", "__dirname", ...GLOBALS];
 
 const USE_TCP = "let the program listen on a port.";
 
@@ -95,10 +95,11 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
     builtinModules: nodeModule.builtinModules,
     isBuiltin: nodeModule.isBuiltin,
   });
-  const module: { exports: Internal } = { exports: {} };
+  const module = { exports: {} as Internal, filename: bundle.name };
   const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
-  const load = async (specifier: string): Promise<unknown> => namespaceOf(library.require(specifier));
-  const values = [module.exports, require, module, bundle.name, folder, load, ...GLOBALS.map((name) => globals[name])];
+  // A client is loaded as a library is: what it does only as a command must not run.
+  if (role === "service") Object.assign(require, { main: module });
+  const values = [module.exports, require, module, bundle.name, folder, ...GLOBALS.map((name) => globals[name])];
   if (role === "service") watchStart(boot, process);
   try {
     compile(bundle).call(module.exports, ...values);
@@ -106,9 +107,4 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
     if (!(error instanceof GuestExit)) throw error;
   }
   return module.exports;
-}
-
-/** What `import()` of a module of Node resolves to. */
-function namespaceOf(module: Internal): Internal {
-  return { ...module, default: module };
 }

@@ -29,6 +29,8 @@ async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
     platform: "node",
     format,
     target: "node20",
+    // What stays of import() becomes a call of the guest's own require.
+    supported: { "dynamic-import": false },
     // Nothing is written: the map names its sources relative to this.
     outfile: path.join(path.dirname(entry), "bundle.js"),
     write: false,
@@ -47,7 +49,8 @@ async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
       imports.filter(({ external }) => external).map((each) => [files[i]!, each.path] as const),
     )
     .filter((each) => !isInstalled(each));
-  return { text: text!, map: map!, files, absent };
+  // The text becomes the body of a function, where the line of the interpreter is a syntax error.
+  return { text: text!.replace(/^#!.*/, ""), map: map!, files, absent };
 }
 
 function linesOf({ text, map, files }: Built, entry: string, linesBefore: number, root: string): LineTable {
@@ -80,9 +83,7 @@ async function make(entry: string): Promise<BundleRecord> {
   const text = linesBefore === 0 ? built.text : asFunction(built.text);
   const root = commonFolder(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
-  const code = placeIn(text, root)
-    // What is left of these are modules of Node and names that are made at run time. A method may be named so, too.
-    .replace(/(?<![.\w$])import\((?!(?:[^()\n]|\([^()\n]*\))*\) \{$)/gm, "__import(");
+  const code = placeIn(text, root);
   return { name: guestPath(root, entry), root, code, inputs, absent, lines: linesOf(built, entry, linesBefore, root) };
 }
 

@@ -12,6 +12,9 @@ export const GUEST_ROOT = "/app";
 /** Stands in front of absolute paths until all files are known. */
 const MARK = "seedbed-place:";
 
+/** Counts only while nothing but comments stands before it. */
+const USE_STRICT = /^(?:\s|\/\/.*\r?\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*["']use strict["']/;
+
 const LOADERS: { readonly [extension: string]: Loader } = {
   ".ts": "ts",
   ".mts": "ts",
@@ -41,7 +44,8 @@ export const keepPlaces: Plugin = {
         .replace(/\bimport\.meta\.dirname\b/g, folder)
         .replace(/\bimport\.meta\.filename\b/g, name);
       const names = isModule || isDeclared ? "" : `var __dirname = ${folder}, __filename = ${name};`;
-      return { contents: `${names}${placed}`, loader: LOADERS[path.extname(file)] ?? "js" };
+      const strict = USE_STRICT.test(placed) ? '"use strict";' : "";
+      return { contents: `${strict}${names}${placed}`, loader: LOADERS[path.extname(file)] ?? "js" };
     });
   },
 };
