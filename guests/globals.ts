@@ -59,6 +59,14 @@ export function makeGlobals(process: GuestProcess): Internal {
   const define = (name: PropertyKey, value: unknown): void => {
     Object.defineProperty(globals, name, { value, configurable: true, writable: true });
   };
+  // An inherited setter would change the global of the process.
+  for (const name of Object.getOwnPropertyNames(globalThis))
+    if (Object.getOwnPropertyDescriptor(globalThis, name)!.set !== undefined)
+      Object.defineProperty(globals, name, {
+        configurable: true,
+        get: () => Reflect.get(globalThis, name),
+        set: (value) => define(name, value),
+      });
   define("process", process);
   define("globalThis", globals);
   define("global", globals);

@@ -18,3 +18,11 @@ function realLinesOf(name: string, ...argv: string[]): string[] {
 test("a command keeps its meaning in a bundle: #!, require.main, strict mode and its strings", async () => {
   expect(await linesOf("command.cjs")).toEqual(realLinesOf("command.cjs"));
 });
+
+test.each(["global", "undeclared", "setter", "polyfill", "defaults"])(
+  "%s: each run prints what Node prints",
+  async (habit) => {
+    const real = realLinesOf("habits.cjs", habit);
+    for (let i = 0; i < 2; i++) expect(await linesOf("habits.cjs", { argv: [habit] })).toEqual(real);
+  },
+);

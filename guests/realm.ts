@@ -1,6 +1,5 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
-import * as vm from "node:vm";
 import { finishEarlierBoots } from "../runtime/event-hooks.ts";
 import type { Host } from "../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
@@ -21,29 +20,12 @@ import { type Internal, internals as findInternals } from "./internals.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
 import { makeProcess } from "./process.ts";
+import { codeIn } from "./scope.ts";
 import { scrutinize } from "./scrutiny.ts";
+import { share, shareBuiltIns } from "./shared.ts";
 import { watchStart } from "./start.ts";
 
-/** Free variables of the guest's code that are not those of the process it runs in. */
-const GLOBALS = `process console globalThis global setTimeout clearTimeout setInterval clearInterval setImmediate
-  clearImmediate fetch performance WebAssembly WeakRef FinalizationRegistry`.split(/\s+/);
-const PARAMETERS = ["exports", "require", "module", "__filename", "__dirname", ...GLOBALS];
-
 const USE_TCP = "let the program listen on a port.";
-
-type Code = (this: unknown, ...values: unknown[]) => unknown;
-
-const compiled = new WeakMap<Bundle, Code>();
-
-function compile(bundle: Bundle): Code {
-  let found = compiled.get(bundle);
-  if (found === undefined) {
-    const text = `(function (${PARAMETERS.join(", ")}) { return (function () {${bundle.code}\n}).call(exports); })`;
-    found = new vm.Script(text, { filename: bundle.name }).runInThisContext() as Code;
-    compiled.set(bundle, found);
-  }
-  return found;
-}
 
 /** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
 export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
@@ -53,13 +35,15 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   host.identify(bundle.name, bundle.hash);
   const process = makeProcess(boot, bundle.name);
   systemCallsOf(host.disk).install(foldersOf(process.cwd()));
+  shareBuiltIns();
+  scrutinize(host);
   const timers = makeTimers(boot);
   const globals = makeGlobals(process);
   const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
   const library = new Library({
     internals,
     hostName: host.name,
-    onShare: scrutinize(host),
+    onShare: share,
     process,
     globals,
     modules,
@@ -99,10 +83,9 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
   // A client is loaded as a library is: what it does only as a command must not run.
   if (role === "service") Object.assign(require, { main: module });
-  const values = [module.exports, require, module, bundle.name, folder, ...GLOBALS.map((name) => globals[name])];
   if (role === "service") watchStart(boot, process);
   try {
-    compile(bundle).call(module.exports, ...values);
+    codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
   } catch (error) {
     if (!(error instanceof GuestExit)) throw error;
   }

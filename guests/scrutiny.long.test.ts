@@ -1,4 +1,3 @@
-import querystring from "node:querystring";
 import { afterEach, expect, test, vi } from "vitest";
 import type { NodeEngineOptions } from "../runtime/engine.ts";
 import { guest } from "./guest.ts";
@@ -13,7 +12,6 @@ function reach(action: string, engine: NodeEngineOptions = {}): Promise<Simulate
 
 afterEach(() => {
   Reflect.deleteProperty(globalThis, "undeclared");
-  for (const owner of [Map.prototype, querystring]) Reflect.deleteProperty(owner, "leaked");
 });
 
 test.each([

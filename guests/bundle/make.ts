@@ -9,9 +9,6 @@ import { type LineTable, makeLineTable } from "./lines.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
 import { GUEST_ROOT, keepPlaces, placeIn } from "./places.ts";
 
-/** Free variables that each guest has of its own. They are made when they are used first, so none is a parameter. */
-const LAZY = ["Response", "Request", "Headers", "FormData", "WebSocket", "EventSource"];
-
 type Built = {
   readonly text: string;
   readonly map: string;
@@ -40,7 +37,6 @@ async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
     logLevel: "silent",
     legalComments: "none",
     plugins: [keepPlaces],
-    define: Object.fromEntries(LAZY.map((name) => [name, `globalThis.${name}`])),
   });
   const files = Object.keys(metafile.inputs).map((file) => path.resolve(path.dirname(entry), file));
   const [map, text] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
