@@ -3,6 +3,7 @@
  * assigns to `globalThis` is gone after a restart and unseen by others.
  */
 import { Console } from "node:console";
+import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
 import type { Library } from "./library/library.ts";
 import type { GuestProcess } from "./process.ts";
@@ -77,6 +78,16 @@ export function makeGlobals(process: GuestProcess): Internal {
   define("WebAssembly", guestWebAssembly);
   // Its getter refuses any receiver but the real global object.
   define("crypto", crypto);
+  define("structuredClone", (value: unknown, options?: { transfer?: ArrayBuffer[] }) => {
+    const transfer = [...(options?.transfer ?? [])];
+    if (!transfer.every((each) => each instanceof ArrayBuffer))
+      throw new GuestError(
+        "A transfer of a stream or a signal",
+        "it goes through a real port: pass the object itself.",
+      );
+    // A proxy cannot be cloned.
+    return structuredClone(value === process.env ? { ...process.env } : value, { transfer });
+  });
   define("self", undefined);
   for (const name of HAS_WEB_SOCKET ? ABSENT : [...ABSENT, "WebSocket"]) define(name, undefined);
   // The connections of fetch: the process may have some of its own.

@@ -1,4 +1,5 @@
 /** The machine that every guest believes to run on: packages size pools and caches by these figures. */
+import { format } from "node:util";
 import { addressOf } from "./addresses.ts";
 import type { Internal } from "./internals.ts";
 
@@ -25,10 +26,21 @@ export function processFigures(): Internal {
 export function moduleFigures(id: string, real: Internal, hostName: string, process: NodeJS.Process): Internal | null {
   // These two would ask the process of the tool.
   if (id === "util" || id === "sys")
-    return { parseArgs: (config?: object) => real["parseArgs"]({ args: process.argv.slice(2), ...config }) };
+    return {
+      parseArgs: (config?: object) => real["parseArgs"]({ args: process.argv.slice(2), ...config }),
+      debuglog: makeDebuglog(process),
+      debug: makeDebuglog(process),
+    };
   if (id === "url") {
     const absolute = (file: string): string => (file.startsWith("/") ? file : `${process.cwd()}/${file}`);
     return { pathToFileURL: (file: string) => real["pathToFileURL"](absolute(file)) };
+  }
+  if (id === "worker_threads") {
+    const data = new Map<unknown, unknown>();
+    return {
+      getEnvironmentData: (key: unknown) => data.get(key),
+      setEnvironmentData: (key: unknown, value: unknown) => void data.set(key, value),
+    };
   }
   if (id === "v8") {
     const own = { total_heap_size: USAGE.heapTotal, used_heap_size: USAGE.heapUsed, heap_size_limit: MEMORY_BYTES / 2 };
@@ -37,7 +49,7 @@ export function moduleFigures(id: string, real: Internal, hostName: string, proc
       ...own,
       total_available_size: MEMORY_BYTES / 2 - USAGE.heapUsed,
     };
-    return { getHeapStatistics: () => ({ ...heap }), getHeapSpaceStatistics: () => [] };
+    return { getHeapStatistics: () => ({ ...heap }), getHeapSpaceStatistics: () => [], cachedDataVersionTag: () => 0 };
   }
   // No guest has a terminal, whatever the tool has.
   if (id === "tty") return { isatty: () => false };
@@ -55,5 +67,26 @@ export function moduleFigures(id: string, real: Internal, hostName: string, proc
     machine: () => "x86_64",
     userInfo: () => ({ uid: 0, gid: 0, username: "root", homedir: "/root", shell: "/bin/sh" }),
     networkInterfaces: () => ({ lo: card("127.0.0.1", true), eth0: card(addressOf(hostName), false) }),
+  };
+}
+
+/** util.debuglog, by the NODE_DEBUG of the guest. */
+function makeDebuglog({
+  env,
+  stderr,
+  pid,
+}: NodeJS.Process): (section: string, onFirstUse?: (log: object) => void) => object {
+  const sections = (env["NODE_DEBUG"] ?? "")
+    .replace(/[^\w*,]/g, "\\$&")
+    .replaceAll("*", ".*")
+    .replaceAll(",", "|");
+  return (section, onFirstUse) => {
+    const enabled = new RegExp(`^(?:${sections})$`, "i").test(section);
+    let uses = 0;
+    const log = (...args: unknown[]): void => {
+      if (uses++ === 0) onFirstUse?.(log);
+      if (enabled) stderr.write(`${section.toUpperCase()} ${pid}: ${format(...args)}\n`);
+    };
+    return Object.assign(log, { enabled });
   };
 }

@@ -3,12 +3,19 @@ import { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import { Readable, Writable } from "node:stream";
 import type { Boot } from "./boot.ts";
-import { GuestExit } from "./errors.ts";
+import { GuestExit, refusing } from "./errors.ts";
 import { canonical } from "./files/paths.ts";
 import { processFigures } from "./machine.ts";
 
 /** How often a program that stops is asked whether it still waits for something. */
 const IDLE_US = 10_000;
+
+const REFUSED_FINALIZATION = Object.fromEntries(
+  ["register", "registerBeforeExit", "unregister"].map((name) => [
+    name,
+    refusing(`process.finalization.${name}`, 'it waits for the end of the tool: use process.on("exit").'),
+  ]),
+);
 
 export type GuestProcess = NodeJS.Process;
 
@@ -17,16 +24,22 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const { host, options } = boot;
   const events = new EventEmitter();
   let cwd = options.cwd ?? "/app";
+  let isExiting = false;
   const exit = (code?: number): never => {
     const status = Number(code ?? guest.exitCode ?? 0);
     guest.exitCode = status;
-    events.emit("exit", status);
+    // A listener may call process.exit again.
+    if (!isExiting) {
+      isExiting = true;
+      events.emit("exit", status);
+    }
     host.exit(`process.exit(${status})`);
     throw new GuestExit(status);
   };
   const own = {
-    env: { NODE_ENV: "production", HOSTNAME: host.name, ...options.env } as { [name: string]: string | undefined },
+    env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: host.name, ...options.env }),
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
+    pid: process.pid,
     argv0: "node",
     execArgv: [],
     execPath: "/usr/bin/node",
@@ -53,12 +66,22 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       name === "constants" ? boot.internals.internalBinding(name) : Reflect.get(process, "binding")(name),
     // A runner has a parent and a main module; a guest has neither.
     ...{ send: undefined, disconnect: undefined, channel: undefined, connected: undefined, mainModule: undefined },
+    // Those of the tool depend on how it was started and on what has run in it.
+    ...{ moduleLoadList: [], _preload_modules: [], _events: Reflect.get(events, "_events") },
+    ...{ versions: { ...process.versions }, release: { ...process.release } },
+    finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
     ...processFigures(),
   };
+  const chaining =
+    (name: string) =>
+    (...args: unknown[]): unknown => {
+      const result: unknown = Reflect.apply(events[name as "on"], events, args);
+      return result === events ? guest : result;
+    };
   const methods = Object.fromEntries(
     Object.getOwnPropertyNames(EventEmitter.prototype)
       .filter((name) => name !== "constructor" && typeof events[name as "on"] === "function")
-      .map((name) => [name, events[name as "on"].bind(events)]),
+      .map((name) => [name, chaining(name)]),
   );
   const guest: GuestProcess = Object.create(process, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
   host.onStop(() => {
@@ -73,6 +96,12 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     return false;
   });
   return guest;
+}
+
+/** As in Node, whatever is assigned becomes a string. */
+function makeEnvironment(variables: object): NodeJS.ProcessEnv {
+  const set = (target: object, name: string | symbol, value: unknown): boolean => Reflect.set(target, name, `${value}`);
+  return Object.assign(new Proxy({}, { set }), variables) as NodeJS.ProcessEnv;
 }
 
 /** A signal that the program sends to itself: its listeners hear it later, and without any it ends at once. */

@@ -19,10 +19,23 @@ test("a command keeps its meaning in a bundle: #!, require.main, strict mode and
   expect(await linesOf("command.cjs")).toEqual(realLinesOf("command.cjs"));
 });
 
-test.each(["global", "undeclared", "setter", "polyfill", "defaults"])(
+test.each(["global", "undeclared", "setter", "polyfill", "defaults", "process", "exit", "data"])(
   "%s: each run prints what Node prints",
   async (habit) => {
     const real = realLinesOf("habits.cjs", habit);
     for (let i = 0; i < 2; i++) expect(await linesOf("habits.cjs", { argv: [habit] })).toEqual(real);
   },
 );
+
+test.each(["transfer", "watch"])("%s does not reach the real event loop", async (habit) => {
+  expect(await linesOf("habits.cjs", { argv: [habit] })).toEqual([
+    expect.stringContaining("cannot run in a simulation"),
+  ]);
+});
+
+test("util.debuglog follows the environment of the guest", async () => {
+  expect(await linesOf("habits.cjs", { argv: ["debug"], env: { NODE_DEBUG: "a,mi*" } })).toEqual([
+    "MINE 1001: hello",
+    "2",
+  ]);
+});

@@ -77,6 +77,11 @@ export class Library {
     this.#loaded.set(id, module);
     this.#evaluate(id, module);
     Object.defineProperties(module.exports, Object.getOwnPropertyDescriptors(refusedMembers(id, module.exports)));
+    // `fs.promises` comes from here without passing node:fs/promises.
+    if (id === "internal/fs/promises") {
+      const { exports } = module.exports as Internal;
+      Object.assign(exports, refusedMembers("fs/promises", exports));
+    }
     module.exports = adaptForHttp2(id, module.exports);
     return module.exports;
   }
