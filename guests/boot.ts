@@ -3,6 +3,7 @@ import type { Host } from "../sim/host.ts";
 import type { Bundle } from "./bundle/bundle.ts";
 import { withOwnLines } from "./bundle/lines.ts";
 import type { Internals } from "./internals.ts";
+import type { MachineOptions } from "./machine.ts";
 
 export type GuestOptions = {
   /** Environment variables. NODE_ENV is "production" unless given; nothing of the real environment is seen. */
@@ -23,6 +24,8 @@ export type GuestOptions = {
    * must not end as soon as it has started; later it may, since a supervisor boots it again.
    */
   readonly mustRun?: boolean;
+  /** What the program learns of its machine. */
+  readonly machine?: MachineOptions;
 };
 
 export type Boot = {

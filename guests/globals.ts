@@ -6,6 +6,7 @@ import { Console } from "node:console";
 import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
 import type { Library } from "./library/library.ts";
+import type { MachineOptions } from "./machine.ts";
 import type { GuestProcess } from "./process.ts";
 import { guestWebAssembly } from "./wasm.ts";
 
@@ -54,8 +55,19 @@ function makePerformance(): object {
   return own;
 }
 
+function makeNavigator(real: Internal, cpus: number): object {
+  const own = Object.create(Object.getPrototypeOf(real));
+  // Its getters refuse any receiver but the real one.
+  for (const name in real)
+    Object.defineProperty(own, name, {
+      configurable: true,
+      get: () => (name === "hardwareConcurrency" ? cpus : real[name]),
+    });
+  return own;
+}
+
 /** What Node's library needs before it can be loaded; `completeGlobals` adds what is made of it. */
-export function makeGlobals(process: GuestProcess): Internal {
+export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions): Internal {
   const globals: Internal = Object.create(globalThis);
   const define = (name: PropertyKey, value: unknown): void => {
     Object.defineProperty(globals, name, { value, configurable: true, writable: true });
@@ -88,6 +100,7 @@ export function makeGlobals(process: GuestProcess): Internal {
     // A proxy cannot be cloned.
     return structuredClone(value === process.env ? { ...process.env } : value, { transfer });
   });
+  if ("navigator" in globalThis) define("navigator", makeNavigator(globals["navigator"], cpus));
   define("self", undefined);
   for (const name of HAS_WEB_SOCKET ? ABSENT : [...ABSENT, "WebSocket"]) define(name, undefined);
   // The connections of fetch: the process may have some of its own.

@@ -4,6 +4,7 @@ import type { Host, Program } from "../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
 import { bundleOf } from "./bundle/bundle.ts";
 import { entryOf } from "./entry.ts";
+import { requireOptions } from "./options.ts";
 import { bootGuest } from "./realm.ts";
 
 /**
@@ -11,6 +12,7 @@ import { bootGuest } from "./realm.ts";
  * relative path belongs to the file that calls. Throws UsageError when there is no such file, or it cannot be bundled.
  */
 export function guest(entry: string | URL, options: GuestOptions = {}): Program {
+  requireOptions(options);
   const bundle = bundleOf(typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry));
   return (host) => void bootGuest(host, bundle, options, "service");
 }
@@ -26,6 +28,7 @@ export function guestClient(
   entry: string | URL,
   options: GuestOptions = {},
 ): (host: Host) => { readonly invoke: Invoke } {
+  requireOptions(options);
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
   return (host) => {
     const exported = bootGuest(host, bundleOf(file), options, "client");

@@ -1,29 +1,48 @@
-/** The machine that every guest believes to run on: packages size pools and caches by these figures. */
+/** The machine that a guest believes to run on: packages size pools and caches by these figures. */
 import { format } from "node:util";
 import { addressOf } from "./addresses.ts";
 import type { Internal } from "./internals.ts";
+
+/** Figures that the program reads. They limit nothing: a host has one thread, and its memory is not counted. */
+export type MachineOptions = {
+  /** Default: 1. */
+  readonly cpus?: number;
+  /** Default: 4 GiB. */
+  readonly memoryBytes?: number;
+  /** Default: the name of the host. It resolves on this host; others need it in their `dns`. */
+  readonly hostname?: string;
+  /** The same at every boot, as in a container. Default: 1001 at the first boot, 1002 at the second. */
+  readonly pid?: number;
+};
 
 const MEMORY_BYTES = 4 * 1024 * 1024 * 1024;
 const USAGE = { rss: 50_000_000, heapTotal: 20_000_000, heapUsed: 10_000_000, external: 1_000_000, arrayBuffers: 0 };
 
 const zeros = (real: object): object => Object.fromEntries(Object.keys(real).map((name) => [name, 0]));
 
+/** The functions of node:os also convert to their answers. */
+const answering = (value: unknown): object => Object.assign(() => value, { [Symbol.toPrimitive]: () => value });
+
 /** Members of `process`. */
-export function processFigures(): Internal {
+export function processFigures({ memoryBytes = MEMORY_BYTES, pid = process.pid }: MachineOptions): Internal {
   return {
+    pid,
     ...Object.fromEntries(
       ["getuid", "geteuid", "getgid", "getegid", "constrainedMemory"].map((name) => [name, () => 0]),
     ),
     getgroups: () => [0],
     umask: () => 0o022,
     memoryUsage: Object.assign(() => ({ ...USAGE }), { rss: () => USAGE.rss }),
-    availableMemory: () => MEMORY_BYTES - USAGE.rss,
+    availableMemory: () => memoryBytes - USAGE.rss,
     cpuUsage: () => ({ user: 0, system: 0 }),
   };
 }
 
+type Identity = { readonly hostName: string; readonly process: NodeJS.Process; readonly machine: MachineOptions };
+
 /** The members of a module that answer for this machine; null where it has none. Called with the real globals. */
-export function moduleFigures(id: string, real: Internal, hostName: string, process: NodeJS.Process): Internal | null {
+export function moduleFigures(id: string, real: Internal, { hostName, process, machine }: Identity): Internal | null {
+  const { cpus = 1, memoryBytes = MEMORY_BYTES, hostname = hostName } = machine;
   // These two would ask the process of the tool.
   if (id === "util" || id === "sys")
     return {
@@ -43,11 +62,15 @@ export function moduleFigures(id: string, real: Internal, hostName: string, proc
     };
   }
   if (id === "v8") {
-    const own = { total_heap_size: USAGE.heapTotal, used_heap_size: USAGE.heapUsed, heap_size_limit: MEMORY_BYTES / 2 };
+    const own = {
+      total_heap_size: USAGE.heapTotal,
+      used_heap_size: USAGE.heapUsed,
+      heap_size_limit: Math.floor(memoryBytes / 2),
+    };
     const heap = {
       ...zeros(real["getHeapStatistics"]()),
       ...own,
-      total_available_size: MEMORY_BYTES / 2 - USAGE.heapUsed,
+      total_available_size: Math.floor(memoryBytes / 2) - USAGE.heapUsed,
     };
     return { getHeapStatistics: () => ({ ...heap }), getHeapSpaceStatistics: () => [], cachedDataVersionTag: () => 0 };
   }
@@ -58,8 +81,11 @@ export function moduleFigures(id: string, real: Internal, hostName: string, proc
     { address, netmask: "255.0.0.0", family: "IPv4", mac: "00:00:00:00:00:00", internal, cidr: `${address}/8` },
   ];
   return {
-    totalmem: () => MEMORY_BYTES,
-    freemem: () => MEMORY_BYTES - USAGE.rss,
+    cpus: () => Array.from({ length: cpus }, () => real["cpus"]()[0]),
+    availableParallelism: answering(cpus),
+    hostname: answering(hostname),
+    totalmem: answering(memoryBytes),
+    freemem: () => memoryBytes - USAGE.rss,
     homedir: () => "/root",
     tmpdir: () => "/tmp",
     release: () => "6.1.0",

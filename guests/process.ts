@@ -37,9 +37,8 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     throw new GuestExit(status);
   };
   const own = {
-    env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: host.name, ...options.env }),
+    env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: options.machine?.hostname ?? host.name, ...options.env }),
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
-    pid: process.pid,
     argv0: "node",
     execArgv: [],
     execPath: "/usr/bin/node",
@@ -70,7 +69,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     ...{ moduleLoadList: [], _preload_modules: [], _events: Reflect.get(events, "_events") },
     ...{ versions: { ...process.versions }, release: { ...process.release } },
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
-    ...processFigures(),
+    ...processFigures(options.machine ?? {}),
   };
   const chaining =
     (name: string) =>

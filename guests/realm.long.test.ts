@@ -39,3 +39,24 @@ test("util.debuglog follows the environment of the guest", async () => {
     "2",
   ]);
 });
+
+test("the program reads the figures that the scenario gives its machine", async () => {
+  const machine = { cpus: 8, memoryBytes: 1e9, hostname: "web-1", pid: 7 };
+  const [line] = await linesOf("habits.cjs", { argv: ["machine"], machine });
+  expect(JSON.parse(line!)).toEqual({
+    cpus: [8, 8, 8],
+    memory: [1e9, 5e8],
+    name: ["web-1", "web-1", "10.14.0.1"],
+    pid: 7,
+  });
+});
+
+test.each([
+  [{ args: [] }, 'A guest has no option "args"'],
+  [{ machine: { locale: "de" } }, 'has no option "locale"'],
+  [{ machine: { cpus: 0 } }, "machine.cpus must be an integer from 1 to 1024, and is 0."],
+  [{ machine: { hostname: "" } }, "machine.hostname must be"],
+  [{ env: { TZ: "Asia/Tokyo" } }, "TZ=Asia/Tokyo would have no effect"],
+])("the options %j are refused", (options, message) => {
+  expect(() => guest("./fixtures/habits.cjs", options as GuestOptions)).toThrow(message);
+});

@@ -31,18 +31,21 @@ const USE_TCP = "let the program listen on a port.";
 export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
   finishEarlierBoots();
   const internals = findInternals();
-  const boot = makeBoot(host, options, internals, bundle);
+  const { machine = {} } = options;
+  const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
+  const boot = makeBoot(host, { ...options, dns }, internals, bundle);
   host.identify(bundle.name, bundle.hash);
   const process = makeProcess(boot, bundle.name);
   systemCallsOf(host.disk).install(foldersOf(process.cwd()));
   shareBuiltIns();
   scrutinize(host);
   const timers = makeTimers(boot);
-  const globals = makeGlobals(process);
+  const globals = makeGlobals(process, machine);
   const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
   const library = new Library({
     internals,
     hostName: host.name,
+    machine,
     onShare: share,
     process,
     globals,

@@ -7,7 +7,7 @@ import { isBuiltin } from "node:module";
 import { runAs } from "../../runtime/guards.ts";
 import { adaptForHttp2 } from "../bindings/http2.ts";
 import type { Internal, Internals } from "../internals.ts";
-import { moduleFigures } from "../machine.ts";
+import { type MachineOptions, moduleFigures } from "../machine.ts";
 import { refusedMembers, refusedModule } from "./refused.ts";
 
 /** Modules that reach time, chance or the outside, or keep state that a restart must lose. */
@@ -45,6 +45,7 @@ function compile(id: string, { natives }: Internals): ModuleFunction {
 export type LibraryParts = {
   readonly internals: Internals;
   readonly hostName: string;
+  readonly machine: MachineOptions;
   /** Hears of each public module that this boot shares with all others. */
   readonly onShare: (id: string, module: object) => void;
   readonly process: NodeJS.Process;
@@ -102,11 +103,11 @@ export class Library {
 
   /** The process's module, or a copy in which some members are refused or fixed. */
   #adapt(id: string): Internal {
-    const { internals, hostName, onShare, process } = this.#parts;
+    const { internals, onShare } = this.#parts;
     const real = internals.requireBuiltin(id);
     const own = Object.getOwnPropertyDescriptors({
       ...refusedMembers(id, real),
-      ...moduleFigures(id, real, hostName, process),
+      ...moduleFigures(id, real, this.#parts),
     });
     if (Object.keys(own).length > 0)
       return Object.create(Object.getPrototypeOf(real), { ...Object.getOwnPropertyDescriptors(real), ...own });
