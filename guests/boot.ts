@@ -40,6 +40,8 @@ export type Boot = {
   readonly ownLines: (text: string) => string;
   /** The program was asked to end: it may do so. */
   isStopping: boolean;
+  /** Called before the program hears of a connection to one of its servers. */
+  beforeAccept: (() => void) | null;
   /** Output of the program, up to a limit that it is told of. */
   print(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
   /** The number that libuv gives an error, by its name. */
@@ -49,7 +51,7 @@ export type Boot = {
 };
 
 /** Something that keeps a program running; asked, since a timer or a socket may say that it does not. */
-export type Waiting = { hasRef(): boolean };
+export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 
 /** More than a person reads, and far less than fills the memory. */
 const PRINTED_MAX = 1_000_000;
@@ -69,6 +71,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
   return {
     ownLines,
     isStopping: false,
+    beforeAccept: null,
     host,
     options,
     internals,

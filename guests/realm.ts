@@ -24,6 +24,7 @@ import { codeIn } from "./scope.ts";
 import { scrutinize } from "./scrutiny.ts";
 import { share, shareBuiltIns } from "./shared.ts";
 import { watchStart } from "./start.ts";
+import { startCensus } from "./timer-census.ts";
 
 const USE_TCP = "let the program listen on a port.";
 
@@ -72,6 +73,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   });
   const { runNextTicks } = library.load("internal/process/task_queues")["setupTaskQueue"]();
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
+  startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
   const require = (specifier: string): unknown => library.require(specifier);
   Object.defineProperty(process, "getBuiltinModule", {

@@ -28,7 +28,7 @@ async function pendingAfter(action: string, end: (control: Control) => void): Pr
 }
 
 test("a service whose clients are there and silent is at rest", async () => {
-  expect(await pendingAfter("nothing", () => {})).toEqual([null, null]);
+  expect(await pendingAfter("nothing", () => {})).toEqual([null, null, null]);
 });
 
 test("a connection of a client that went without a word is dead", async () => {

@@ -1,8 +1,9 @@
 /**
  * What holds for every service once nobody asks anything of it any more: it does not keep the processor busy, and it
- * has given up the connections of clients that are gone.
+ * has given up the connections of clients that are gone and the timers that it set for them.
  */
 import type { Control } from "../sim/control.ts";
+import { timerGrowthOn } from "./timer-census.ts";
 
 /** Something that must come true after healing; the `eventually` of a scenario's `watch` takes a list of them. */
 type Claim = { readonly name: string; readonly withinUs: number; pending(): string | null };
@@ -13,10 +14,13 @@ const MEASURED_US = 1_000_000;
 const CALM_WITHIN_US = 10_000_000;
 /** Node's server gives a request five minutes, and looks every half a minute (`server.requestTimeout`). */
 const GONE_WITHIN_US = 400_000_000;
+/** Idle connections of HTTP are closed by then: fastify keeps them longest, for 72 s. */
+const IDLE_CLOSED_US = 80_000_000;
 
 /**
  * For the `watch` of a scenario: `watch: comesToRest`. After healing, within 10 s, the hosts together handle at most 2,000
- * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone ("no-dead-connections").
+ * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone ("no-dead-connections")
+ * or more timers than before its first client came ("no-leaked-timers").
  */
 export function comesToRest(
   control: Control,
@@ -49,5 +53,26 @@ export function comesToRest(
       return kept.length === 0 ? null : `connections whose other end is gone are still open on ${kept.join(", ")}`;
     },
   };
-  return { eventually: [calm, gone] };
+  return { eventually: [calm, gone, timersAreBack(control, nodes)] };
+}
+
+/** One more of each callback is no leak: programs start their housekeeping at the first request. */
+function timersAreBack(control: Control, nodes: readonly string[]): Claim {
+  let sinceUs: number | null = null;
+  return {
+    name: "no-leaked-timers",
+    withinUs: GONE_WITHIN_US,
+    pending: () => {
+      sinceUs ??= control.nowUs;
+      // A connection that stays may have a heartbeat. One that is about to close must not excuse a leak.
+      const areConnectionsStaying = control.nowUs >= sinceUs + IDLE_CLOSED_US;
+      for (const name of nodes.filter((node) => control.stateOf(node) === "up"))
+        for (const { callback, before, now, connections } of timerGrowthOn(name)) {
+          if (now <= before + 1 + (areConnectionsStaying ? connections : 0)) continue;
+          const source = callback.replace(/\s+/g, " ").trim().slice(0, 80);
+          return `${name} has ${now} timers, and had ${before} before its first client, that call ${source}`;
+        }
+      return null;
+    },
+  };
 }

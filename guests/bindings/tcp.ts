@@ -96,6 +96,10 @@ class TcpHandle extends Handle {
     return 0;
   }
 
+  get isConnected(): boolean {
+    return this.#connection !== null;
+  }
+
   bind6(address: string, port: number): number {
     return this.bind(address, port);
   }
@@ -105,6 +109,7 @@ class TcpHandle extends Handle {
       this.#listener = this.boot.host.net.listen(this.#local.port ?? 0, (connection) => {
         const client = this.#makeClient();
         const handlers = client.#attach(connection);
+        this.boot.beforeAccept?.();
         this.onconnection?.(0, client);
         return handlers;
       });
