@@ -40,6 +40,8 @@ export type Boot = {
   readonly ownLines: (text: string) => string;
   /** The program was asked to end: it may do so. */
   isStopping: boolean;
+  /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
+  hasExited: boolean;
   /** Called before the program hears of a connection to one of its servers. */
   beforeAccept: (() => void) | null;
   /** Output of the program, up to a limit that it is told of. */
@@ -68,9 +70,10 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
   const waiting = new Set<Waiting>();
   let printed = 0;
   const ownLines = (text: string): string => withOwnLines(text, bundle.name, bundle.lines);
-  return {
+  const boot: Boot = {
     ownLines,
     isStopping: false,
+    hasExited: false,
     beforeAccept: null,
     host,
     options,
@@ -85,7 +88,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
       });
     },
     print: (stream, output) => {
-      if (printed > PRINTED_MAX) return;
+      if (boot.hasExited || printed > PRINTED_MAX) return;
       const chunk = typeof output === "string" ? ownLines(output) : output;
       printed += chunk.length;
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
@@ -107,4 +110,5 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
       );
     },
   };
+  return boot;
 }

@@ -33,6 +33,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       isExiting = true;
       events.emit("exit", status);
     }
+    boot.hasExited = true;
     host.exit(`process.exit(${status})`);
     throw new GuestExit(status);
   };
