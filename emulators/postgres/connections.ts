@@ -12,7 +12,16 @@ const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
 const READY_AND_IDLE = Buffer.from("Z\0\0\0\x05I");
 const SYNC = Buffer.from("S\0\0\0\x04");
 const ROLLBACK = Buffer.from("Q\0\0\0\x0dROLLBACK\0");
-const TERMINATE = "X".charCodeAt(0);
+/** Any other message is fatal for a backend, and here there is only one. */
+const TYPES = "BCDEFHPQS";
+const STARTUP_BYTES_MAX = 10_000;
+const STARTUP = /^(?=(?:[^\0]+\0[^\0]*\0)*user\0[^\0])(?:[^\0]+\0[^\0]*\0)+\0$/s;
+/**
+ * PGlite cannot wait for input inside a statement: COPY FROM STDIN would end it. So each Query and Execute is followed
+ * by a CopyFail, which Postgres ignores at any other time. The rows that the client then sends are dropped.
+ */
+const COPY_FAIL = frame("f", "this server does not support it: use INSERT\0");
+const COPY_TYPES = "cdf";
 
 /** Returns what serves one connection. One that holds the backend and is silent for `idleMsMax` is closed. */
 export function makeService(database: PGlite, idleMsMax: number): (socket: Socket) => Promise<void> {
@@ -55,13 +64,24 @@ async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
   try {
     for await (const chunk of socket) {
       bytes = Buffer.concat([bytes, chunk]);
-      while (bytes.length >= typeBytes + 4 && bytes.length >= typeBytes + bytes.readUInt32BE(typeBytes)) {
-        const message = bytes.subarray(0, typeBytes + bytes.readUInt32BE(typeBytes));
+      while (bytes.length >= typeBytes + 4) {
+        const length = bytes.readInt32BE(typeBytes);
+        if (typeBytes === 0 ? length < 8 || length > STARTUP_BYTES_MAX : length < 4)
+          refuse(socket, "invalid message length");
+        if (bytes.length < typeBytes + length) break;
+        const message = bytes.subarray(0, typeBytes + length);
         bytes = bytes.subarray(message.length);
-        const code = typeBytes === 0 ? message.readUInt32BE(4) : message[0]!;
-        if (code === CANCEL_REQUEST || code === TERMINATE || message.length < 5) return;
-        if (ENCRYPTION_REQUESTS.includes(code)) socket.write("N");
+        if (typeBytes === 1) {
+          const type = String.fromCharCode(message[0]!);
+          if (type === "X") return;
+          if (COPY_TYPES.includes(type)) continue;
+          if (!TYPES.includes(type)) refuse(socket, `invalid frontend message type ${message[0]}`);
+          yield "QE".includes(type) ? Buffer.concat([message, COPY_FAIL]) : message;
+        } else if (message.readUInt32BE(4) === CANCEL_REQUEST) return;
+        else if (ENCRYPTION_REQUESTS.includes(message.readUInt32BE(4))) socket.write("N");
         else {
+          if (message.readUInt16BE(4) !== 3 || !STARTUP.test(message.toString("latin1", 8)))
+            refuse(socket, "invalid startup packet: it must be of protocol 3 and name a user");
           typeBytes = 1;
           yield message;
         }
@@ -70,4 +90,16 @@ async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
   } catch (error) {
     console.log(`A connection ended: ${(error as Error).message}`);
   }
+}
+
+/** Answers with a protocol violation, and throws. */
+function refuse(socket: Socket, why: string): never {
+  socket.write(frame("E", `SFATAL\0VFATAL\0C08P01\0M${why}\0\0`));
+  throw new Error(why);
+}
+
+function frame(type: string, body: string): Buffer {
+  const message = Buffer.from(`${type}\0\0\0\0${body}`);
+  message.writeUInt32BE(message.length - 1, 1);
+  return message;
 }

@@ -16,18 +16,25 @@ export function matches(pattern: string, text: string): boolean {
 const quoted = (letter: string): string => letter.replace(/[\\^$.*+?()[\]{}|/-]/g, "\\$&");
 
 function sourceOf(pattern: string): string {
+  const beforeStars: string[] = [];
   let source = "";
   for (let i = 0; i < pattern.length; i++) {
     const letter = pattern[i]!;
-    if (letter === "*") source += ".*";
-    else if (letter === "?") source += ".";
+    if (letter === "*") {
+      beforeStars.push(source);
+      source = "";
+    } else if (letter === "?") source += ".";
     else if (letter === "[") {
       const [set, end] = setFrom(pattern, i + 1);
       source += set;
       i = end;
     } else source += quoted(letter === "\\" && i + 1 < pattern.length ? pattern[++i]! : letter);
   }
-  return source;
+  const [head, ...middle] = beforeStars;
+  if (head === undefined) return source;
+  // The first place of a part between two stars is as good as any. A lookahead tries no other, which would take
+  // exponential time.
+  return `${head}${middle.map((part, i) => `(?=(.*?${part}))\\${i + 1}`).join("")}.*${source}`;
 }
 
 /** A set of letters as an expression, and where it ends: at the bracket, or with the pattern. */

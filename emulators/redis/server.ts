@@ -19,6 +19,8 @@ const log = (line: string): void => console.log(line);
 const options = readOptions();
 /** How often expired keys are looked for, and what waits for the disk. */
 const TICK_MS = 100;
+/** Node makes 1 ms of a longer delay. */
+const DELAY_MS_MAX = 0x7fff_ffff;
 
 const redis = new Redis({ options, nowMs: () => Date.now(), journal: (change) => file?.append(change) });
 const file = options.appendonly === "yes" ? load() : null;
@@ -88,7 +90,7 @@ function schedule(): void {
   const untilLate = redis.waiting.nextDeadlineMs - Date.now();
   const delay = Math.min(hasWork ? TICK_MS : Infinity, Math.max(0, untilLate));
   if (timer !== null) clearTimeout(timer);
-  timer = delay === Infinity ? null : setTimeout(tick, delay);
+  timer = delay === Infinity ? null : setTimeout(tick, Math.min(delay, DELAY_MS_MAX));
 }
 
 function tick(): void {

@@ -1,8 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { beforeAll, expect, test } from "vitest";
+import { postgres } from "../../guests/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.test.help.ts";
 import { install } from "../../tests/guests/install.test.help.ts";
+import { sendEach } from "../../tests/guests/raw.test.help.ts";
 import { freePort } from "../../tests/ports.ts";
 
 beforeAll(() => {
@@ -59,4 +61,27 @@ test.each([
     execFileSync(process.execPath, [`findings/${name}/confirm.mjs`, ...flags], options);
   expect(confirm()).toBe(`received: ${received}\n`);
   expect(confirm("--fixed")).toBe("received: first second\n");
+});
+
+test("Postgres answers malformed input with an error, and serves the next client", async () => {
+  const sized = (body: string): string => `\0\0\0${String.fromCharCode(body.length + 4)}${body}`;
+  const startup = sized("\0\x03\0\0user\0postgres\0\0");
+  const query = (sql: string): string => `${startup}Q${sized(`${sql}\0`)}`;
+  const cases = Object.entries({
+    "GET / HTTP/1.1\r\n\r\n": "invalid message length",
+    [sized("\0\x09\0\0user\0a\0\0")]: "invalid startup packet",
+    [sized("\0\x03\0\0\0")]: "invalid startup packet",
+    [sized("\0\x03\0\0user\0a")]: "invalid startup packet",
+    [`${startup}!${sized("a")}`]: "invalid frontend message type 33",
+    [`${query("CREATE TABLE t (a int); COPY t FROM STDIN")}d${sized("1\n")}c${sized("")}`]: "use INSERT",
+    [query("SELECT 'still ' || 'there'")]: "still there",
+  });
+  const { answers } = await sendEach(
+    postgres(),
+    5432,
+    cases.map(([text]) => text),
+  );
+  expect(answers).toEqual(cases.map(([, answer]) => expect.stringContaining(answer)));
+  // Once for the startup and once for the query: a client would take a third for the end of its next query.
+  for (const answer of answers.slice(-2)) expect(answer.split("Z\0\0\0\x05I")).toHaveLength(3);
 });

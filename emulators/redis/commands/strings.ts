@@ -7,7 +7,7 @@ import { OK, type Reply } from "../reply.ts";
 import { pairsOf } from "./arguments.ts";
 import { lastingTimeOf, type TimeUnit } from "./expiry.ts";
 
-const BYTES_MAX = 512 * 1024 * 1024;
+const BYTES_MAX = 512 * 1024 * 1024 - 1024; // the engine's longest string is just below Redis's, and a reply has a head
 
 export const STRINGS: Commands = {
   get: reads(2, ({ db }, [key]) => db.find("string", key!) ?? null),
