@@ -86,6 +86,8 @@ export function moduleFigures(id: string, real: Internal, { hostName, process, m
     hostname: answering(hostname),
     totalmem: answering(memoryBytes),
     freemem: () => memoryBytes - USAGE.rss,
+    // The guarded function carries the real one as `withoutStackTrace`.
+    uptime: () => real["uptime"](),
     homedir: () => "/root",
     tmpdir: () => "/tmp",
     release: () => "6.1.0",

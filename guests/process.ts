@@ -40,6 +40,8 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const own = {
     env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: options.machine?.hostname ?? host.name, ...options.env }),
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
+    // Fake timers replace the member, which must not reach other hosts.
+    hrtime: Object.assign(process.hrtime.bind(null), { bigint: () => process.hrtime.bigint() }),
     argv0: "node",
     execArgv: [],
     execPath: "/usr/bin/node",
@@ -66,6 +68,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       name === "constants" ? boot.internals.internalBinding(name) : Reflect.get(process, "binding")(name),
     // A runner has a parent and a main module; a guest has neither.
     ...{ send: undefined, disconnect: undefined, channel: undefined, connected: undefined, mainModule: undefined },
+    ...{ _channel: undefined, _send: undefined, _disconnect: undefined, _handleQueue: undefined },
     // Those of the tool depend on how it was started and on what has run in it.
     ...{ moduleLoadList: [], _preload_modules: [], _events: Reflect.get(events, "_events") },
     ...{ versions: { ...process.versions }, release: { ...process.release } },

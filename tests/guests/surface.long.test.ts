@@ -1,8 +1,10 @@
 /**
- * The audit: every global of a guest and every export of every module of the running Node has a class. What a new Node
- * adds fails here until somebody has looked at it. surface.txt has the classes where a guest differs from a plain host
+ * The audit: every global of a guest and every export of every module of the running Node has a class, and so has
+ * every member of the objects below them. What a new Node adds
+ * fails here until somebody has looked at it. surface.txt has the classes where a guest differs from a plain host
  * or runtime/guards/surface.ts says nothing.
  */
+import { EventEmitter } from "node:events";
 import * as fs from "node:fs";
 import { builtinModules, isBuiltin } from "node:module";
 import { expect, test } from "vitest";
@@ -16,6 +18,8 @@ type Member = {
   readonly place: string;
   readonly name: string;
   readonly owner: Internal;
+  /** What the process has in the place of the owner. */
+  readonly real: Internal | undefined;
   readonly kind: string | undefined;
 };
 
@@ -33,8 +37,7 @@ const realOf = (place: string): Internal =>
   runAs(null, () => (place === "globalThis" ? globalThis : nodeRequire(`node:${place}`)));
 
 /** The classes that the guards give to the members of the real object. */
-function classesOnHosts(place: string): Map<string, string> {
-  const real = realOf(place);
+function classesOnHosts(real: object): Map<string, string> {
   const {
     simulated = "",
     forbidden = [],
@@ -49,9 +52,10 @@ function classesOnHosts(place: string): Map<string, string> {
 }
 
 function membersOf(place: string, owner: Internal): Member[] {
-  if (CLASSES.get(`${place} *`) === "refused") return [{ place, owner, name: "anything", kind: "refused" }];
+  if (CLASSES.get(`${place} *`) === "refused")
+    return [{ place, owner, real: undefined, name: "anything", kind: "refused" }];
   const inherited = place === "globalThis" || place === "process" ? Object.getOwnPropertyNames(realOf(place)) : [];
-  const onHosts = classesOnHosts(place);
+  const onHosts = classesOnHosts(realOf(place));
   // The runner adds globals of its own. A constant such as O_RDWR needs no line.
   const isConstant = (name: string): boolean =>
     /^[A-Z][A-Z\d]*(?:_\w+)?$/.test(name) && /number|string/.test(typeof owner[name]);
@@ -59,7 +63,48 @@ function membersOf(place: string, owner: Internal): Member[] {
     .filter(
       (name) => !/^(?:__vite|onmessage$|length$|name$|prototype$|arguments$|caller$)/i.test(name) && !isConstant(name),
     )
-    .map((name) => ({ place, name, owner, kind: CLASSES.get(`${place} ${name}`) ?? onHosts.get(name) }));
+    .map((name) => ({
+      place,
+      name,
+      owner,
+      real: realOf(place),
+      kind: CLASSES.get(`${place} ${name}`) ?? onHosts.get(name),
+    }));
+}
+
+/** Numbers and strings, however deep, and nothing that could be called. */
+function isData(value: unknown, depth = 0): boolean {
+  if (Object(value) !== value) return true;
+  if (depth > 5 || ![null, Object.prototype, Array.prototype].includes(Object.getPrototypeOf(value))) return false;
+  return Object.values(Object.getOwnPropertyDescriptors(value)).every(
+    (each) => "value" in each && isData(each.value, depth + 1),
+  );
+}
+
+/** An object and its prototypes, up to those that have classes as exports or belong to the language. */
+function chainOf(object: unknown): object[] {
+  const ends: unknown[] = [Object, Function, Set, Map, RegExp, EventEmitter, EventTarget].map((type) => type.prototype);
+  if (Object(object) !== object || ends.includes(object)) return [];
+  return [object as object, ...(typeof object === "function" ? [] : chainOf(Object.getPrototypeOf(object)))];
+}
+
+/** The members of a member. A table of data has the class of its name, and so has what is listed with `*`. */
+function membersBelow(parent: Member, seen: Set<unknown>): Member[] {
+  const place = parent.place === "globalThis" ? parent.name : `${parent.place}.${parent.name}`;
+  if (parent.kind === "refused") return [];
+  const owner = parent.owner[parent.name];
+  if (seen.has(owner) || isData(owner)) return [];
+  seen.add(owner);
+  if (CLASSES.has(`${place} *`)) return [];
+  const real = runAs(null, () => parent.real?.[parent.name]);
+  const onHosts = new Map(chainOf(real).flatMap((each) => [...classesOnHosts(each)]));
+  const isValue = (name: string): boolean => {
+    const found = Object.getOwnPropertyDescriptor(owner, name);
+    return found !== undefined && "value" in found && isData(found.value);
+  };
+  return [...new Set(chainOf(owner).flatMap((each) => Object.getOwnPropertyNames(each)))]
+    .filter((name) => !/^(?:constructor|prototype|super_|arguments|caller)$/.test(name) && !isValue(name))
+    .map((name) => ({ place, name, owner, real, kind: CLASSES.get(`${place} ${name}`) ?? onHosts.get(name) }));
 }
 
 /** The members of which `isWrong` holds, asked inside an event of a guest. */
@@ -74,6 +119,9 @@ async function findMembers(
       ...membersOf("globalThis", globals),
       ...MODULES.flatMap((id) => membersOf(id, load(`node:${id}`))),
     ];
+    const seen = new Set<unknown>(members.map(({ owner }) => owner));
+    // The list grows while it is walked.
+    for (const member of members) for (const nested of membersBelow(member, seen)) members.push(nested);
     found = members.filter(isWrong).map(({ place, name }) => `${place} ${name}`);
   };
   const client = guestClient("./programs/surface.cjs");
@@ -104,9 +152,17 @@ test("what is refused is absent, or throws an error that says what to do instead
 });
 
 test("a function that is listed as virtual or fixed is not the one of the process", async () => {
-  const isReal = ({ place, name, owner }: Member): boolean =>
+  const isReal = ({ place, name, owner, real }: Member): boolean =>
     /virtual|fixed/.test(CLASSES.get(`${place} ${name}`) ?? "") &&
     typeof owner[name] === "function" &&
-    owner[name] === runAs(null, () => realOf(place)[name]);
+    owner[name] === runAs(null, () => real?.[name]);
   expect(await findMembers(isReal)).toEqual([]);
+});
+
+test("every member of a nested object has a class too, and a new one is noticed", async () => {
+  const plant = (globals: Internal) => (globals["process"].release.clock = { now: () => 0 });
+  expect(await findMembers(({ kind }) => kind === undefined, plant)).toEqual([
+    "process.release clock",
+    "process.release.clock now",
+  ]);
 });
