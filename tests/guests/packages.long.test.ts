@@ -22,15 +22,25 @@ test("every package outlives a partition, a kill and a power loss, with one dige
   expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
 }, 600_000);
 
-test("the service of guests-redis.md counts a visit twice, and with the option of the page it does not", () => {
-  const folder = temporaryFolder();
-  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
-  fs.symlinkSync(path.join(import.meta.dirname, "node_modules"), path.join(folder, "node_modules"));
-  const campaignWith = (option: string): string => {
-    for (const { info, text } of blocksOf(readPage("docs/guests-redis.md")))
-      fs.writeFileSync(path.join(folder, info.slice("js ".length)), text.replace("connectTimeout", `${option}$&`));
-    return campaign(path.join(folder, "visits.scenario.mjs"), "--seeds", "1..6", "--workers", "1").said;
-  };
-  expect(campaignWith("")).toMatch(/FAIL .*\n +linearizable/);
-  expect(campaignWith("autoResendUnfulfilledCommands: false, ")).toContain("held: 6 runs, 0 failed, 0 unknown");
-}, 600_000);
+test.each([
+  ["js", "visits.scenario.mjs"],
+  ["ts", "visits.scenario.ts"],
+])(
+  "the service of guests-redis.md in %s counts a visit twice, and with the option of the page it does not",
+  (language, file) => {
+    const folder = temporaryFolder();
+    onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+    fs.symlinkSync(path.join(import.meta.dirname, "node_modules"), path.join(folder, "node_modules"));
+    const campaignWith = (option: string): string => {
+      for (const { info, text } of blocksOf(readPage("docs/guests-redis.md")))
+        if (info.includes(".scenario."))
+          fs.writeFileSync(path.join(folder, file), text.replaceAll('.js"', `.${language}"`));
+        else if (info.startsWith(language))
+          fs.writeFileSync(path.join(folder, info.split(" ")[1]!), text.replace("connectTimeout", `${option}$&`));
+      return campaign(path.join(folder, file), "--seeds", "1..6", "--workers", "1").said;
+    };
+    expect(campaignWith("")).toMatch(/FAIL .*\n +linearizable/);
+    expect(campaignWith("autoResendUnfulfilledCommands: false, ")).toContain("held: 6 runs, 0 failed, 0 unknown");
+  },
+  600_000,
+);
