@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrdt } from "./crdt.ts";
+import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
@@ -25,6 +26,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt", benchCrdt],
+  ["guests", benchGuests],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
