@@ -32,6 +32,13 @@ export function guestClient(
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
   return (host) => {
     const exported = bootGuest(host, bundleOf(file), options, "client");
-    return { invoke: async (operation) => (exported["invoke"] as Invoke)(operation) };
+    return {
+      invoke: async (operation) => {
+        // A mere error would count as an unknown outcome, and the service would get the blame.
+        if (!("invoke" in exported))
+          host.always(false, "guest-runs", () => `${bundleOf(file).name} does not export invoke(operation).`);
+        return (exported["invoke"] as Invoke)(operation);
+      },
+    };
   };
 }

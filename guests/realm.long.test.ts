@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import type { GuestOptions } from "./boot.ts";
-import { guest } from "./guest.ts";
+import { guest, guestClient } from "./guest.ts";
 import { simulate } from "./run.test.help.ts";
 
 async function linesOf(name: string, options: GuestOptions = {}): Promise<readonly string[]> {
@@ -59,4 +59,22 @@ test.each([
   [{ env: { TZ: "Asia/Tokyo" } }, "TZ=Asia/Tokyo would have no effect"],
 ])("the options %j are refused", (options, message) => {
   expect(() => guest("./fixtures/habits.cjs", options as GuestOptions)).toThrow(message);
+});
+
+test("a client without invoke fails the run by name", async () => {
+  const client = guestClient("./fixtures/command.cjs");
+  await simulate(
+    {
+      c1: (host) =>
+        client(host)
+          .invoke({})
+          .catch(() => {}),
+    },
+    async (control) => {
+      await control.run(1_000);
+      expect(control.world.properties.violations[0]?.details).toBe(
+        "/app/command.cjs does not export invoke(operation).",
+      );
+    },
+  );
 });

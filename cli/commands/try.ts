@@ -3,6 +3,7 @@
  * writes the scenario that a person would go on with, runs a campaign of it and explains the first failure.
  */
 import * as fs from "node:fs";
+import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { writeWhole } from "../../campaign/store.ts";
@@ -64,6 +65,7 @@ function writeScenario(args: TryArguments, terminal: Terminal): string {
   const looked = lookAt({ entry, env, replicas, client });
   const { port, spoken } = likeliest(looked);
   if (client === null) for (const line of foundLines(port, spoken)) terminal.out(`${line}\n`);
+  if (spoken?.speaks === "websocket") requireWs(entry);
 
   const folder = path.dirname(entry);
   const file = path.basename(entry);
@@ -82,6 +84,14 @@ function writeScenario(args: TryArguments, terminal: Terminal): string {
   const [written] = write(texts);
   for (const each of Object.keys(texts)) terminal.out(`wrote ${path.relative(process.cwd(), each)}\n`);
   return written!;
+}
+
+function requireWs(entry: string): void {
+  const folders = createRequire(entry).resolve.paths("ws") ?? [];
+  if (!folders.some((folder) => fs.existsSync(path.join(folder, "ws"))))
+    throw new UsageError(
+      "The client that try writes for WebSocket needs ws, which is not installed: npm install --save-dev ws",
+    );
 }
 
 function fileOf(text: string): string {

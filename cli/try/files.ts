@@ -47,15 +47,15 @@ ${operations.map((each) => `  ${literal(each)},\n`).join("")}];
 
 const ask = (request, key, i) => ({ value: \`w\${i}w\`, ...request, key });
 
-export const ${camelCase(name)} = scenario({
+export const service = scenario({
   name: "${name}",
-  title: "${service.replace("./", "")} under every fault",
+  title: ${JSON.stringify(`${service.replace("./", "")} under every fault`)},
   settings: {
     nodes: { kind: "choice", of: [${replicas}], about: "hosts that run the service" },
     healing: { kind: "choice", of: ["all"], about: "each must be back in the end" },
   },
-  node: () => guest("${service}", { ${options} }),
-  client: guestClient("${client}"),
+  node: () => guest(${JSON.stringify(service)}, { ${options} }),
+  client: guestClient(${JSON.stringify(client)}),
   operations: (random, { clients, nodes }) =>
     Array.from({ length: 200 }, (_, i) => ({
       process: random.below(clients.length),
@@ -175,8 +175,4 @@ export function invoke({ key }) {
 function literal(value: object): string {
   const members = Object.entries(value).map(([name, each]) => `${name}: ${JSON.stringify(each)}`);
   return `{ ${members.join(", ")} }`;
-}
-
-function camelCase(name: string): string {
-  return name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 }

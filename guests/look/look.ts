@@ -1,6 +1,7 @@
 /** Boots a service in a world without faults, and finds out what it listens to, what it answers and what it misses. */
 import * as fs from "node:fs";
 import { withNodeEngine } from "../../runtime/engine.ts";
+import { UsageError } from "../../runtime/errors.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host, Net, NetError, Program } from "../../sim/host.ts";
 import { bundleOf } from "../bundle/bundle.ts";
@@ -91,12 +92,19 @@ function troubleOf({ world }: Control): string | null {
 }
 
 async function operationsOf(control: Control, client: string): Promise<readonly unknown[] | null> {
+  const bundle = bundleOf(client);
   let exported: { readonly operations?: unknown } = {};
   const program: Program = (host) => {
-    exported = bootGuest(host, bundleOf(client), {}, "client");
+    exported = bootGuest(host, bundle, {}, "client");
   };
   control.addHost({ name: "c1", program, isSupervised: false });
   control.boot("c1", true);
   await control.run(control.nowUs + START_US);
+  if (!("invoke" in exported)) {
+    const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");
+    const why =
+      crash === undefined ? "does not export invoke(operation)" : `does not start: ${crash.error.split("\n")[0]}`;
+    throw new UsageError(`The client ${bundle.name} ${why}. docs/guests.md shows a client.`);
+  }
   return Array.isArray(exported.operations) ? (exported.operations as readonly unknown[]) : null;
 }

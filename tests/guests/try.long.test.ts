@@ -38,3 +38,22 @@ test("a program that does not start is an error that shows what it printed and w
   expect(alone.stderr).toContain("It wanted 127.0.0.1:6379, where nothing listens.");
   expect(alone.code).toBe(EXIT.usage);
 }, 600_000);
+
+const PLAIN = `require("http").createServer((_, response) => response.end()).listen(80)`;
+
+test("the name of the file need not be that of a variable", async () => {
+  const cwd = temporaryFolder();
+  fs.writeFileSync(path.join(cwd, "2fa.js"), PLAIN);
+  expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
+});
+
+test("a client that cannot run is an error of usage, not a failure of the service", async () => {
+  const upgrade = JSON.stringify("HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
+  const cwd = folderWith(`${PLAIN}.on("upgrade", (_, socket) => socket.end(${upgrade}))`);
+  fs.writeFileSync(path.join(cwd, "client.js"), "exports.run = () => {};");
+  const own = await seedbed(["try", "server.js", "--client", "client.js"], { cwd });
+  expect(own.stderr).toContain("The client /app/client.js does not export invoke(operation).");
+  const written = await seedbed(["try", "server.js"], { cwd });
+  expect(written.stderr).toContain("npm install --save-dev ws");
+  expect([own.code, written.code]).toEqual([EXIT.usage, EXIT.usage]);
+});
