@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import type { Host, Program } from "../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
 import { bundleOf } from "./bundle/bundle.ts";
+import { withOwnLines } from "./bundle/lines.ts";
 import { entryOf } from "./entry.ts";
 import { requireOptions } from "./options.ts";
 import { bootGuest } from "./realm.ts";
@@ -37,7 +38,13 @@ export function guestClient(
         // A mere error would count as an unknown outcome, and the service would get the blame.
         if (!("invoke" in exported))
           host.always(false, "guest-runs", () => `${bundleOf(file).name} does not export invoke(operation).`);
-        return (exported["invoke"] as Invoke)(operation);
+        try {
+          return await (exported["invoke"] as Invoke)(operation);
+        } catch (error) {
+          const { name, lines } = bundleOf(file);
+          if (error instanceof Error) Reflect.set(error, "stack", withOwnLines(error.stack ?? "", name, lines));
+          throw error;
+        }
       },
     };
   };

@@ -78,3 +78,17 @@ test("a client without invoke fails the run by name", async () => {
     },
   );
 });
+
+test("what invoke throws shows the line of the client's own file", async () => {
+  const client = guestClient("./fixtures/holds.cjs");
+  const { lines } = await simulate(
+    {
+      c1: (host) =>
+        client(host)
+          .invoke(null)
+          .catch(({ stack }) => void process.stdout.write(`${stack}\n`)),
+    },
+    (control) => control.run(1_000),
+  );
+  expect(lines[1]).toContain("(/app/holds.cjs:21)");
+});
