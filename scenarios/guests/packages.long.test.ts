@@ -1,4 +1,5 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
+import * as fs from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { postgres } from "../../guests/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
@@ -85,3 +86,25 @@ test("Postgres answers malformed input with an error, and serves the next client
   // Once for the startup and once for the query: a client would take a third for the end of its next query.
   for (const answer of answers.slice(-2)) expect(answer.split("Z\0\0\0\x05I")).toHaveLength(3);
 });
+
+const repros = fs
+  .readdirSync(`${repository}/findings`)
+  .map((name) => `${repository}/findings/${name}/repro.json`)
+  .filter((file) => fs.existsSync(file));
+
+test("every finding replays 10 times of 10", () => {
+  expect(repros).not.toEqual([]);
+  for (const file of repros) {
+    const { node, digest, property } = JSON.parse(fs.readFileSync(file, "utf8"));
+    const args = ["runtime/boot.mjs", "cli/main.ts", "replay", file];
+    const outputs = Array.from(
+      { length: 10 },
+      () => spawnSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).stdout,
+    );
+    expect(new Set(outputs).size).toBe(1);
+    // The recorded digest holds for one exact version of Node.
+    expect(outputs[0]).toMatch(
+      node === process.versions.node ? new RegExp(`FAIL.*${property}.*digest ${digest}`, "s") : /digest/,
+    );
+  }
+}, 600_000);
