@@ -3,6 +3,7 @@ import type { Host } from "../sim/host.ts";
 import type { Bundle } from "./bundle/bundle.ts";
 import { withOwnLines } from "./bundle/lines.ts";
 import type { Internals } from "./internals.ts";
+import type { MachineOptions } from "./machine.ts";
 
 export type GuestOptions = {
   /** Environment variables. NODE_ENV is "production" unless given; nothing of the real environment is seen. */
@@ -23,6 +24,8 @@ export type GuestOptions = {
    * must not end as soon as it has started; later it may, since a supervisor boots it again.
    */
   readonly mustRun?: boolean;
+  /** What the program learns of its machine. */
+  readonly machine?: MachineOptions;
 };
 
 export type Boot = {
@@ -37,6 +40,10 @@ export type Boot = {
   readonly ownLines: (text: string) => string;
   /** The program was asked to end: it may do so. */
   isStopping: boolean;
+  /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
+  hasExited: boolean;
+  /** Called before the program hears of a connection to one of its servers. */
+  beforeAccept: (() => void) | null;
   /** Output of the program, up to a limit that it is told of. */
   print(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
   /** The number that libuv gives an error, by its name. */
@@ -46,7 +53,7 @@ export type Boot = {
 };
 
 /** Something that keeps a program running; asked, since a timer or a socket may say that it does not. */
-export type Waiting = { hasRef(): boolean };
+export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 
 /** More than a person reads, and far less than fills the memory. */
 const PRINTED_MAX = 1_000_000;
@@ -63,9 +70,11 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
   const waiting = new Set<Waiting>();
   let printed = 0;
   const ownLines = (text: string): string => withOwnLines(text, bundle.name, bundle.lines);
-  return {
+  const boot: Boot = {
     ownLines,
     isStopping: false,
+    hasExited: false,
+    beforeAccept: null,
     host,
     options,
     internals,
@@ -79,7 +88,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
       });
     },
     print: (stream, output) => {
-      if (printed > PRINTED_MAX) return;
+      if (boot.hasExited || printed > PRINTED_MAX) return;
       const chunk = typeof output === "string" ? ownLines(output) : output;
       printed += chunk.length;
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
@@ -101,4 +110,5 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
       );
     },
   };
+  return boot;
 }

@@ -3,8 +3,10 @@
  * assigns to `globalThis` is gone after a restart and unseen by others.
  */
 import { Console } from "node:console";
+import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
 import type { Library } from "./library/library.ts";
+import type { MachineOptions } from "./machine.ts";
 import type { GuestProcess } from "./process.ts";
 import { guestWebAssembly } from "./wasm.ts";
 
@@ -53,12 +55,31 @@ function makePerformance(): object {
   return own;
 }
 
+function makeNavigator(real: Internal, cpus: number): object {
+  const own = Object.create(Object.getPrototypeOf(real));
+  // Its getters refuse any receiver but the real one.
+  for (const name in real)
+    Object.defineProperty(own, name, {
+      configurable: true,
+      get: () => (name === "hardwareConcurrency" ? cpus : real[name]),
+    });
+  return own;
+}
+
 /** What Node's library needs before it can be loaded; `completeGlobals` adds what is made of it. */
-export function makeGlobals(process: GuestProcess): Internal {
+export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions): Internal {
   const globals: Internal = Object.create(globalThis);
   const define = (name: PropertyKey, value: unknown): void => {
     Object.defineProperty(globals, name, { value, configurable: true, writable: true });
   };
+  // An inherited setter would change the global of the process.
+  for (const name of Object.getOwnPropertyNames(globalThis))
+    if (Object.getOwnPropertyDescriptor(globalThis, name)!.set !== undefined)
+      Object.defineProperty(globals, name, {
+        configurable: true,
+        get: () => Reflect.get(globalThis, name),
+        set: (value) => define(name, value),
+      });
   define("process", process);
   define("globalThis", globals);
   define("global", globals);
@@ -69,6 +90,17 @@ export function makeGlobals(process: GuestProcess): Internal {
   define("WebAssembly", guestWebAssembly);
   // Its getter refuses any receiver but the real global object.
   define("crypto", crypto);
+  define("structuredClone", (value: unknown, options?: { transfer?: ArrayBuffer[] }) => {
+    const transfer = [...(options?.transfer ?? [])];
+    if (!transfer.every((each) => each instanceof ArrayBuffer))
+      throw new GuestError(
+        "A transfer of a stream or a signal",
+        "it goes through a real port: pass the object itself.",
+      );
+    // A proxy cannot be cloned.
+    return structuredClone(value === process.env ? { ...process.env } : value, { transfer });
+  });
+  if ("navigator" in globalThis) define("navigator", makeNavigator(globals["navigator"], cpus));
   define("self", undefined);
   for (const name of HAS_WEB_SOCKET ? ABSENT : [...ABSENT, "WebSocket"]) define(name, undefined);
   // The connections of fetch: the process may have some of its own.

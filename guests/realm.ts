@@ -1,6 +1,6 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
-import * as vm from "node:vm";
+import { finishEarlierBoots } from "../runtime/event-hooks.ts";
 import type { Host } from "../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
 import type { Bundle } from "./bundle/bundle.ts";
@@ -17,46 +17,37 @@ import { systemCallsOf } from "../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
+import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
 import { makeProcess } from "./process.ts";
+import { codeIn } from "./scope.ts";
 import { scrutinize } from "./scrutiny.ts";
+import { share, shareBuiltIns } from "./shared.ts";
 import { watchStart } from "./start.ts";
-
-/** Free variables of the guest's code that are not those of the process it runs in. */
-const GLOBALS = `process console globalThis global setTimeout clearTimeout setInterval clearInterval setImmediate
-  clearImmediate fetch performance WebAssembly WeakRef FinalizationRegistry`.split(/\s+/);
-const PARAMETERS = ["exports", "require", "module", "__filename", "__dirname", "__import", ...GLOBALS];
+import { startCensus } from "./timer-census.ts";
 
 const USE_TCP = "let the program listen on a port.";
 
-type Code = (this: unknown, ...values: unknown[]) => unknown;
-
-const compiled = new WeakMap<Bundle, Code>();
-
-function compile(bundle: Bundle): Code {
-  let found = compiled.get(bundle);
-  if (found === undefined) {
-    const text = `(function (${PARAMETERS.join(", ")}) { return (function () {${bundle.code}\n}).call(exports); })`;
-    found = new vm.Script(text, { filename: bundle.name }).runInThisContext() as Code;
-    compiled.set(bundle, found);
-  }
-  return found;
-}
-
 /** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
 export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
+  finishEarlierBoots();
   const internals = findInternals();
-  const boot = makeBoot(host, options, internals, bundle);
+  const { machine = {} } = options;
+  const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
+  const boot = makeBoot(host, { ...options, dns }, internals, bundle);
   host.identify(bundle.name, bundle.hash);
   const process = makeProcess(boot, bundle.name);
   systemCallsOf(host.disk).install(foldersOf(process.cwd()));
+  shareBuiltIns();
+  scrutinize(host);
   const timers = makeTimers(boot);
-  const globals = makeGlobals(process);
-  const modules: { [id: string]: unknown } = { process, console: globals["console"] };
+  const globals = makeGlobals(process, machine);
+  const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
   const library = new Library({
     internals,
     hostName: host.name,
-    onShare: scrutinize(host),
+    machine,
+    onShare: share,
     process,
     globals,
     modules,
@@ -82,6 +73,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   });
   const { runNextTicks } = library.load("internal/process/task_queues")["setupTaskQueue"]();
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
+  startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
   const require = (specifier: string): unknown => library.require(specifier);
   Object.defineProperty(process, "getBuiltinModule", {
@@ -92,20 +84,15 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
     builtinModules: nodeModule.builtinModules,
     isBuiltin: nodeModule.isBuiltin,
   });
-  const module: { exports: Internal } = { exports: {} };
+  const module = { exports: {} as Internal, filename: bundle.name };
   const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
-  const load = async (specifier: string): Promise<unknown> => namespaceOf(library.require(specifier));
-  const values = [module.exports, require, module, bundle.name, folder, load, ...GLOBALS.map((name) => globals[name])];
+  // A client is loaded as a library is: what it does only as a command must not run.
+  if (role === "service") Object.assign(require, { main: module });
   if (role === "service") watchStart(boot, process);
   try {
-    compile(bundle).call(module.exports, ...values);
+    codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
   } catch (error) {
     if (!(error instanceof GuestExit)) throw error;
   }
   return module.exports;
-}
-
-/** What `import()` of a module of Node resolves to. */
-function namespaceOf(module: Internal): Internal {
-  return { ...module, default: module };
 }

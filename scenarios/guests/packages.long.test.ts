@@ -1,8 +1,11 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
+import * as fs from "node:fs";
 import { beforeAll, expect, test } from "vitest";
+import { postgres } from "../../guests/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.test.help.ts";
 import { install } from "../../tests/guests/install.test.help.ts";
+import { sendEach } from "../../tests/guests/raw.test.help.ts";
 import { freePort } from "../../tests/ports.ts";
 
 beforeAll(() => {
@@ -60,3 +63,48 @@ test.each([
   expect(confirm()).toBe(`received: ${received}\n`);
   expect(confirm("--fixed")).toBe("received: first second\n");
 });
+
+test("Postgres answers malformed input with an error, and serves the next client", async () => {
+  const sized = (body: string): string => `\0\0\0${String.fromCharCode(body.length + 4)}${body}`;
+  const startup = sized("\0\x03\0\0user\0postgres\0\0");
+  const query = (sql: string): string => `${startup}Q${sized(`${sql}\0`)}`;
+  const cases = Object.entries({
+    "GET / HTTP/1.1\r\n\r\n": "invalid message length",
+    [sized("\0\x09\0\0user\0a\0\0")]: "invalid startup packet",
+    [sized("\0\x03\0\0\0")]: "invalid startup packet",
+    [sized("\0\x03\0\0user\0a")]: "invalid startup packet",
+    [`${startup}!${sized("a")}`]: "invalid frontend message type 33",
+    [`${query("CREATE TABLE t (a int); COPY t FROM STDIN")}d${sized("1\n")}c${sized("")}`]: "use INSERT",
+    [query("SELECT 'still ' || 'there'")]: "still there",
+  });
+  const { answers } = await sendEach(
+    postgres(),
+    5432,
+    cases.map(([text]) => text),
+  );
+  expect(answers).toEqual(cases.map(([, answer]) => expect.stringContaining(answer)));
+  // Once for the startup and once for the query: a client would take a third for the end of its next query.
+  for (const answer of answers.slice(-2)) expect(answer.split("Z\0\0\0\x05I")).toHaveLength(3);
+});
+
+const repros = fs
+  .readdirSync(`${repository}/findings`)
+  .map((name) => `${repository}/findings/${name}/repro.json`)
+  .filter((file) => fs.existsSync(file));
+
+test("every finding replays 10 times of 10", () => {
+  expect(repros).not.toEqual([]);
+  for (const file of repros) {
+    const { node, digest, property } = JSON.parse(fs.readFileSync(file, "utf8"));
+    const args = ["runtime/boot.mjs", "cli/main.ts", "replay", file];
+    const outputs = Array.from(
+      { length: 10 },
+      () => spawnSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).stdout,
+    );
+    expect(new Set(outputs).size).toBe(1);
+    // The recorded digest holds for one exact version of Node.
+    expect(outputs[0]).toMatch(
+      node === process.versions.node ? new RegExp(`FAIL.*${property}.*digest ${digest}`, "s") : /digest/,
+    );
+  }
+}, 600_000);
