@@ -116,7 +116,9 @@ for (const pair of pairs()) {
     if (became === null) continue;
     built++;
     const { first, second, signature } = pair;
-    process.stdout.write(`| ${first.id} | ${second.id} | ${describeSignature(signature)} | ${became} |\n`);
+    process.stdout.write(
+      `| ${first.id} | ${second.id} | ${describeSignature(signature).replaceAll("|", "\\|")} | ${became} |\n`,
+    );
   } catch (error) {
     // Two patches of the same lines.
     if (!(error instanceof PatchError)) throw error;

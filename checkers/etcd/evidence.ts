@@ -50,6 +50,9 @@ export type Evidence = {
   readonly kept: ReadonlyMap<string, number>;
 };
 
+/** By these a process takes a lock, or wins an election. */
+export const HOLDS: readonly string[] = ["lock/lock", "election/campaign"];
+
 /** By these a process gives up a lock, an election or a lease. */
 export const ENDS: readonly string[] = ["lock/unlock", "election/resign", "lease/revoke"];
 
@@ -61,7 +64,7 @@ export function readEvidence(events: readonly HistoryEvent[]): Evidence {
   const ends = events
     .filter(({ type, f }) => type === "invoke" && ENDS.includes(f))
     .map(({ process, timeUs }) => ({ process, callUs: timeUs }));
-  const log = new RevisionLog(unionOf(watches));
+  const log = new RevisionLog(unionOf(watches), events.flatMap(keysWrittenBy));
   return { answers, watches, hashes, log, ends, failed: failedOf(events), kept: keptOf(events) };
 }
 
@@ -154,12 +157,26 @@ function failedOf(events: readonly HistoryEvent[]): readonly PlainJson[] {
   return failed;
 }
 
+/** The keys of a lock or an election are not known before its answer: their prefix stands for them. */
+function keysWrittenBy(event: HistoryEvent): readonly string[] {
+  if (event.type !== "invoke") return [];
+  if (HOLDS.includes(event.f)) return [`${textOf((event.value as Fields)["name"])}/`];
+  return putsOf(event).map(({ key }) => textOf(key));
+}
+
+/** An operation of several requests that names a key and a value writes it. */
+function putsOf({ f, value }: HistoryEvent): readonly Fields[] {
+  const { key, value: written } = (value ?? {}) as Fields;
+  return f === "kv/put" || (key !== undefined && written !== undefined)
+    ? [value as Fields]
+    : partsOf("request_put", value);
+}
+
 function keptOf(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
   const kept = new Map<string, number>();
-  for (const { type, f, value } of events) {
-    if (type !== "invoke") continue;
-    const puts = f === "kv/put" ? [value as Fields] : partsOf("request_put", value);
-    for (const { key, ignore_value } of puts)
+  for (const event of events) {
+    if (event.type !== "invoke") continue;
+    for (const { key, ignore_value } of putsOf(event))
       if (ignore_value === true) kept.set(textOf(key), 1 + (kept.get(textOf(key)) ?? 0));
   }
   return kept;

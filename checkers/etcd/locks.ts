@@ -2,7 +2,7 @@
  * Locks that stand on leases. A lock belongs to the oldest key below its name, and is given to no one whose key is gone.
  * While the lease of its holder is certainly alive, in true time, nobody else is given it.
  */
-import { type Answered, type Evidence, nameOf } from "./evidence.ts";
+import { type Answered, type Evidence, HOLDS, nameOf } from "./evidence.ts";
 import type { Change } from "./model.ts";
 import { promisedUntilUs, renewalsOf } from "./renewals.ts";
 import { type Fields, textOf } from "./requests.ts";
@@ -19,9 +19,6 @@ type Holding = {
 
 /** `clients`: how many there are; a process that had no answer goes on under a number that is larger by that. */
 export type LockOptions = { readonly clients: number; readonly driftPpmMax: number };
-
-/** An election is won as a lock is taken. */
-export const HOLDS: readonly string[] = ["lock/lock", "election/campaign"];
 
 export function judgeLocks(evidence: Evidence, options: LockOptions): readonly Violation[] {
   const locks = evidence.answers.filter(({ method }) => HOLDS.includes(method));

@@ -143,3 +143,12 @@ test.each([
   story.watched(2, 1);
   expect(judgeOrder(story.evidence).violations.map(({ message }) => message)).toEqual(expected);
 });
+
+test("a key that was written where no watch has looked is not taken for absent", () => {
+  const story = new Story();
+  story.does(0, "kv/put", { key: "k1", value: "a" });
+  story.does(0, "kv/put", { key: "k0", value: "b" });
+  story.does(0, "kv/range", { key: "k0", range_end: "l" });
+  story.watched(1, 3);
+  expect(messagesOf(story)).toEqual([]);
+});

@@ -1,10 +1,10 @@
 /** What clients of the etcd store saw, judged promise by promise. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { ENDS, type Evidence, readEvidence } from "../../checkers/etcd/evidence.ts";
+import { ENDS, type Evidence, HOLDS, readEvidence } from "../../checkers/etcd/evidence.ts";
 import { judgeCaches } from "../../checkers/etcd/caches.ts";
 import { judgeHashes } from "../../checkers/etcd/hashes.ts";
 import { judgeLeases, type LeaseOptions } from "../../checkers/etcd/leases.ts";
-import { HOLDS, judgeLocks } from "../../checkers/etcd/locks.ts";
+import { judgeLocks } from "../../checkers/etcd/locks.ts";
 import type { EtcdLogMonitor } from "../../checkers/etcd/log-monitor.ts";
 import { judgeOrder, type OrderVerdict } from "../../checkers/etcd/order.ts";
 import { type Fields, partsOf, rangeOf } from "../../checkers/etcd/requests.ts";
