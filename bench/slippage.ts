@@ -69,6 +69,7 @@ async function judged({ first, second, signature }: Pair): Promise<string | null
   const as = { scenario: { name: first.scenario, file: null } };
   const runIn = async (laboratory: RunnerLaboratory, input: RunInput): Promise<FailureDetails | null> => {
     const [result] = await laboratory.run({ ...as, soleProperty: signature.property }, [input]);
+    if (result?.type === "killed") throw new PatchError(`${first.id} with ${second.id}: a run does not end`);
     if (result?.type !== "done") throw new Error(`${first.id} with ${second.id}: a run has no result`);
     return result.summary.verdict === "failed" ? result.details : null;
   };
@@ -120,7 +121,7 @@ for (const pair of pairs()) {
       `| ${first.id} | ${second.id} | ${describeSignature(signature).replaceAll("|", "\\|")} | ${became} |\n`,
     );
   } catch (error) {
-    // Two patches of the same lines.
+    // Two patches of the same lines, or an endless loop that they make together.
     if (!(error instanceof PatchError)) throw error;
   }
 }

@@ -3,7 +3,7 @@ import { LeaseLog } from "./lease-log.ts";
 import { SECOND_US } from "./renewals.ts";
 import { Story } from "./story.fixture.ts";
 
-const expiry = { request: { ID: "7" }, isExpiry: true };
+const expiry = { request: { ID: "7" }, expiredIn: 1 };
 const revocation = { request: { ID: "7" } };
 const left = (remaining_TTL: number) => ({ request: { checkpoints: [{ ID: "7", remaining_TTL }] } });
 

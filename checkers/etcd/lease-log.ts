@@ -2,14 +2,14 @@
  * What the log allows leases, compared with what clients were promised. Clients see a broken promise only where the lease has
  * a key and the leader changes at the wrong moment; the log shows it as soon as any next leader would break it.
  */
-import { type Evidence, nameOf } from "./evidence.ts";
+import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import type { EtcdAppliedRecord } from "./record.ts";
 import { promisedUntilUs, renewalsOf, SECOND_US } from "./renewals.ts";
 import { type Fields, listOf, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
 /** From this true time on, a new leader would let the lease live for so long. */
-type Allowance = { readonly timeUs: number; readonly seconds: number };
+type Allowance = { readonly timeUs: number; readonly seconds: number; readonly expiredIn?: number };
 
 export class LeaseLog {
   /** By lease, in the order of the log. */
@@ -17,12 +17,12 @@ export class LeaseLog {
 
   /** To be called when an entry is first applied. */
   add(
-    { request, isExpiry, refused }: Pick<EtcdAppliedRecord, "request" | "isExpiry" | "refused">,
+    { request, expiredIn, refused }: Pick<EtcdAppliedRecord, "request" | "expiredIn" | "refused">,
     timeUs: number,
   ): void {
     if (refused !== null) return;
     const { ID, checkpoints } = request as Fields;
-    if (isExpiry === true) this.#allow(textOf(ID), { timeUs, seconds: 0 });
+    if (expiredIn !== undefined) this.#allow(textOf(ID), { timeUs, seconds: 0, expiredIn });
     for (const { ID, remaining_TTL } of listOf(checkpoints))
       this.#allow(textOf(ID), { timeUs, seconds: Number(remaining_TTL) || Number.POSITIVE_INFINITY });
   }
@@ -42,9 +42,8 @@ export class LeaseLog {
           Math.max(timeUs, operation.returnUs) + seconds * SECOND_US < promisedUntilUs(renewal, driftPpmMax);
         const short = allowances.slice(inForce).find(isShort);
         if (short === undefined) continue;
-        const what = short.seconds === 0 ? "ends a lease" : "lets the next leader end a lease";
-        const message = `the log ${what} before its promised time (${nameOf(operation)})`;
-        return [{ property: "lease", message, proof: [operation] }];
+        const message = `the log lets it end before its promised time (${nameOf(operation)})`;
+        return [{ property: anomalyOf(short, renewal), message, proof: [operation] }];
       }
     }
     return [];
@@ -55,4 +54,11 @@ export class LeaseLog {
     if (before === undefined) this.#allowances.set(lease, [allowance]);
     else before.push(allowance);
   }
+}
+
+/** Three different mistakes: a shrinker must not take one for another. */
+function anomalyOf({ expiredIn }: Allowance, { answered }: Answered): string {
+  if (expiredIn === undefined) return "a checkpoint shortens a lease";
+  const isSameLeader = (answered["header"] as Fields | undefined)?.["raft_term"] === expiredIn;
+  return isSameLeader ? "a leader ends a lease that it has renewed" : "a leader ends a lease that another has renewed";
 }

@@ -24,8 +24,8 @@ export type EtcdAppliedRecord = {
   readonly request: object;
   /** Lease and number, as "7/1": the same in all attempts at a command of a session. */
   readonly session?: string | undefined;
-  /** The leader has proposed this revocation, since the lease has expired. */
-  readonly isExpiry?: boolean;
+  /** Of a revocation that no client has asked for: the term of the leader by whose clock the lease has expired. */
+  readonly expiredIn?: number | undefined;
   /** The text of the refusal; null when it was done. */
   readonly refused: string | null;
   /** Of the store afterwards. */

@@ -9,6 +9,7 @@
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
 import type { Address, Host, Program } from "../../sim/host.ts";
 import { hostOf } from "../kv/identities.ts";
+import type { Entry } from "../raft/message.ts";
 import { startRaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";
 import { imageOfBackup } from "./backup.ts";
@@ -119,9 +120,9 @@ class EtcdServer {
     this.#queue = queue;
     this.store = new Store({ ttlMin: settings.ttlMin, nowUs });
     const options = { ...settings, queue, clusterId: String(settings.raft.cluster) };
-    this.replica = new Replica(host, this.store, options, ({ index }, command, outcome) => {
+    this.replica = new Replica(host, this.store, options, (entry, command, outcome) => {
       if ("isDifferent" in outcome) this.#isDifferent = outcome.isDifferent === true;
-      this.#observe(index, command, outcome);
+      this.#observe(entry, command, outcome);
       this.#port.settle();
     });
     const newLeaseId = (): string => {
@@ -182,7 +183,7 @@ class EtcdServer {
     });
   }
 
-  #observe(index: number, command: Command, outcome: object): void {
+  #observe({ index, term }: Entry, command: Command, outcome: object): void {
     this.#host.observe("etcd.applied", (): EtcdAppliedRecord => {
       const { mvcc } = this.store;
       // An observation must not take the time of an engine.
@@ -192,8 +193,8 @@ class EtcdServer {
       const { revision, compacted } = mvcc;
       const request = command[kind] ?? {};
       const session = command.session === null ? undefined : `${command.session.lease}/${command.session.sequence}`;
-      const isExpiry = kind === "lease_revoke" && command.nonce !== NO_NONCE;
-      return { host: this.#host.name, index, kind, request, session, isExpiry, refused, revision, compacted, hash };
+      const expiredIn = kind === "lease_revoke" && command.nonce !== NO_NONCE ? term : undefined;
+      return { host: this.#host.name, index, kind, request, session, expiredIn, refused, revision, compacted, hash };
     });
   }
 }
