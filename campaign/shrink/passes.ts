@@ -213,7 +213,10 @@ const COARSE_PIECES_MAX = 8;
 const SCHEDULES_OF_SINGLES = 800;
 const MANY = 24;
 
-/** Schedules for a step that takes half of everything away. Of few parts half can hardly go, and where one step was easy, a hard one is not worth as many. */
+/**
+ * Schedules for a step that takes half of everything away. Of few parts half can hardly go, and where one step was
+ * easy, a hard one is not worth as many.
+ */
 const MOST = 200;
 const halving: Patience = (_input, from, needed) =>
   Math.min(MOST, needed === null ? 2 * partsOf(from) : 12 + 4 * needed);
