@@ -17,8 +17,8 @@ const guests = runsGuests(process.versions.node)
   : ["guests/**", "emulators/**/server.test.ts", "scenarios/guests/**", "tests/guests/*.long.test.ts"];
 
 /**
- * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of the
- * time of a short test.
+ * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of
+ * the time of a short test.
  */
 const sharing = [
   `${folders(ROOMS.filter(({ usesNode }) => !usesNode))}/**/*.test.ts`,

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each bug of the museum, and prints the rows of the
- * table in docs/shrinking.md. The failures are those that `seedbed bugs run --starts 1` has kept;
- * what is left of each lies next to it.
+ * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each bug of the museum,
+ * and prints the rows of the table in docs/shrinking.md. The failures are those that `seedbed bugs run --starts 1` has
+ * kept; what is left of each lies next to it.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";

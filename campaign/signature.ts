@@ -25,8 +25,8 @@ export type JudgedRun = {
 };
 
 /**
- * One for each property that failed; empty for a run that did not fail. Monitors come first: one of them has stopped the run, and
- * whether a client had seen something by then is chance.
+ * One for each property that failed; empty for a run that did not fail. Monitors come first: one of them has stopped
+ * the run, and whether a client had seen something by then is chance.
  */
 export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly Signature[] {
   const keys = new Set(history.flatMap(({ key }) => (key === undefined ? [] : [key])));

@@ -19,8 +19,8 @@ const IDLE_CLOSED_US = 80_000_000;
 
 /**
  * For the `watch` of a scenario: `watch: comesToRest`. After healing, within 10 s, the hosts together handle at most 2,000
- * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone ("no-dead-connections")
- * or more timers than before its first client came ("no-leaked-timers").
+ * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone
+ * ("no-dead-connections") or more timers than before its first client came ("no-leaked-timers").
  */
 export function comesToRest(
   control: Control,

@@ -4,7 +4,9 @@ import { eventHooks } from "../runtime/event-hooks.ts";
 import type { Bundle } from "./bundle/bundle.ts";
 import type { Internal } from "./internals.ts";
 
-/** Read once for a boot: a lookup through `with` is slow, and these are used in inner loops and hardly ever replaced. */
+/**
+ * Read once for a boot: a lookup through `with` is slow, and these are used in inner loops and hardly ever replaced.
+ */
 const BOUND =
   `undefined NaN Infinity globalThis global process Object Function Array String Number Boolean Symbol BigInt
   Math JSON Reflect RegExp Map Set WeakMap WeakSet Buffer ArrayBuffer DataView Uint8Array parseInt isNaN`.split(/\s+/);

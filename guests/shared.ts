@@ -1,6 +1,6 @@
 /**
- * What all guests of a process share: the built-in objects, and the modules that only compute. What a run has changed in
- * them is put back at its end, so that a run does not depend on those before it.
+ * What all guests of a process share: the built-in objects, and the modules that only compute. What a run has changed
+ * in them is put back at its end, so that a run does not depend on those before it.
  */
 import { EventEmitter } from "node:events";
 import { getDefaultHighWaterMark, Readable, setDefaultHighWaterMark, Writable } from "node:stream";
@@ -103,7 +103,9 @@ function propertiesOf(object: object): Properties {
   return new Map(Reflect.ownKeys(object).map((key) => [key, Object.getOwnPropertyDescriptor(object, key)!]));
 }
 
-/** Accessors are not called. Node replaces many of them with their value when they are first read: that is no change. */
+/**
+ * Accessors are not called. Node replaces many of them with their value when they are first read: that is no change.
+ */
 function* changedKeys(before: Properties, now: Properties): Generator<PropertyKey> {
   for (const [key, { get, value }] of now) {
     const old = before.get(key);

@@ -103,8 +103,8 @@ export type Watch = {
   /** Numbers for the floors and the summary, by name: "leaderChanges". */
   readonly counts?: () => { readonly [name: string]: number };
   /**
-   * Reachability properties that only the whole run can tell, by name. As with `host.sometimes`, a campaign lists those that
-   * none of its runs has made true.
+   * Reachability properties that only the whole run can tell, by name. As with `host.sometimes`, a campaign lists those
+   * that none of its runs has made true.
    */
   readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
   /** What monitors know of the run, for checks that clients alone leave undecided; asked once, at the end. */

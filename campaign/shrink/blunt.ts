@@ -1,6 +1,6 @@
 /**
- * One blunt fault in place of the whole plan. A node that fell behind by an unlucky mix of delays does so under one schedule
- * only, and no operation can go without losing it; a node that is cut off or killed falls behind under all.
+ * One blunt fault in place of the whole plan. A node that fell behind by an unlucky mix of delays does so under one
+ * schedule only, and no operation can go without losing it; a node that is cut off or killed falls behind under all.
  */
 import { chaosEndUs } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";

@@ -92,7 +92,10 @@ export function withFaults(input: WholeInput, kept: WholeInput["plan"]["faults"]
   return { ...input, plan: { ...input.plan, faults: kept } };
 }
 
-/** When it went wrong: at the last answer of a check's proof, or else at the end of the run, which a monitor has stopped. */
+/**
+ * When it went wrong: at the last answer of a check's proof, or else at the end of the run, which a monitor has
+ * stopped.
+ */
 export function failedUs({ details }: Failing): number {
   const proof = details.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
   const times = proof.map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));

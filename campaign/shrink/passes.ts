@@ -184,7 +184,8 @@ const pairs = replacing(
 const PAIRED_MAX = 10;
 
 /**
- * Limits of the system at their least, or nearer to it: fewer operations reach them. Where few are left nothing is won by it.
+ * Limits of the system at their least, or nearer to it: fewer operations reach them. Where few are left nothing is won
+ * by it.
  */
 function lowerLimits(least: LeastSettings): Pass {
   const names = Object.keys(least).filter((name) => !HELD_ELSEWHERE.has(name));

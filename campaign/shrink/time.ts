@@ -76,8 +76,8 @@ const HALVED_MIN = 8;
 const WINDOWS_US: readonly number[] = [700_000, 1_600_000];
 
 /**
- * A rare failure has to be found again under draws that removals do not move. It is looked for where it is likeliest and runs
- * are cheapest: in what was asked shortly before it, without faults and then with those of that time.
+ * A rare failure has to be found again under draws that removals do not move. It is looked for where it is likeliest
+ * and runs are cheapest: in what was asked shortly before it, without faults and then with those of that time.
  */
 export const aroundFailure: Pass = replacing(
   "time",

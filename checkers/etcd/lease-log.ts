@@ -1,6 +1,7 @@
 /**
- * What the log allows leases, compared with what clients were promised. Clients see a broken promise only where the lease has
- * a key and the leader changes at the wrong moment; the log shows it as soon as any next leader would break it.
+ * What the log allows leases, compared with what clients were promised. Clients see a broken promise only where the
+ * lease has a key and the leader changes at the wrong moment; the log shows it as soon as any next leader would break
+ * it.
  */
 import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import type { EtcdAppliedRecord } from "./record.ts";

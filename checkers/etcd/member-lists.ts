@@ -1,6 +1,6 @@
 /**
- * The lists of members that the one operator of a group is answered, one after the other. Each shows what is committed, so no
- * later one takes a change back.
+ * The lists of members that the one operator of a group is answered, one after the other. Each shows what is committed,
+ * so no later one takes a change back.
  */
 
 /** `name` is empty until the member has started. */

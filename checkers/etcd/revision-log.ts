@@ -12,7 +12,10 @@ export class RevisionLog {
   readonly #holes: number[] = [];
   #last = 1;
 
-  /** `written`: keys that may have been written, though no change shows them: a range cannot be told without them after a hole. */
+  /**
+   * `written`: keys that may have been written, though no change shows them: a range cannot be told without them after
+   * a hole.
+   */
   constructor(changes: ReadonlyMap<number, readonly Change[]> = new Map(), written: Iterable<string> = []) {
     for (const key of written) this.#byKey.set(key, []);
     for (const revision of [...changes.keys()].sort((a, b) => a - b)) this.add(revision, changes.get(revision)!); // one of its keys

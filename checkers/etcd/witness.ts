@@ -5,8 +5,8 @@ import type { RevisionLog } from "./revision-log.ts";
 import type { Violation } from "./violation.ts";
 
 /**
- * Every revision that a watch was sent is that of the applied log. Then an answer that clients alone could judge has the same
- * verdict by both, and only the others are left to the log. `byClients` has no violation.
+ * Every revision that a watch was sent is that of the applied log. Then an answer that clients alone could judge has
+ * the same verdict by both, and only the others are left to the log. `byClients` has no violation.
  */
 export function judgeWitness(evidence: Evidence, byClients: OrderVerdict, applied: RevisionLog): readonly Violation[] {
   for (const [revision, sent] of evidence.log.entries) {

@@ -1,6 +1,7 @@
 /**
  * What HTTP/2 leaves when its program is killed. Native code holds open streams, unfinished writes and the callbacks of
- * unanswered pings, and each of them holds the whole boot. Closing the sessions as Node does would call the dead program.
+ * unanswered pings, and each of them holds the whole boot. Closing the sessions as Node does would call the dead
+ * program.
  */
 import { eventHooks } from "../../runtime/event-hooks.ts";
 import { current, perHost } from "../../runtime/guards/kit.ts";

@@ -47,8 +47,8 @@ export function etcdLinearizable(): Check {
 }
 
 /**
- * The second verdict: with the applied log as witness. Clients and log have to tell the same story, so a run fails where the
- * log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
+ * The second verdict: with the applied log as witness. Clients and log have to tell the same story, so a run fails
+ * where the log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
  */
 export function witnessVerdict(history: RunData["history"], applied: EtcdLogMonitor): Verdict {
   if (applied.violations.length > 0) return unknownVerdict("witness", 0, "the members have not followed the log");
@@ -115,7 +115,9 @@ function pendingEnds({ history, clients }: RunData): Pick<LeaseOptions, "revoked
   return { revoked: givenUp(history, clients.length), mayBeDeleted: (key) => ranges.some((isIn) => isIn(key)) };
 }
 
-/** An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before. */
+/**
+ * An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before.
+ */
 function givenUp(history: readonly HistoryEvent[], clients: number): ReadonlySet<string> {
   const leases = new Set<string>();
   const own = Array.from({ length: clients }, () => ({ granted: "", held: new Set<string>() }));

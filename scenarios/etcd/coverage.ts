@@ -1,6 +1,6 @@
 /**
- * What the workloads of the etcd store never do, no campaign of them can judge: so every method, option, value of an enum
- * and refusal has to be reached, at rest and within a moment of a fault.
+ * What the workloads of the etcd store never do, no campaign of them can judge: so every method, option, value of an
+ * enum and refusal has to be reached, at rest and within a moment of a fault.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -31,7 +31,9 @@ const asked = Object.entries({ ...METHODS, ...STREAMS }).filter(([method]) => !/
 const methods = [...asked.map(([method]) => method), "watch", "follow", "keep-alive"].map((name) => `method ${name}`);
 const messages = asked.map(([, [request]]): MessageName => request);
 const options = [...expectedOf([...messages, "WatchRequest"])];
-/** The operator adds before it removes, and so hardly ever risks the quorum: systems/etcd/operations.long.test.ts does. */
+/**
+ * The operator adds before it removes, and so hardly ever risks the quorum: systems/etcd/operations.long.test.ts does.
+ */
 const refusals = ERROR_NAMES.filter((name) => name !== "no-quorum").map((name) => `refusal ${name}`);
 
 /** What one completion shows. */
@@ -52,7 +54,10 @@ const nearFault = (name: string): string => `${name} near a fault`;
 const timed = [...methods, ...options, ...refusals.filter((name) => !UNTIMED.has(name.replace("refusal ", "")))];
 const WANTED = [...methods, ...options, ...refusals, ...CHANGES, ...RARE_PATHS, ...timed.map(nearFault)];
 
-/** All that is wanted, and whether this run has reached it. A name without "near a fault" means far from any, if it has a time. */
+/**
+ * All that is wanted, and whether this run has reached it. A name without "near a fault" means far from any, if it has
+ * a time.
+ */
 export function coverageOf({ history, faultWindows }: RunEnd, marks: Iterable<string>): { [name: string]: boolean } {
   const untimed = [...marks]
     .map((mark) => mark.replace("etcd.refused.", "refusal "))

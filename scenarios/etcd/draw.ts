@@ -25,7 +25,10 @@ export function drawRange({ random, keys }: Draw): Fields {
   return { ...interval, ...limit, ...back, ...sort, ...shown, ...drawBound(random) };
 }
 
-/** Revisions begin at 1, and grow to some hundreds in a run. Half of the bounds lie among the keys, where a limit shows them. */
+/**
+ * Revisions begin at 1, and grow to some hundreds in a run. Half of the bounds lie among the keys, where a limit shows
+ * them.
+ */
 function drawBound(random: Random): Fields {
   if (!random.chance(150_000)) return {};
   const name = random.pick(["min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision"]);

@@ -7,7 +7,8 @@
  * - `isLeased: true` in a put: with the client's own lease;
  * - `near: n` in a comparison: with what the client has seen of the key, n more;
  * - `isLock: true` in a comparison: the key by which the client holds a lock;
- * - `isFormer: true` in a resignation or proclamation: with the place in the election that the client had before its last.
+ * - `isFormer: true` in a resignation or proclamation: with the place in the election that the client had before its
+ *   last.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Fields, type KeyValue, listOf, partsOf, textOf } from "../../checkers/etcd/requests.ts";

@@ -1,4 +1,7 @@
-/** Operations that last: streams and renewals. They are recorded as the requests that they amount to, and judged as such. */
+/**
+ * Operations that last: streams and renewals. They are recorded as the requests that they amount to, and judged as
+ * such.
+ */
 import { plain } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "../../run/scenario.ts";

@@ -76,7 +76,9 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
   return seen;
 }
 
-/** The same by the client's own `follow`, which goes from member to member: all that it hands on counts as one watch. */
+/**
+ * The same by the client's own `follow`, which goes from member to member: all that it hands on counts as one watch.
+ */
 export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen> {
   const create = createRequestOf(plan);
   const seen = new Seen({ create_request: create, follow: {} });

@@ -106,8 +106,8 @@ async function queueUp(handler: Handler, prefix: Bytes, lease: Id, value: Bytes)
 }
 
 /**
- * Resolves with the header of a revision at which the place is the oldest below the prefix. The place of a caller who has left
- * stays until it is given up or its lease ends: the caller may have asked again at another member.
+ * Resolves with the header of a revision at which the place is the oldest below the prefix. The place of a caller who
+ * has left stays until it is given up or its lease ends: the caller may have asked again at another member.
  */
 async function awaitTurn(handler: Handler, prefix: Bytes, place: Place, isWanted: () => boolean): Promise<Header> {
   const request = { ...oldest(prefix), max_create_revision: place.revision };

@@ -129,8 +129,8 @@ export class Handler {
   }
 
   /**
-   * Rejects with EtcdError. With a session, a change of keys or leases happens once, however often it is asked for. A lock or
-   * campaign stops waiting once nobody wants its answer.
+   * Rejects with EtcdError. With a session, a change of keys or leases happens once, however often it is asked for. A
+   * lock or campaign stops waiting once nobody wants its answer.
    */
   async handle<M extends Method>(
     method: M,

@@ -5,7 +5,10 @@ import type { StateMachine } from "../raft/state-machine.ts";
 import { compareBytes } from "./bytes.ts";
 import type { Store } from "./store.ts";
 
-/** The same state machine. Raft applies nothing until a snapshot is taken or restored, so the store is that of the image. */
+/**
+ * The same state machine. Raft applies nothing until a snapshot is taken or restored, so the store is that of the
+ * image.
+ */
 export function observingImages(host: Host, machine: StateMachine, store: Store): StateMachine {
   const observed = (image: readonly Uint8Array[]): readonly Uint8Array[] => {
     host.observe("etcd.image", () => ({ checksum: new Chunks(image).checksum(), state: summaryOf(store) }));

@@ -18,8 +18,8 @@ const TTL_MAX = 9_000_000_000;
 export type Lease = {
   readonly id: Id;
   /**
-   * An id that a client has chosen may be revoked and granted again while the leader's verdict on the first lease is still on
-   * its way through the log. This tells the two apart.
+   * An id that a client has chosen may be revoked and granted again while the leader's verdict on the first lease is
+   * still on its way through the log. This tells the two apart.
    */
   readonly nonce: Id;
   /** Seconds. */
@@ -159,8 +159,8 @@ export class Lessor {
   }
 
   /**
-   * Where the log says, or may yet say, that the lease has less than its whole time left, it has to be told otherwise before a
-   * renewal counts. No new checkpoint is due meanwhile: with a slow log the renewal would never catch up.
+   * Where the log says, or may yet say, that the lease has less than its whole time left, it has to be told otherwise
+   * before a renewal counts. No new checkpoint is due meanwhile: with a slow log the renewal would never catch up.
    */
   async undoCheckpoints(id: Id, tellLog: (whole: Checkpoint) => Promise<unknown>): Promise<void> {
     for (;;) {
