@@ -113,7 +113,12 @@ export async function openReplica(root: string, node: Partial<RaftNode>, incarna
   const loaded = await load<typeof import("../../systems/etcd/replica.ts")>(root, "systems/etcd/replica.ts");
   const { store, engine } = await openMember(root);
   const timers = { after: (_us: number, wake: () => void) => wake() };
-  const host = { clock: { monotonicUs: () => 0 }, timers, boot: { incarnation } } as unknown as Host;
+  const host = {
+    clock: { monotonicUs: () => 0 },
+    timers,
+    boot: { incarnation },
+    observe: () => undefined,
+  } as unknown as Host;
   const options = { clusterId: "1", hasForwarding: true, requestTimeoutUs: 1, pendingMax: 9, leaseExtraUs: 0 };
   const replica = new loaded.Replica(host, store, { ...options, queue: instantQueue(engine) }, () => undefined);
   replica.join(node as RaftNode);
