@@ -205,12 +205,16 @@ export class EventQueue<K, O> {
   #isBefore(x: number, y: number): boolean {
     const tx = this.#time[x]!;
     const ty = this.#time[y]!;
-    if (tx !== ty) return tx < ty;
+    return tx === ty ? this.#winsTie(x, y, tx) : tx < ty;
+  }
+
+  /** Apart from #isBefore, which is then small enough to be inlined. */
+  #winsTie(x: number, y: number, timeUs: number): boolean {
     const kx = this.#tie[x]!;
     const ky = this.#tie[y]!;
     if (kx !== ky) {
-      const ox = this.#tieOrder(kx, tx);
-      const oy = this.#tieOrder(ky, tx);
+      const ox = this.#tieOrder(kx, timeUs);
+      const oy = this.#tieOrder(ky, timeUs);
       if (ox !== oy) return ox < oy;
     }
     return this.#seq[x]! < this.#seq[y]!;

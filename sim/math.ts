@@ -6,12 +6,21 @@
  */
 
 const LN2_Q16 = 45426; // ln 2 in units of 2^-16
+const MANTISSA_MIN = 32_768;
+/** What fractionOf has returned so far: every message asks, and its steps cannot overlap in the processor. */
+const FRACTIONS: Uint16Array = new Uint16Array(MANTISSA_MIN);
 
 /** floor(log2(x) * 2^16) for an integer x from 1 to 2^32 - 1, to 15 fractional bits. */
 function binaryLogQ16(x: number): number {
   const whole = 31 - Math.clz32(x);
   // The mantissa in [2^15, 2^16): products stay below 2^32, so unsigned 32-bit arithmetic is exact.
-  let mantissa = whole >= 15 ? x >>> (whole - 15) : x << (15 - whole);
+  const mantissa = whole >= 15 ? x >>> (whole - 15) : x << (15 - whole);
+  FRACTIONS[mantissa - MANTISSA_MIN] ||= fractionOf(mantissa);
+  return whole * 65536 + FRACTIONS[mantissa - MANTISSA_MIN]!;
+}
+
+function fractionOf(first: number): number {
+  let mantissa = first;
   let fraction = 0;
   for (let bit = 15; bit >= 1; bit--) {
     mantissa = Math.imul(mantissa, mantissa) >>> 15;
@@ -20,7 +29,7 @@ function binaryLogQ16(x: number): number {
     fraction |= carry << bit;
     mantissa >>>= carry;
   }
-  return whole * 65536 + fraction;
+  return fraction;
 }
 
 /** -ln((bits + 1) / 2^32) in units of 2^-16, for 32 uniform bits. */

@@ -5,6 +5,7 @@
  * and the stable copy have buffers of their own: a sync copies dirty sectors and allocates no page in the steady state.
  */
 import type { ActiveFault } from "../kernel.ts";
+import type { Slab } from "./slab.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import type { SectorHarm } from "./sector-harm.ts";
 import { coverHarm, settleHarm, viewHarm } from "./sector-harm.ts";
@@ -17,10 +18,11 @@ export type Page = {
   dirty: number;
 };
 
-/** What all files of a disk share: sizes, and the count of pages in use. */
+/** What all files of a disk share: sizes, memory, and the count of pages in use. */
 export type Space = {
   readonly sectorBytes: number;
   readonly pageBytes: number;
+  readonly slab: Slab;
   usedPages: number;
 };
 
@@ -80,7 +82,7 @@ export function missingPages(data: FileData, offset: number, end: number): numbe
 function pageAt(data: FileData, index: number): Page {
   const found = data.pages.get(index);
   if (found !== undefined) return found;
-  const page: Page = { cache: new Uint8Array(data.space.pageBytes), stable: null, dirty: 0 };
+  const page: Page = { cache: data.space.slab.take(data.space.pageBytes), stable: null, dirty: 0 };
   data.pages.set(index, page);
   data.space.usedPages += 1;
   return page;
@@ -188,7 +190,7 @@ export function makeStable(data: FileData): void {
     const page = data.pages.get(index)!; // A forgotten page leaves the list.
     const first = 31 - Math.clz32(page.dirty & -page.dirty);
     const last = 31 - Math.clz32(page.dirty);
-    page.stable ??= new Uint8Array(pageBytes);
+    page.stable ??= data.space.slab.take(pageBytes);
     if (page.dirty === (2 << last) - (1 << first)) {
       page.stable.set(page.cache.subarray(first * sectorBytes, (last + 1) * sectorBytes), first * sectorBytes);
     } else {

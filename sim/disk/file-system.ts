@@ -6,6 +6,7 @@
  */
 import type { DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
+import { Slab } from "./slab.ts";
 import { createFileData, missingPages, readCache, type Space, truncateData, writeBytes } from "./file-data.ts";
 import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode, NameTree } from "./names.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
@@ -23,7 +24,7 @@ export class FileSystem {
 
   constructor(kernel: Kernel, sectorBytes: number, pagesMax: () => number) {
     this.names = new NameTree(() => kernel.mark("disk.journal-full"));
-    this.space = { sectorBytes, pageBytes: sectorBytes * SECTORS_PER_PAGE, usedPages: 0 };
+    this.space = { sectorBytes, pageBytes: sectorBytes * SECTORS_PER_PAGE, slab: new Slab(), usedPages: 0 };
     this.#pagesMax = pagesMax;
   }
 

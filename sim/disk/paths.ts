@@ -13,8 +13,13 @@ const NAME_UNITS_MAX = 255;
 export function splitPath(path: string): readonly string[] {
   if (path === "/") return [];
   if (typeof path !== "string" || !path.startsWith("/")) throw badPath(path, "is not absolute");
-  const names = path.slice(1).split("/");
-  for (const name of names) {
+  // `split` calls into the engine's runtime, which is slow for so short a text.
+  const names: string[] = [];
+  for (let start = 1; start <= path.length; ) {
+    const slash = path.indexOf("/", start);
+    const name = path.slice(start, slash < 0 ? path.length : slash);
+    names.push(name);
+    start += name.length + 1;
     if (name === "" || name === "." || name === "..") throw badPath(path, `has the part ${JSON.stringify(name)}`);
     if (name.length > NAME_UNITS_MAX || name.includes("\0"))
       throw badPath(path, "has a name that is too long or holds NUL");

@@ -23,11 +23,11 @@ export class ByteWriter {
   /** Made by the first float: most encodings hold none. */
   #view: DataView | null = null;
   #length = 0;
-  readonly #names: NameTable = new NameTable();
+  #names: NameTable | null = null;
 
-  /** `lengthFirst`: a guess at the number of bytes; more is taken as needed. */
-  constructor(lengthFirst: number = LENGTH_FIRST) {
-    this.#bytes = new Uint8Array(lengthFirst);
+  /** `first`: a guess at the number of bytes, or zeros to write into; more is taken as needed. */
+  constructor(first: number | Uint8Array = LENGTH_FIRST) {
+    this.#bytes = typeof first === "number" ? new Uint8Array(first) : first;
   }
 
   get length(): number {
@@ -89,7 +89,7 @@ export class ByteWriter {
 
   float(value: number): void {
     this.#reserve(8);
-    this.#view ??= new DataView(this.#bytes.buffer);
+    this.#view ??= new DataView(this.#bytes.buffer, this.#bytes.byteOffset);
     this.#view.setFloat64(this.#length, value);
     this.#length += 8;
   }
@@ -130,6 +130,7 @@ export class ByteWriter {
    * after that.
    */
   name(value: string): void {
+    this.#names ??= new NameTable();
     const known = this.#names.numberOf(value);
     this.uint(known < 0 ? this.#names.size : known);
     if (known >= 0) return;
@@ -162,7 +163,7 @@ export class ByteReader {
   readonly #bytes: Uint8Array;
   #view: DataView | null = null;
   #offset = 0;
-  readonly #names: NameTable = new NameTable();
+  #names: NameTable | null = null;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -287,6 +288,7 @@ export class ByteReader {
   name(what: string): string {
     const start = this.#offset;
     const index = this.uint(what);
+    this.#names ??= new NameTable();
     const { size } = this.#names;
     if (index < size) return this.#names.at(index);
     if (index > size) throw new DecodeError(start, `${what} is name ${index} of ${size}.`);

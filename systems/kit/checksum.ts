@@ -43,9 +43,9 @@ export function crc32OfRange(bytes: Uint8Array, start: number, end: number, befo
   return ~crc >>> 0;
 }
 
-/** Writes the CRC-32 of everything after the first four bytes into them; returns the same bytes. */
-export function sealChecksum(bytes: Uint8Array): Uint8Array {
-  setU32(bytes, 0, crc32OfRange(bytes, CHECKSUM_BYTES, bytes.length));
+/** Writes the CRC-32 of everything after the first four bytes, up to `end`, into them; returns the same bytes. */
+export function sealChecksum(bytes: Uint8Array, end: number = bytes.length): Uint8Array {
+  setU32(bytes, 0, crc32OfRange(bytes, CHECKSUM_BYTES, end));
   return bytes;
 }
 

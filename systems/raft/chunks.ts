@@ -18,7 +18,9 @@ export class Chunks {
     let at = 0;
     for (const part of this.parts) {
       if (at >= end) break;
-      if (at + part.length > start) parts.push(part.subarray(Math.max(0, start - at), end - at));
+      // A subarray would move a short part out of the heap.
+      if (at >= start && at + part.length <= end) parts.push(part);
+      else if (at + part.length > start) parts.push(part.subarray(Math.max(0, start - at), end - at));
       at += part.length;
     }
     return new Chunks(parts);

@@ -18,25 +18,37 @@ export type DurableLog = {
   at(index: number): { readonly term: number; readonly hash: number } | undefined;
 };
 
+type Segment = { readonly number: number; readonly bytes: Uint8Array };
 type BatchEnd = { readonly batch: Batch; readonly end: number };
 
 /** `files` are all durable files below the node's directory, in the order of their names. */
 export function readDurableLog(files: readonly DurableFile[]): DurableLog {
   let snapshotIndex = 0;
   let extent: Extent | null = null;
-  let placed: BatchEnd[] = [];
+  const segments: Segment[] = [];
   for (const { path, bytes } of files) {
     const name = path.slice(path.lastIndexOf("/") + 1);
     snapshotIndex = Math.max(snapshotIndex, snapshotIndexOf(name) ?? 0);
     if (name === EXTENT_NAME) extent = decodeExtentFile(bytes).extent;
-    const segment = segmentOf(name);
-    if (segment !== null) placed = [...placed, ...batchesOf(segment, bytes)];
+    const number = segmentOf(name);
+    if (number !== null) segments.unshift({ number, bytes });
   }
-  const last = placed[placed.length - 1];
-  // A later batch is the record of an earlier one's sync; for the last one that is the extent file.
-  if (last !== undefined && !isOnRecord(last, extent)) placed.pop();
-  const entries = replay(placed.map(({ batch }) => batch));
-  return { snapshotIndex, at: (index) => entries.get(index) };
+  return { snapshotIndex, at: (index) => entryAt(segments, extent, index) };
+}
+
+/** Reads backwards, from the newest segment on: the latest batch that begins at or before `index` has the last word. */
+function entryAt(segments: readonly Segment[], extent: Extent | null, index: number): ReturnType<DurableLog["at"]> {
+  let isLast = true;
+  for (const { number, bytes } of segments) {
+    for (const placed of batchesOf(number, bytes).reverse()) {
+      // A later batch is the record of an earlier one's sync; for the last one that is the extent file.
+      const entries = isLast && !isOnRecord(placed, extent) ? [] : placed.batch.entries;
+      isLast = false;
+      const entry = entries.findLast((each) => each.index <= index);
+      if (entry !== undefined) return entry.index === index ? { term: entry.term, hash: entry.checksum } : undefined;
+    }
+  }
+  return undefined;
 }
 
 function batchesOf(segment: number, bytes: Uint8Array): BatchEnd[] {
@@ -54,17 +66,4 @@ function isOnRecord({ batch, end }: BatchEnd, extent: Extent | null): boolean {
   return (
     extent !== null && (extent.segment > batch.segment || (extent.segment === batch.segment && extent.bytes >= end))
   );
-}
-
-function replay(batches: readonly Batch[]): Map<number, { readonly term: number; readonly hash: number }> {
-  const entries = new Map<number, { readonly term: number; readonly hash: number }>();
-  let lastIndex = 0;
-  for (const batch of batches) {
-    for (const { index, term, checksum } of batch.entries) {
-      for (let cut = index + 1; cut <= lastIndex; cut += 1) entries.delete(cut);
-      entries.set(index, { term, hash: checksum });
-      lastIndex = index;
-    }
-  }
-  return entries;
 }

@@ -20,7 +20,7 @@ import type { Entry, NodeId, Snapshot } from "./message.ts";
 import { EXTENT_NAME, type RecoveredState, recover, segmentName, segmentOf, UntrustedDiskError } from "./recovery.ts";
 import { complete, type Donation, salvage } from "./salvage.ts";
 import { encodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
-import { type Batch, encodeBatch, encodeExtentFile, encodeSlot, SLOT_STRIDE } from "./wal-format.ts";
+import { type Batch, BLOCK_BYTES, encodeBatch, encodeExtentFile, encodeSlot, SLOT_STRIDE } from "./wal-format.ts";
 
 export type StorageInit = {
   readonly host: DiskHost;
@@ -164,6 +164,8 @@ export class Storage {
   readonly #init: StorageInit;
   /** Oldest first; the last one is being written. */
   readonly #segments: Segment[];
+  /** Most batches fill one block, and one is written at a time. */
+  readonly #block: Uint8Array = new Uint8Array(BLOCK_BYTES);
   #file: File;
   #extentFile: File;
   // Invariant: the current segment is synced up to #offset whenever no call is under way.
@@ -205,7 +207,7 @@ export class Storage {
   /** Makes a batch durable; everything saved before it is confirmed by that. Rejects with DiskError. */
   async save(unsaved: UnsavedState): Promise<void> {
     if (this.#offset >= this.#init.segmentBytes) await this.#nextSegment();
-    const bytes = encodeBatch(this.#batchOf(unsaved));
+    const bytes = encodeBatch(this.#batchOf(unsaved), this.#block);
     const isFirst = this.#offset === 0;
     await writeAt(this.#init.host, this.#file, this.#offset, bytes);
     await this.#file.sync();

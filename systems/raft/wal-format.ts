@@ -44,11 +44,11 @@ export type Batch = {
   readonly entries: readonly Entry[];
 };
 
-/** The batch, padded with zeros to a multiple of BLOCK_BYTES. */
-export function encodeBatch(batch: Batch): Uint8Array {
+/** The batch, padded with zeros to a multiple of BLOCK_BYTES. It is written into `spare` if that has the length. */
+export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
   const bytes = HEADER_BYTES + sizeOfEntries(batch.entries);
   const paddedBytes = Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
-  const writer = new ByteWriter(paddedBytes);
+  const writer = new ByteWriter(spare?.length === paddedBytes ? spare.fill(0) : paddedBytes);
   writer.skip(4);
   writer.u16(MAGIC);
   writer.u32(bytes);
@@ -65,10 +65,8 @@ export function encodeBatch(batch: Batch): Uint8Array {
   writer.u32(batch.entries.length);
   for (const entry of batch.entries) writeEntry(writer, entry);
   writer.skip(paddedBytes - bytes);
-  const padded = writer.finish();
   // The padding is outside of the checksum: damage to it harms nobody.
-  sealChecksum(padded.subarray(0, bytes));
-  return padded;
+  return sealChecksum(writer.finish(), bytes);
 }
 
 /** The batch at `offset` and the offset behind its padding; null when there is no intact one. */
