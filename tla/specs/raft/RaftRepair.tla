@@ -19,6 +19,6 @@ RepairedRestart(i, n, t) ==
   /\ RestartFrom(i, InTerm(WithSnapshot(disk[i], SubSeq(chosen, 1, n)), t))
   /\ draft' = [draft EXCEPT ![i] = <<>>]
 
-RepairNext == SnapshotNext \/ \E i \in Node, n \in 1 .. Len(chosen), t \in 1 .. Len(claims) : RepairedRestart(i, n, t)
+RepairNext == SnapshotNext \/ \E i \in Node, n \in 0 .. Len(chosen), t \in 1 .. Len(claims) : RepairedRestart(i, n, t)
 RepairSpec == SnapshotInit /\ [][RepairNext]_<<vars, draft>>
 =============================================================================

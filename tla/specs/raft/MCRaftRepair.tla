@@ -1,0 +1,4 @@
+---------------------------- MODULE MCRaftRepair ----------------------------
+\* Raft with repairs within bounds.
+EXTENDS MCRaft, RaftRepair
+=============================================================================
