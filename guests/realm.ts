@@ -58,7 +58,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
       udp_wrap: makeUdp(boot),
       pipe_wrap: { ...internals.internalBinding("pipe_wrap"), Pipe: refusing("a Unix socket", USE_TCP) },
       // Native code keeps publishing to the channels of the process.
-      diagnostics_channel: { subscribers: [], linkNativeChannel: () => {} },
+      diagnostics_channel: { subscribers: [], linkNativeChannel: () => {}, getOrCreateChannelIndex: () => undefined },
       zlib: makeZlib(boot),
       http_parser: makeHttpParser(boot),
       ...makeHttp2(boot),
