@@ -32,7 +32,7 @@ export class Network {
   /** Throws RangeError for a property out of bounds. */
   constructor(kernel: Kernel, options: NetworkOptions = {}) {
     this.#kernel = kernel;
-    this.#topology = new Topology(kernel, { ...LINK_DEFAULT, ...options.link });
+    this.#topology = new Topology({ ...LINK_DEFAULT, ...options.link });
     const wire = new Wire(kernel, this.#topology);
     this.#datagrams = new Datagrams(kernel, this.#topology, wire);
     this.#streams = new Streams(kernel, this.#topology, wire, { ...STREAM_DEFAULT, ...options.stream });

@@ -4,14 +4,13 @@
  * A link is made at its first use. What holds on it is compiled when a rule that concerns it comes or goes, so that a
  * packet only looks it up; links without rules and properties of their own share one record.
  */
-import type { Kernel } from "../kernel.ts";
+import { hashText } from "../hash.ts";
 import { assertFlight, type FlowStart, type Link, makeLink } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import { checkLinkProperties, checkRuleProperties, LOOPBACK, type LinkProperties } from "./properties.ts";
 import { compileEffective, compileRule, type Effective, type Rule, type RuleOptions, ruleIsOn } from "./rule.ts";
 
 export class Topology {
-  readonly #kernel: Kernel;
   readonly #own: LinkProperties;
   readonly #hosts: NetHost[] = [];
   readonly #hostsByName: Map<string, NetHost> = new Map();
@@ -26,9 +25,8 @@ export class Topology {
   onReleased: (link: Link) => void = () => {};
 
   /** Throws RangeError for a property out of bounds. */
-  constructor(kernel: Kernel, own: LinkProperties) {
+  constructor(own: LinkProperties) {
     checkLinkProperties(own, "link");
-    this.#kernel = kernel;
     this.#own = own;
     this.#plain = compileEffective(own, []);
   }
@@ -64,7 +62,8 @@ export class Topology {
 
   /** What a new flow needs: a consumer of that name and a number. */
   flowStart(consumerName: string): FlowStart {
-    return { number: this.#flowCount++, consumer: this.#kernel.consumer(consumerName) };
+    // Not Kernel.consumer, which would keep it long after its connection has closed.
+    return { number: this.#flowCount++, consumer: { name: consumerName, ...hashText(consumerName) } };
   }
 
   /** Gives one direction of one link properties of its own, from now on. */
