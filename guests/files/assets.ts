@@ -9,11 +9,20 @@ import type { Bundle } from "../bundle/bundle.ts";
 import { GUEST_ROOT } from "../bundle/places.ts";
 
 export type Assets = {
-  /** Undefined where there is no such file. */
+  /** Undefined where there is no such file. All boots share the bytes. */
   read(file: string): Uint8Array | undefined;
   /** The names in a folder; undefined where there is none. */
   list(folder: string): readonly string[] | undefined;
 };
+
+/** By real path. Read once for the process, as the code is: WebAssembly modules have megabytes. */
+const contents = new Map<string, Uint8Array>();
+
+function contentsOf(real: string): Uint8Array {
+  const bytes = contents.get(real) ?? new Uint8Array(fs.readFileSync(real));
+  contents.set(real, bytes);
+  return bytes;
+}
 
 /** `files` are relative to the folder of the program. */
 export function makeAssets({ root, name }: Bundle, files: readonly string[]): Assets {
@@ -35,7 +44,7 @@ export function makeAssets({ root, name }: Bundle, files: readonly string[]): As
     });
   };
   return {
-    read: (file) => ask(file, (real) => new Uint8Array(fs.readFileSync(real))),
+    read: (file) => ask(file, contentsOf),
     list: (folder) => ask(folder, (real) => fs.readdirSync(real).sort((x, y) => (x < y ? -1 : 1))),
   };
 }

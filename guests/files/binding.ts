@@ -130,8 +130,10 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     }
     try {
       const done = calls.block(call);
-      if (done === null) throw new GuestExit(0);
-      return done.value;
+      if (done !== null) return done.value;
+      // The host has crashed in the call.
+      boot.hasExited = true;
+      throw new GuestExit(0);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       return failed(name, described(error), context);
