@@ -43,7 +43,7 @@ function describe({ part, what, cause }: ScenarioError): string[] {
   if (what !== null) return `${part}: ${what}`.split("\n");
   const line = `${part} threw ${describeThrown(cause)}`;
   // A program in the place of what makes it is called with a name for a host.
-  return part === "node()"
+  return part === "node()" && cause instanceof TypeError
     ? [line, "node makes the program of a node: node: () => program, not node: program."]
     : [line];
 }
