@@ -7,13 +7,14 @@ import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { writeWhole } from "../../campaign/store.ts";
+import type { Retention } from "../../guests/look/looked.ts";
 import { progressReporter, type Reporter, type Terminal } from "../../report/reporters.ts";
 import { counted } from "../../report/style.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { pairs, wholeNumber } from "../arguments.ts";
 import { makeTerminal, shellWord } from "../terminal.ts";
 import { type Asked, clientText, scenarioText } from "../try/files.ts";
-import { foundLines, likeliest, operationsOf, remembersOf } from "../try/found.ts";
+import { foundLines, isLeak, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
 import { lookAt } from "../try/look.ts";
 import { campaignWithShrinking } from "./campaign.ts";
 import { explainCommand } from "./explain.ts";
@@ -39,21 +40,25 @@ const ANYTHING: readonly Asked[] = [{ f: "call" }];
 
 export async function tryCommand(args: TryArguments): Promise<number> {
   const terminal = makeTerminal(args);
-  const scenario = writeScenario(args, terminal);
+  const { scenario, retention } = writeScenario(args, terminal);
   const { workers, base, color, seeds = SEEDS } = args;
   terminal.err("striking with partitions, crashes, and faults of disks and clocks …\n");
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
   const more = { seed: [], set: [], maxFailures: FAILURES_MAX, shrink: true, monitors: true, all: false };
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
   const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)]);
+  for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(shrunk, args, terminal);
   const go = terminal.command(`campaign ${shellWord(scenario)} --seeds 200`);
   terminal.out(`\ngo on: edit ${scenario}, then\n  ${go}\n`);
-  return exitCode;
+  const isUnrefuted = exitCode === EXIT.held || exitCode === EXIT.unknown;
+  return isUnrefuted && retention.some(isLeak) ? EXIT.failed : exitCode;
 }
 
-/** Returns the path of the scenario, relative to the working folder. */
-function writeScenario(args: TryArguments, terminal: Terminal): string {
+/** `scenario` is a path, relative to the working folder. */
+type Prepared = { readonly scenario: string; readonly retention: readonly Retention[] };
+
+function writeScenario(args: TryArguments, terminal: Terminal): Prepared {
   const entry = fileOf(args.service);
   const client = args.client === undefined ? null : fileOf(args.client);
   const replicas = args.replicas === undefined ? 1 : wholeNumber("--replicas", args.replicas, 1);
@@ -83,7 +88,7 @@ function writeScenario(args: TryArguments, terminal: Terminal): string {
   };
   const [written] = write(texts);
   for (const each of Object.keys(texts)) terminal.out(`wrote ${path.relative(process.cwd(), each)}\n`);
-  return written!;
+  return { scenario: written!, retention: looked.retention };
 }
 
 function requireWs(entry: string): void {

@@ -1,5 +1,5 @@
 /** What was found of a service, as the reader sees it and as the scenario uses it. */
-import type { Known, Looked, Spoken } from "../../guests/look/looked.ts";
+import type { Known, Looked, Retention, Spoken } from "../../guests/look/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Asked, Remembers } from "./files.ts";
 
@@ -26,6 +26,19 @@ export function foundLines(port: number, spoken: Spoken | null): readonly string
       return `  ${`${method} ${path}`.padEnd(width)}  ${status ?? "no answer"}${kept}${left}`;
     }),
   ];
+}
+
+export function isLeak({ bytes }: Retention): boolean {
+  return bytes !== null && bytes > 0;
+}
+
+export function memoryLines(retention: readonly Retention[]): readonly string[] {
+  if (retention.length === 0) return ["memory: not measured; that takes a GET which try has found"];
+  const lines = retention.flatMap(({ path, bytes }) => {
+    if (bytes === null) return [`memory: not measured for GET ${path}, which failed or took too long`];
+    return bytes === 0 ? [] : [`memory leaks: each GET ${path} keeps about ${bytes} bytes, without any fault`];
+  });
+  return lines.length > 0 ? lines : ["memory: no GET keeps any"];
 }
 
 /** Throws UsageError when there is nothing to ask for. */

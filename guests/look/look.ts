@@ -8,7 +8,8 @@ import { bundleOf } from "../bundle/bundle.ts";
 import { guest } from "../guest.ts";
 import { bootGuest } from "../realm.ts";
 import { candidatesOf } from "./candidates.ts";
-import type { Looked, LookRequest, Spoken } from "./looked.ts";
+import type { Looked, LookRequest, Retention, Spoken } from "./looked.ts";
+import { measureRetention } from "./memory.ts";
 
 /** A service that connects to others first listens within this, microseconds of virtual time. */
 const START_US = 5_000_000;
@@ -38,6 +39,7 @@ export function look({ entry, env, replicas, client }: LookRequest): Promise<Loo
       spoken.push({ port, spoken: client === null && trouble === null ? await ask(control, `c${i + 1}`, port) : null });
     return {
       ports: spoken,
+      retention: await retentionOf(control, spoken),
       missing: [...seen.missing],
       trouble,
       printed: [...new Set(printed)].slice(-PRINTED_MAX),
@@ -55,6 +57,17 @@ export function look({ entry, env, replicas, client }: LookRequest): Promise<Loo
       return line === undefined ? null : (JSON.parse(line.text) as Spoken);
     }
   });
+}
+
+/** Other methods have the right to keep something. */
+async function retentionOf(control: Control, ports: Looked["ports"]): Promise<readonly Retention[]> {
+  const http = ports.find(({ spoken }) => spoken?.speaks === "http");
+  if (http?.spoken?.speaks !== "http") return [];
+  const reads = http.spoken.requests.filter(
+    ({ method, status }) => method === "GET" && status !== null && status < 400,
+  );
+  const paths = reads.map(({ path }) => path);
+  return await measureRetention(control, { host: "n1", port: http.port }, paths);
 }
 
 type Seen = { readonly ports: Set<number>; readonly missing: Set<string> };

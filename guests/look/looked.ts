@@ -22,6 +22,12 @@ export type Spoken =
   | { readonly speaks: "websocket" }
   | { readonly speaks: "tcp" };
 
+export type Retention = {
+  readonly path: string;
+  /** What each GET of the path leaves in memory; 0 when that does not grow, null when it could not be measured. */
+  readonly bytes: number | null;
+};
+
 export type LookRequest = {
   readonly entry: string;
   readonly env: { readonly [name: string]: string };
@@ -33,6 +39,8 @@ export type LookRequest = {
 export type Looked = {
   /** What each port speaks; empty: the service does not listen. */
   readonly ports: readonly { readonly port: number; readonly spoken: Spoken | null }[];
+  /** Of the GETs that succeed at the first port that speaks HTTP. */
+  readonly retention: readonly Retention[];
   /** Other servers that it wanted and that are not there: "127.0.0.1:6379". */
   readonly missing: readonly string[];
   /** Why it ended by itself before anything was asked of it. */
