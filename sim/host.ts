@@ -181,6 +181,9 @@ export type ConnectionHandlers = {
   readonly sync?: boolean;
 };
 
+/** A probe after `idleUs` without a word of the peer, then one every `intervalUs` until it answers. */
+export type KeepAliveOptions = { readonly idleUs: number; readonly intervalUs: number; readonly probesMax: number };
+
 /** An ordered byte stream, as TCP gives it. Chunk boundaries are not kept. */
 export type Connection = {
   readonly local: Address;
@@ -199,6 +202,11 @@ export type Connection = {
    */
   pause(): void;
   resume(): void;
+  /**
+   * Probes a silent peer; null, the default, does not. The connection fails with ECONNRESET when the peer has forgotten
+   * it, and with ETIMEDOUT after `probesMax` probes without an answer. Throws RangeError for an option below 1.
+   */
+  setKeepAlive(options: KeepAliveOptions | null): void;
   /**
    * Gives the connection up, as close of a socket: what was written still goes out, and no handler is called any more.
    * Unread data, and data that comes later, are answered with a reset.

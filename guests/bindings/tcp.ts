@@ -2,7 +2,7 @@
  * The handle under net.Socket and net.Server, over the connections of the host. Error codes, the order of events and
  * the states of a socket are Node's own code above it.
  */
-import type { Connection, ConnectionHandlers, Listener, NetError } from "../../sim/host.ts";
+import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../sim/host.ts";
 import { addressOf, hostAt, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
@@ -16,6 +16,8 @@ type NodeName = { address?: string; port?: number; family?: string };
 
 /** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
 const CONNECT_US = 127_000_000;
+/** The defaults of tcp(7). */
+const LINUX_KEEP_ALIVE: KeepAliveOptions = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probesMax: 9 };
 
 /**
  * What `listen(0)` gets, in turn. The host would give a freed port to the very next socket, which may be the one that
@@ -70,6 +72,8 @@ class TcpHandle extends Handle {
   readonly #makeClient: () => TcpHandle;
   #listener: Listener | null = null;
   #connection: Connection | null = null;
+  #isKeptAlive = false;
+  #probing: KeepAliveOptions = LINUX_KEEP_ALIVE;
   #isReading = false;
   /** After the end of the stream libuv reads no more, so only a write learns of a reset. */
   #hasEnded = false;
@@ -167,10 +171,11 @@ class TcpHandle extends Handle {
   #attach(connection: Connection): ConnectionHandlers {
     this.#connection = connection;
     if (!this.#isReading) connection.pause();
+    if (this.#isKeptAlive) connection.setKeepAlive(this.#probing);
     const { local, remote } = connection;
     const isLocal = local.host === remote.host;
     const nameOf = ({ host, port }: typeof local): NodeName => ({
-      address: isLocal ? "127.0.0.1" : addressOf(host)!, // it was connected to by its address
+      address: isLocal ? "127.0.0.1" : (addressOf(host) ?? "0.0.0.0"),
       port,
     });
     this.#local = nameOf(local);
@@ -308,12 +313,17 @@ class TcpHandle extends Handle {
     return this.#remote === null ? this.boot.errno("ENOTCONN") : fill(out, this.#remote);
   }
 
-  /** Nothing is held back to be sent together, and a simulated system needs no probes to keep what is open. */
+  /** Nothing is held back to be sent together. */
   setNoDelay(): number {
     return 0;
   }
 
-  setKeepAlive(): number {
+  /** Times in seconds; the defaults are libuv's. Without a delay the timing stays as it was. */
+  setKeepAlive(isOn: boolean, delay: number, interval?: number, count?: number): number {
+    if (isOn && delay > 0)
+      this.#probing = { idleUs: delay * 1e6, intervalUs: (interval || 1) * 1e6, probesMax: count || 10 };
+    this.#isKeptAlive = isOn;
+    this.#connection?.setKeepAlive(isOn ? this.#probing : null);
     return 0;
   }
 

@@ -1,9 +1,10 @@
 /** BullMQ: Redis on n1, workers on the other nodes, and clients that add jobs. */
-import { guest, guestClient, redisServer } from "../../guests/index.ts";
+import { guest, guestClient } from "../../guests/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
+import { durableRedis } from "./redis.ts";
 
 export const guestBullmq: Scenario = scenario({
   ...listed("guest-bullmq"),
@@ -15,14 +16,10 @@ export const guestBullmq: Scenario = scenario({
     stallsMax: { kind: "choice", of: [0, 1, 2], about: "maxStalledCount: how often a job may be started again" },
     syncsLate: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: Redis answers before it syncs" },
   },
-  node: (name, { settings }) => {
-    if (name !== "n1")
-      return guest("./programs/bullmq-worker.mjs", { env: { STALLS_MAX: String(settings.stallsMax) } });
-    const policy = settings.syncsLate ? "everysec" : "always";
-    return guest(redisServer, {
-      argv: ["--appendonly", "yes", "--appendfsync", policy, "--aof-load-corrupt-tail-max-size", "1000000"],
-    });
-  },
+  node: (name, { settings }) =>
+    name === "n1"
+      ? durableRedis(settings)
+      : guest("./programs/bullmq-worker.mjs", { env: { STALLS_MAX: String(settings.stallsMax) } }),
   client: guestClient("./programs/bullmq-client.mjs"),
   faults: { kinds: [...WITHOUT_CRASHES, "kill", "power-loss", "stop"], intensityPerMille: 2000 },
   checks: [delivery(({ stallsMax }) => ({ timesMax: 1 + Number(stallsMax) }))],

@@ -33,6 +33,21 @@ test("every scenario holds on a seed with power losses, and another process come
   expect(exitCode).toBe(0);
 }, 600_000);
 
+// Not in corpus/, whose lines run without these packages.
+test.each([
+  ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
+  ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
+  ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
+])("guest-%s holds on seed %s, where %s", (name, seed) => {
+  expect(campaign(`guest-${name}`, "--seed", seed).said).toContain("held: 1 run");
+});
+
+test("packages that only these scenarios use have one digest under all barrier policies", () => {
+  const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", "guest-automerge", "guest-bullmq", "guest-postgres"];
+  const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
+  expect(lines).toEqual(Array(3).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
+}, 600_000);
+
 test.each([
   ["bullmq", "syncsLate", "5..9"],
   ["ws", "forgetsOffset", "5..9"],

@@ -2,7 +2,16 @@
 import { guest, guestClient, redisServer } from "../../guests/index.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
+import type { Program } from "../../sim/host.ts";
 import { listed } from "../titles.ts";
+
+/** Redis does not start on the garbage that a power loss may leave of an unsynced append, unless it may cut it off. */
+export function durableRedis({ syncsLate }: { readonly syncsLate: boolean }): Program {
+  const policy = syncsLate ? "everysec" : "always";
+  return guest(redisServer, {
+    argv: ["--appendonly", "yes", "--appendfsync", policy, "--aof-load-corrupt-tail-max-size", "1000000"],
+  });
+}
 
 export const guestRedis: Scenario = scenario({
   ...listed("guest-redis"),
@@ -15,10 +24,7 @@ export const guestRedis: Scenario = scenario({
     syncsLate: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: the server answers before it syncs" },
     resends: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: clients repeat what may have happened" },
   },
-  node: (_, { settings }) =>
-    guest(redisServer, {
-      argv: ["--appendonly", "yes", "--appendfsync", settings.syncsLate ? "everysec" : "always"],
-    }),
+  node: (_, { settings }) => durableRedis(settings),
   // Repeating is what ioredis does unless it is told otherwise.
   client: (host, { settings }) =>
     guestClient("./programs/ioredis-client.mjs", { env: { RESEND: settings.resends ? "yes" : "no" } })(host),

@@ -7,8 +7,9 @@
  * process-side.ts. The file is long because the transitions of one state machine belong together.
  */
 import { avalanche, scale } from "../hash.ts";
-import { NetError } from "../host.ts";
+import { type KeepAliveOptions, NetError } from "../host.ts";
 import { type EventId, type EventKind, type Kernel, PURPOSE, type Schedule } from "../kernel.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import type { Flow } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import type { ProcessSide } from "./process-side.ts";
@@ -75,6 +76,7 @@ export class Endpoint {
   #isFinFirst = false;
   #timer: EventId | null = null;
   #lingerTimer: EventId | null = null;
+  #keepAlive: KeepAlive | null = null;
   #backoff = 0;
   #duplicateAcks = 0;
   /** Until this is acknowledged, every acknowledgement that is not enough asks for the next lost segment (NewReno). */
@@ -136,6 +138,18 @@ export class Endpoint {
     this.#close(new NetError("ECONNABORTED", `connection to ${this.#peerName()} was reset by this side`));
   }
 
+  setKeepAlive(options: KeepAliveOptions | null): void {
+    this.#keepAlive?.stop();
+    this.#keepAlive = null;
+    if (options === null || this.#state !== "open") return;
+    this.#keepAlive = new KeepAlive(this.#context.kernel, options, {
+      tieKey: this.start.tieKey,
+      isSending: () => this.#timer !== null,
+      probe: () => this.#answer("probe"),
+      giveUp: () => this.#fail("ETIMEDOUT", `had no answer to ${options.probesMax} keep-alive probes`),
+    });
+  }
+
   /** The process has taken what was ready: tells the peer when the window had become small. */
   afterRead(): void {
     const { receiveBufferBytes } = this.#context.options;
@@ -187,6 +201,7 @@ export class Endpoint {
 
   receive(segment: Segment): void {
     const { kind } = segment;
+    this.#keepAlive?.heard();
     if (kind === "rst") {
       if (this.#state === "syn-sent") this.#fail("ECONNREFUSED", "was refused");
       else if (this.#state !== "time-wait") this.#fail("ECONNRESET", "was reset by the peer");
@@ -326,6 +341,7 @@ export class Endpoint {
     const { kernel } = this.#context;
     if (this.#timer !== null) kernel.cancel(this.#timer);
     this.#timer = null;
+    this.setKeepAlive(null);
     if (error === null) return;
     this.#leave();
     this.#context.wake(this);

@@ -48,6 +48,9 @@ export function makeProcessSide(
     reset: () => {
       if (kernel.enter(incarnation)) endpoint.reset();
     },
+    setKeepAlive: (options) => {
+      if (kernel.enter(incarnation)) endpoint.setKeepAlive(options);
+    },
     pause: () => {
       if (kernel.enter(incarnation)) side.isPaused = true;
     },

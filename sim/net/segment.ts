@@ -16,7 +16,7 @@ export type Segment = {
   readonly windowBytes: number;
 };
 
-/** `probe` asks for an acknowledgement when the window is closed. */
+/** `probe` asks for an acknowledgement when the window is closed, or for keep-alive. */
 export type SegmentKind = "syn" | "data" | "fin" | "ack" | "probe" | "rst";
 
 /** For the digest; never renumbered. */

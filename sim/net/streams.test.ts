@@ -550,3 +550,54 @@ it("an attempt to connect that is given up settles nothing and leaves the port f
   await net.runTo(10_000_000);
   expect([hasSettled, client.connection, server.connection]).toEqual([false, null, null]);
 });
+
+describe("keep-alive", () => {
+  async function probing(): Promise<Pair> {
+    const ends = await pair();
+    const options = { idleUs: 2_000_000, intervalUs: 1_000_000, probesMax: 3 };
+    ends.net.on("n1", () => ends.client.connection!.setKeepAlive(options));
+    await ends.net.runTo(600_000);
+    return ends;
+  }
+
+  it("gives a silent peer up after the last probe", async () => {
+    const { net, client } = await probing();
+    net.end("n2", "power-loss");
+    await net.runTo(60_000_000);
+    expect([client.error?.code, client.closedUs]).toEqual(["ETIMEDOUT", 5_500_000]);
+  });
+
+  it("is reset by a peer that has forgotten the connection", async () => {
+    const { net, client } = await probing();
+    net.end("n2", "power-loss");
+    net.boot("n2");
+    await net.runTo(2_600_000);
+    expect(client.error?.code).toBe("ECONNRESET");
+  });
+
+  it("outlasts short cuts, and tells neither process of its probes", async () => {
+    const { net, client, server } = await probing();
+    for (let cut = 0; cut < 20; cut++) {
+      const heal = net.network.addRule({ ...BOTH, props: { block: true }, fault: null });
+      await net.runTo(net.world.nowUs + 1_900_000);
+      heal();
+      await net.runTo(net.world.nowUs + 1_200_000);
+    }
+    expect([client.calls, server.calls, server.bytes]).toEqual([[], [], []]);
+  });
+
+  it("notices nothing once it is turned off", async () => {
+    const { net, client } = await probing();
+    net.on("n1", () => client.connection!.setKeepAlive(null));
+    net.end("n2", "power-loss");
+    await net.runTo(60_000_000);
+    expect(client.calls).toEqual([]);
+  });
+
+  it("ends with its connection", async () => {
+    const { net, client } = await probing();
+    net.on("n1", () => client.connection!.reset());
+    await net.runTo(1_000_000);
+    expect(net.world.pendingEvents).toBe(0);
+  });
+});

@@ -84,6 +84,7 @@ function wrap(socket: Socket & { [RESET_BY_US]?: boolean }): Connection {
     },
     pause: () => void socket.pause(),
     resume: () => void socket.resume(),
+    setKeepAlive: (options) => void socket.setKeepAlive(options !== null, (options?.idleUs ?? 0) / 1000),
     close: () => {
       socket.removeAllListeners().on("error", () => {});
       socket.destroySoon();

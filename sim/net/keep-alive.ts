@@ -1,0 +1,57 @@
+/** TCP keep-alive (RFC 9293, section 3.8.4): how an end that only waits finds out that its peer is gone. */
+import type { KeepAliveOptions } from "../host.ts";
+import type { EventId, EventKind, Kernel } from "../kernel.ts";
+import { assertInteger } from "./assert.ts";
+
+export type Probed = {
+  readonly tieKey: number;
+  /** Retransmission is at work, and has a limit of its own. */
+  isSending(): boolean;
+  probe(): void;
+  giveUp(): void;
+};
+
+export class KeepAlive {
+  static readonly #DUE: EventKind = { name: "net.keep-alive", sync: true, run: (self: KeepAlive) => self.#onDue() };
+  readonly #kernel: Kernel;
+  readonly #options: KeepAliveOptions;
+  readonly #probed: Probed;
+  #timer: EventId;
+  #unanswered = 0;
+
+  /** Throws RangeError for an option that is not a positive integer. */
+  constructor(kernel: Kernel, options: KeepAliveOptions, probed: Probed) {
+    for (const name of ["idleUs", "intervalUs", "probesMax"] as const)
+      assertInteger(options[name], 1, Number.MAX_SAFE_INTEGER, name);
+    this.#kernel = kernel;
+    this.#options = options;
+    this.#probed = probed;
+    this.#timer = this.#after(options.idleUs);
+  }
+
+  /** A segment of the peer has come. */
+  heard(): void {
+    this.#unanswered = 0;
+    this.#timer = this.#kernel.move(this.#timer, this.#kernel.nowUs + this.#options.idleUs);
+  }
+
+  stop(): void {
+    this.#kernel.cancel(this.#timer);
+  }
+
+  #onDue(): void {
+    const { idleUs, intervalUs, probesMax } = this.#options;
+    if (this.#probed.isSending()) this.#timer = this.#after(idleUs);
+    else if (this.#unanswered === probesMax) this.#probed.giveUp();
+    else {
+      this.#unanswered++;
+      this.#timer = this.#after(intervalUs);
+      this.#probed.probe();
+    }
+  }
+
+  #after(delayUs: number): EventId {
+    const { tieKey } = this.#probed;
+    return this.#kernel.at(this.#kernel.nowUs + delayUs, { owner: null, kind: KeepAlive.#DUE, a: this, tieKey });
+  }
+}
