@@ -10,13 +10,15 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { row } from "./measure.ts";
 
+export const OWN_CHECKOUT: string = path.dirname(import.meta.dirname);
+
 /** Of each scenario. */
 const COLD_SEEDS = 10;
 const WARM_SEEDS = 50;
 
 /** `against`: another checkout with its packages installed. It is measured in turns, on the scenarios that both have. */
 export async function benchCampaign(against?: string): Promise<void> {
-  const checkouts = [path.dirname(import.meta.dirname), ...(against === undefined ? [] : [against])];
+  const checkouts = [OWN_CHECKOUT, ...(against === undefined ? [] : [against])];
   const scenarios = checkouts.map(defaultScenarios).reduce((all, some) => all.filter((name) => some.includes(name)));
   const secondsFor = (seeds: number): number[] => checkouts.map((each) => secondsOfCampaign(each, scenarios, seeds));
   const print = (name: string, seeds: number, seconds: readonly number[]): void => {
@@ -47,11 +49,17 @@ function defaultScenarios(checkout: string): readonly string[] {
 }
 
 function secondsOfCampaign(checkout: string, scenarios: readonly string[], seeds: number): number {
+  const startMs = performance.now();
+  return withCampaign(checkout, [...scenarios, "--seeds", `1..${seeds}`], () => (performance.now() - startMs) / 1000);
+}
+
+/** Runs a campaign that must hold, and shows its store before that is removed. */
+export function withCampaign<T>(checkout: string, words: readonly string[], read: (store: string) => T): T {
   const out = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
-    const startMs = performance.now();
-    seedbed(checkout, ["campaign", ...scenarios, "--seeds", `1..${seeds}`, "--out", path.join(out, "store")]);
-    return (performance.now() - startMs) / 1000;
+    const store = path.join(out, "store");
+    seedbed(checkout, ["campaign", ...words, "--out", store]);
+    return read(store);
   } finally {
     fs.rmSync(out, { recursive: true, force: true });
   }

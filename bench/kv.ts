@@ -1,83 +1,73 @@
 /**
- * The KV store on Raft as a load: five nodes, heartbeats every 50 ms, elections from 150 to 300 ms, more than 100
- * operations a virtual second.
+ * The KV stores on Raft as a load: five nodes, elections from 150 to 300 ms, about 100 operations a virtual second.
  *
- * What is timed is one run from its seed to its verdict, checks included: that is what a campaign pays. Rates are by
- * wall time of one process (run it on a quiet machine), the cost of a seed by processor time.
+ * What is timed is one run from its seed to its verdict, in the one runner of a campaign: that is what users pay, and
+ * it can be asked of another checkout. Rates are by wall time, so run it on a quiet machine.
  */
+import * as path from "node:path";
 import { loadScenario } from "../campaign/catalog.ts";
+import { type RunLine, readLines } from "../campaign/store.ts";
 import { execute } from "../run/execute.ts";
-import { median, row, short } from "./measure.ts";
+import { OWN_CHECKOUT, withCampaign } from "./campaign.ts";
+import { median, row, secondsOf, short } from "./measure.ts";
 
-const SETTINGS = {
-  nodes: 5,
-  clients: 8,
-  thinkUsMax: 50_000,
-  electionTimeoutUsMin: 150_000,
-  chaosUs: 4_000_000,
-  transport: "datagrams",
+const SETTINGS = { nodes: 5, clients: 8, electionTimeoutUsMin: 150_000, chaosUs: 4_000_000, transport: "datagrams" };
+/** Under faults clients wait longer for their answers, and those of etcd also watch. */
+const LOADS = {
+  "kv-calm": { ...SETTINGS, thinkUsMax: 95_000 },
+  kv: { ...SETTINGS, thinkUsMax: 50_000 },
+  "kv-etcd": { ...SETTINGS, clients: 16, thinkUsMax: 50_000 },
 };
-const WARM_UP_RUNS = 25;
-const RUNS = 60;
+const WARM_UP_RUNS = 40;
+const RUNS = 100;
+const PAIRS = 20;
 
-type Sums = {
-  seconds: number;
-  events: number;
-  operations: number;
-  messages: number;
-  virtualUs: number;
-};
+type Name = keyof typeof LOADS;
 
-export async function benchKv(): Promise<void> {
-  for (const name of ["kv-calm", "kv", "kv-etcd"]) {
-    const sums = await runMany(name, true);
-    const per = (count: number): string => short(count / sums.seconds);
-    row(
-      `${name}, 5 nodes: events / operations / messages`,
-      `${per(sums.events)} ev/s`,
-      `${per(sums.operations)} operations/s, ${per(sums.messages)} messages/s`,
+/** `against`: another checkout with its packages installed, whose kv-calm is measured right after ours. */
+export async function benchKv(against?: string): Promise<void> {
+  for (const name of Object.keys(LOADS) as Name[]) {
+    const runs = warmRuns(OWN_CHECKOUT, name);
+    const speed = speedOf(runs);
+    const events = median(runs.map((run) => (1000 * run.events) / run.wallMs));
+    const load = median(
+      runs.map(({ operations: { ok, fail, info }, virtualUs }) => ((ok + fail + info) * 1e6) / virtualUs),
     );
-    const operationsPerVirtual = sums.operations / (sums.virtualUs / 1e6);
-    row(
-      `${name}, 5 nodes: virtual seconds a second, one core`,
-      `${(sums.virtualUs / 1e6 / sums.seconds).toFixed(0)}`,
-      `${operationsPerVirtual.toFixed(0)} operations a virtual s${name === "kv" ? "; floor 100" : ""}`,
-    );
-    const bare = await runMany(name, false);
-    row(`${name}, 5 nodes: the same without checks and monitors`, (bare.virtualUs / 1e6 / bare.seconds).toFixed(0), "");
-    row(
-      `${name}: one seed, all settings drawn`,
-      `${(await oneSeed(name)).toFixed(0)} ms`,
-      "median; at most 250 of one core",
-    );
+    const note = `median run; ${load.toFixed(0)} operations a virtual s, ${short(events)} events/s`;
+    row(`${name}: virtual seconds a second, one core`, speed.toFixed(0), note);
+    if (against !== undefined && name === "kv-calm") {
+      const theirs = speedOf(warmRuns(against, name));
+      row(`${name}: the same of ${against}`, theirs.toFixed(0), `ours is ${(speed / theirs).toFixed(2)} times that`);
+    }
+    row(`${name}: without checks and monitors`, `${(await gainWithoutChecks(name)).toFixed(2)} times`, "as fast");
   }
 }
 
-async function runMany(name: string, isChecked: boolean): Promise<Sums> {
-  const whole = await loadScenario({ name, file: null });
-  const scenario = isChecked ? whole : { ...whole, checks: [] };
-  const sums: Sums = { seconds: 0, events: 0, operations: 0, messages: 0, virtualUs: 0 };
-  for (let i = 0; i < WARM_UP_RUNS + RUNS; i++) {
-    const start = process.hrtime.bigint();
-    const { result } = await execute(scenario, { seed: `bench/${i}`, settings: SETTINGS }, { hasMonitors: isChecked });
-    if (i < WARM_UP_RUNS) continue;
-    sums.seconds += Number(process.hrtime.bigint() - start) / 1e9;
-    sums.events += result.events;
-    sums.operations += result.operations.ok + result.operations.info + result.operations.fail;
-    sums.messages += result.counts["messages"] ?? 0;
-    sums.virtualUs += result.virtualUs;
-  }
-  return sums;
+/** The median leaves out the few runs that are validated or checked deeply. */
+function speedOf(runs: readonly RunLine[]): number {
+  return median(runs.map(({ virtualUs, wallMs }) => virtualUs / 1000 / wallMs));
 }
 
-async function oneSeed(name: string): Promise<number> {
+function warmRuns(checkout: string, name: Name): readonly RunLine[] {
+  const held = Object.entries(LOADS[name]).flatMap(([setting, value]) => ["--set", `${setting}=${value}`]);
+  const words = [name, "--seeds", `1..${WARM_UP_RUNS + RUNS}`, "--workers", "1", ...held];
+  return withCampaign(checkout, words, (store) => {
+    const { lines } = readLines(path.join(store, "results.jsonl"), (message) => {
+      throw new Error(message);
+    });
+    return lines.slice(-RUNS);
+  });
+}
+
+/** In this process: no flag of a campaign leaves the checks out. */
+async function gainWithoutChecks(name: Name): Promise<number> {
   const scenario = await loadScenario({ name, file: null });
-  const times: number[] = [];
-  for (let i = 0; i < RUNS; i++) {
-    const before = process.cpuUsage();
-    await execute(scenario, { seed: `seed/${i}` });
-    const { user, system } = process.cpuUsage(before);
-    times.push((user + system) / 1000);
+  const bare = { ...scenario, checks: [] };
+  const gains: number[] = [];
+  for (let i = 0; i < 2 * PAIRS; i++) {
+    const input = { seed: `bench/${i}`, settings: LOADS[name] };
+    const checked = await secondsOf(async () => void (await execute(scenario, input)));
+    gains.push(checked / (await secondsOf(async () => void (await execute(bare, input, { hasMonitors: false })))));
   }
-  return median(times);
+  return median(gains.slice(PAIRS));
 }

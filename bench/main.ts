@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
- * `campaign --against <checkout>` next to those of another commit.
+ * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit.
  */
 import { parseArgs } from "node:util";
 import { benchCampaign } from "./campaign.ts";
@@ -21,7 +21,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["scheduler", benchScheduler],
   ["world", benchWorld],
   ["campaign", () => benchCampaign(values.against)],
-  ["kv", benchKv],
+  ["kv", () => benchKv(values.against)],
   ["membership", benchMembership],
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
@@ -33,8 +33,8 @@ const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 if (unknown.length > 0) {
   process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${PARTS.map(([name]) => name).join(", ")})\n`);
   process.exitCode = 64;
-} else if (values.against !== undefined && wanted.join() !== "campaign") {
-  process.stderr.write("bench: --against compares campaigns only: npm run bench -- campaign --against <checkout>\n");
+} else if (values.against !== undefined && !["campaign", "kv"].includes(wanted.join())) {
+  process.stderr.write("bench: --against needs one part, campaign or kv: npm run bench -- kv --against <checkout>\n");
   process.exitCode = 64;
 } else {
   process.stdout.write(`${machineName()}\n`);
