@@ -17,11 +17,16 @@ import { MAJORS, type NodeBinary, nodeOf, repository } from "./nodes.ts";
 const SEEDS_DEFAULT = "1..10";
 
 /**
- * Tests whose answer depends on the Node that runs them: frozen digests, and what the guards make of Node's own
- * functions.
+ * Tests whose answer depends on the Node that runs them, as arguments of vitest: frozen digests, what the guards make of
+ * Node's own functions, and published packages on Node's own library.
  */
-const SUITES = ["golden", "guards"] as const;
-type Suite = (typeof SUITES)[number];
+const FILTERS = {
+  golden: ["tests/golden"],
+  guards: ["--project", "!long", "tests/guards"],
+  guests: ["tests/guests/packages.long", "-t", "every package outlives"],
+} as const;
+type Suite = keyof typeof FILTERS;
+const SUITES = Object.keys(FILTERS) as Suite[];
 
 type Row = { readonly node: NodeBinary; readonly workers: number; readonly column: Column; readonly seconds: number };
 
@@ -32,11 +37,11 @@ function scenarioNames(): string[] {
 
 function passes(node: NodeBinary, suite: Suite): boolean {
   const vitest = path.join(repository, "node_modules", "vitest", "vitest.mjs");
-  const { status, stdout, stderr } = spawnSync(
-    node.execPath,
-    [vitest, "run", "--project", "!long", `tests/${suite}`, "--reporter", "dot"],
-    { cwd: repository, encoding: "utf8", env: { ...process.env, CI: "1", NO_COLOR: "1" } },
-  );
+  const { status, stdout, stderr } = spawnSync(node.execPath, [vitest, "run", ...FILTERS[suite], "--reporter", "dot"], {
+    cwd: repository,
+    encoding: "utf8",
+    env: { ...process.env, CI: "1", NO_COLOR: "1" },
+  });
   if (status !== 0) process.stderr.write(`tests/${suite} on Node ${node.version}:\n${stdout}\n${stderr}\n`);
   return status === 0;
 }
