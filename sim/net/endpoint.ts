@@ -77,6 +77,7 @@ export class Endpoint {
   #timer: EventId | null = null;
   #lingerTimer: EventId | null = null;
   #keepAlive: KeepAlive | null = null;
+  #heardUs = 0;
   #backoff = 0;
   #duplicateAcks = 0;
   /** Until this is acknowledged, every acknowledgement that is not enough asks for the next lost segment (NewReno). */
@@ -144,6 +145,7 @@ export class Endpoint {
     if (options === null || this.#state !== "open") return;
     this.#keepAlive = new KeepAlive(this.#context.kernel, options, {
       tieKey: this.start.tieKey,
+      heardUs: this.#heardUs,
       isSending: () => this.#timer !== null,
       probe: () => this.#answer("probe"),
       giveUp: () => this.#fail("ETIMEDOUT", `had no answer to ${options.probesMax} keep-alive probes`),
@@ -201,6 +203,7 @@ export class Endpoint {
 
   receive(segment: Segment): void {
     const { kind } = segment;
+    this.#heardUs = this.#context.kernel.nowUs;
     this.#keepAlive?.heard();
     if (kind === "rst") {
       if (this.#state === "syn-sent") this.#fail("ECONNREFUSED", "was refused");

@@ -5,6 +5,8 @@ import { assertInteger } from "./assert.ts";
 
 export type Probed = {
   readonly tieKey: number;
+  /** When the last segment of the peer came, before keep-alive was turned on. */
+  readonly heardUs: number;
   /** Retransmission is at work, and has a limit of its own. */
   isSending(): boolean;
   probe(): void;
@@ -26,7 +28,7 @@ export class KeepAlive {
     this.#kernel = kernel;
     this.#options = options;
     this.#probed = probed;
-    this.#timer = this.#after(options.idleUs);
+    this.#timer = this.#after(Math.max(0, probed.heardUs + options.idleUs - kernel.nowUs));
   }
 
   /** A segment of the peer has come. */

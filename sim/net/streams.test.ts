@@ -564,7 +564,24 @@ describe("keep-alive", () => {
     const { net, client } = await probing();
     net.end("n2", "power-loss");
     await net.runTo(60_000_000);
-    expect([client.error?.code, client.closedUs]).toEqual(["ETIMEDOUT", 5_500_000]);
+    expect([client.error?.code, Math.floor(client.closedUs / 100_000)]).toEqual(["ETIMEDOUT", 50]);
+  });
+
+  it("counts from the last segment that came", async () => {
+    const { net, client, server } = await probing();
+    net.on("n2", () => void server.connection!.write(new Uint8Array(1)));
+    await net.runTo(700_000);
+    net.end("n2", "power-loss");
+    await net.runTo(60_000_000);
+    expect(client.closedUs).toBe(client.atUs.at(-1)! + 5_000_000);
+  });
+
+  it("leaves unacknowledged bytes to retransmission", async () => {
+    const { net, client } = await probing();
+    net.end("n2", "power-loss");
+    net.on("n1", () => void client.connection!.write(new Uint8Array(1)));
+    await net.runTo(60_000_000);
+    expect(client.closedUs).toBe(5_600_000);
   });
 
   it("is reset by a peer that has forgotten the connection", async () => {
@@ -598,6 +615,9 @@ describe("keep-alive", () => {
     const { net, client } = await probing();
     net.on("n1", () => client.connection!.reset());
     await net.runTo(1_000_000);
+    expect(net.world.pendingEvents).toBe(0);
+    net.on("n1", () => client.connection!.setKeepAlive({ idleUs: 9_000_000, intervalUs: 1, probesMax: 1 }));
+    await net.runTo(1_100_000);
     expect(net.world.pendingEvents).toBe(0);
   });
 });
