@@ -10,11 +10,11 @@ import { writeWhole } from "../../campaign/store.ts";
 import type { Retention } from "../../guests/look/looked.ts";
 import { progressReporter, type Reporter, type Terminal } from "../../report/reporters.ts";
 import { counted } from "../../report/style.ts";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
 import { pairs, wholeNumber } from "../arguments.ts";
 import { makeTerminal, shellWord } from "../terminal.ts";
 import { type Asked, clientText, scenarioText } from "../try/files.ts";
-import { foundLines, isLeak, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
+import { foundLines, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
 import { lookAt } from "../try/look.ts";
 import { campaignWithShrinking } from "./campaign.ts";
 import { explainCommand } from "./explain.ts";
@@ -51,8 +51,7 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   await explainFirst(shrunk, args, terminal);
   const go = terminal.command(`campaign ${shellWord(scenario)} --seeds 200`);
   terminal.out(`\ngo on: edit ${scenario}, then\n  ${go}\n`);
-  const isUnrefuted = exitCode === EXIT.held || exitCode === EXIT.unknown;
-  return isUnrefuted && retention.some(isLeak) ? EXIT.failed : exitCode;
+  return exitCode;
 }
 
 /** `scenario` is a path, relative to the working folder. */

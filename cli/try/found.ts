@@ -28,15 +28,11 @@ export function foundLines(port: number, spoken: Spoken | null): readonly string
   ];
 }
 
-export function isLeak({ bytes }: Retention): boolean {
-  return bytes !== null && bytes > 0;
-}
-
 export function memoryLines(retention: readonly Retention[]): readonly string[] {
   if (retention.length === 0) return ["memory: not measured; that takes a GET which try has found"];
   const lines = retention.flatMap(({ path, bytes }) => {
-    if (bytes === null) return [`memory: not measured for GET ${path}, which failed or took too long`];
-    return bytes === 0 ? [] : [`memory leaks: each GET ${path} keeps about ${bytes} bytes, without any fault`];
+    if (bytes === null) return [`memory: not measured for GET ${path}: it failed, wrote files or was slow`];
+    return bytes === 0 ? [] : [`memory may leak: each GET ${path} keeps about ${bytes} bytes for 400 s or more`];
   });
   return lines.length > 0 ? lines : ["memory: no GET keeps any"];
 }

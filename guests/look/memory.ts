@@ -11,17 +11,19 @@ import type { Retention } from "./looked.ts";
 
 const WARM_UP_REQUESTS = 100;
 /**
- * A leak grows in every round. A cache of up to 2,400 entries is full before the last one, and tables that have grown to
+ * A leak grows in every round. A cache of up to 2,100 entries is full before the last one, and tables that have grown to
  * hold one round need no more for another of its size.
  */
-const ROUNDS = [100, 200, 400, 800, 800, 800];
+const ROUNDS = [400, 800, 800, 800];
 /** For each request; less than the smallest object with a text in it. */
 const LEAK_BYTES_MIN = 24;
 /** What expires is gone by then, as connections and timers must be (rest.ts). */
 const REST_US = 400_000_000;
 const PATIENCE_US = 5_000_000;
 /** Real time for all paths: a handler may compute for long. */
-const BUDGET_MS = 45_000;
+const BUDGET_MS = 80_000;
+/** A round that keeps more needs no confirmation, and the next ones might exhaust the heap. */
+const ROUND_BYTES_MAX = 100_000_000;
 const CLIENT = "m1";
 
 /** Turns the compilers of this process off for good: their code would pass for growth. */
@@ -58,16 +60,25 @@ class MemoryProbe {
   async bytesKeptBy(path: string): Promise<Retention["bytes"]> {
     this.#path = path;
     if (!(await this.#request(WARM_UP_REQUESTS))) return null;
-    let before = await this.#usedBytes();
+    const { disk } = this.#control.host(this.#service.host);
     let bytes = 0;
     for (const count of ROUNDS) {
-      if (!(await this.#request(count))) return null;
-      const after = await this.#usedBytes();
-      bytes = Math.round((after - before) / count);
+      const diskBytes = disk.usedBytes;
+      const growth = await this.#growthBy(count);
+      // What grows with time alone is not the fault of a request.
+      const idleGrowth = await this.#growthBy(0);
+      // Simulated files lie in the same heap.
+      if (growth === null || idleGrowth === null || disk.usedBytes > diskBytes) return null;
+      bytes = Math.round((growth - Math.max(0, idleGrowth)) / count);
       if (bytes < LEAK_BYTES_MIN) return 0;
-      before = after;
+      if (growth > ROUND_BYTES_MAX) break;
     }
     return bytes;
+  }
+
+  async #growthBy(requests: number): Promise<number | null> {
+    const before = await this.#usedBytes();
+    return (await this.#request(requests)) ? (await this.#usedBytes()) - before : null;
   }
 
   /** Sends requests, then lets the service rest. False when it has crashed, refused, or taken too long. */
@@ -89,14 +100,13 @@ class MemoryProbe {
     return performance.now() < this.#endMs;
   }
 
-  /** Without what the simulation keeps for the service: its output and its files. */
+  /** Without the output of the service, which the simulation keeps. */
   async #usedBytes(): Promise<number> {
     this.#control.world.prints.length = 0;
     // Native objects go in one collection, and what they held in the next.
     for (let i = 0; i < 2; i++) await setImmediate().then(() => this.#collect());
     const { heapUsed, arrayBuffers } = process.memoryUsage();
-    // At most a cached and a stable copy of each page, and less than a page that describes them.
-    return heapUsed + arrayBuffers - 3 * this.#control.host(this.#service.host).disk.usedBytes;
+    return heapUsed + arrayBuffers;
   }
 }
 

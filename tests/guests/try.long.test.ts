@@ -58,14 +58,15 @@ test("a client that cannot run is an error of usage, not a failure of the servic
   expect([own.code, written.code]).toEqual([EXIT.usage, EXIT.usage]);
 });
 
-test("a GET that keeps memory fails; caches, expiries, logs and files do not count", async () => {
+test("a GET that keeps memory is named; caches, expiries and logs do not count", async () => {
   const cwd = folderWith(readPage("tests/guests/programs/leaks.cjs"));
   const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
   expect(stdout).toContain("1 run: none failed");
   expect(stdout.match(/^memory.*/gm)?.sort()).toEqual([
-    expect.stringMatching(/^memory leaks: each GET \/buffers keeps about 1\d{3} bytes/),
-    expect.stringMatching(/^memory leaks: each GET \/objects keeps about \d{2,3} bytes/),
-    "memory: not measured for GET /limited, which failed or took too long",
+    expect.stringMatching(/^memory may leak: each GET \/buffers keeps about 1\d{3} bytes/),
+    expect.stringMatching(/^memory may leak: each GET \/objects keeps about \d{2,3} bytes/),
+    "memory: not measured for GET /append: it failed, wrote files or was slow",
+    "memory: not measured for GET /limited: it failed, wrote files or was slow",
   ]);
-  expect(code).toBe(EXIT.failed);
+  expect(code).toBe(EXIT.held);
 }, 600_000);

@@ -15,7 +15,6 @@ const routes = {
   "/expiry": ({ headers }) => expiring.add(headers) && setTimeout(() => expiring.delete(headers), 120_000),
   "/log": ({ headers }) => console.log(JSON.stringify(headers)),
   "/append": ({ headers }) => fs.appendFile("access.log", JSON.stringify(headers), () => {}),
-  "/replace": () => fs.writeFile("new", "text", () => fs.rename("new", "old", () => {})),
   "/limited": (_, response) => (response.statusCode = ++inSecond > 50 ? 429 : 200),
 };
 
