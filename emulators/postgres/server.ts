@@ -1,4 +1,5 @@
 /** A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/guests.md has its flags. */
+import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { parseArgs } from "node:util";
 import { makeService } from "./connections.ts";
@@ -25,6 +26,8 @@ function integerOf(flag: "port" | "idle-ms"): number {
 async function serve(): Promise<void> {
   const [port, idleMsMax] = [integerOf("port"), integerOf("idle-ms")];
   if (values.image !== undefined) unpackImage(values.image, values.dir);
+  // Postgres does not start on a lock file that a power loss has torn. It locks nothing here: PGlite has no real pid.
+  rmSync(`${values.dir}/postmaster.pid`, { force: true });
   const database = await openDatabase(values.dir, values.set);
   if (values.sql !== undefined) await database.exec(values.sql);
   createServer(makeService(database, idleMsMax)).listen(port, () => console.log(`Postgres listens on port ${port}.`));
