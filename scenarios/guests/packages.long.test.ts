@@ -36,6 +36,8 @@ test("every scenario holds on a seed with power losses, and another process come
 // Not in corpus/, whose lines run without these packages.
 test.each([
   ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
+  ["postgres", "1559", "a power loss tore the lock file"],
+  ["automerge", "13", "the adapter threw the reset of its socket"],
   ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
   ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
 ])("guest-%s holds on seed %s, where %s", (name, seed) => {
