@@ -38,6 +38,7 @@ test.each([
   ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
   ["postgres", "1559", "a power loss tore the lock file"],
   ["automerge", "13", "the adapter threw the reset of its socket"],
+  ["yjs", "1474", "each segment that a partition had taken waited for a timeout of its own"],
   ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
   ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
 ])("guest-%s holds on seed %s, where %s", (name, seed) => {

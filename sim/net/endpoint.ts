@@ -253,6 +253,8 @@ export class Endpoint {
       return;
     }
     this.#backoff++;
+    // All that is in flight counts as lost (RFC 6582, section 4): otherwise each segment would wait for a timeout.
+    this.#recoverSeq = this.#sendSide.nextSeq;
     if (this.#sendSide.oldest !== undefined) this.#retransmit();
     else if (this.#sendSide.isWindowClosed) this.#answer("probe");
     this.#arm(false);

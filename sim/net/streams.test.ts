@@ -551,6 +551,18 @@ it("an attempt to connect that is given up settles nothing and leaves the port f
   expect([hasSettled, client.connection, server.connection]).toEqual([false, null, null]);
 });
 
+it("sends all that a cut has taken after one timeout, not after one for each segment", async () => {
+  const { net, client, server } = await pair();
+  const heal = net.network.addRule({ ...BOTH, props: { block: true }, fault: null });
+  for (let i = 0; i < 30; i++) {
+    net.on("n1", () => void client.connection!.write(new Uint8Array(1)));
+    await net.runTo(net.world.nowUs + 10_000);
+  }
+  heal();
+  await net.runTo(net.world.nowUs + 1_000_000);
+  expect(server.bytes).toHaveLength(30);
+});
+
 describe("keep-alive", () => {
   async function probing(): Promise<Pair> {
     const ends = await pair();
