@@ -53,7 +53,7 @@ test("packages that only these scenarios use have one digest under all barrier p
 
 test.each([
   ["bullmq", "syncsLate", "5..9"],
-  ["ws", "forgetsOffset", "5..9"],
+  ["ws", "forgetsOffset", "1..30"],
   ["write-file-atomic", "trustsRename", "5..9"],
   ["postgres", "skipsSync", "5..9"],
   ["postgres", "autocommits", "1..5"],
