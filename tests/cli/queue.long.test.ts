@@ -53,12 +53,26 @@ async function over(child: ChildProcess): Promise<number | null> {
 }
 
 test("three workers equal the campaign in one piece, though they, Redis and the coordinator are killed", async () => {
-  const cwd = temporaryFolder();
-  expect((await seedbed([...CAMPAIGN, "--out", "one"], { cwd })).code).toBe(1);
+  const whole = path.join(folder, "whole");
+  expect((await seedbed([...CAMPAIGN, "--out", whole], { cwd: folder })).code).toBe(1);
+  // How many kills fit into one campaign depends on the machine.
+  for (let kills = 0; kills < KILLS; ) {
+    const cwd = temporaryFolder();
+    const before = kills;
+    kills = await campaignUnderKills(cwd, before);
+    expect(kills).toBeGreaterThan(before);
+    for (const read of [linesIn, failuresIn, reportIn]) expect(read(path.join(cwd, "queued"))).toEqual(read(whole));
+  }
+}, 600_000);
+
+/** Runs CAMPAIGN to its end, into `cwd`/queued. Returns the number of workers killed, those `before` included. */
+async function campaignUnderKills(cwd: string, before: number): Promise<number> {
+  const data = path.join(cwd, "redis");
+  fs.mkdirSync(data);
   const port = await freePort();
   const queue = ["--queue", `redis://127.0.0.1:${port}`];
   const tool = (...words: string[]): ChildProcess => start(process.execPath, [...main(), ...words, ...queue], cwd);
-  let redis = await redisAt(port, folder);
+  let redis = await redisAt(port, data);
   const worker = (): Worker => {
     const child = tool("work", "--workers", "1");
     const isWorking = new Promise((resolve) => {
@@ -68,7 +82,7 @@ test("three workers equal the campaign in one piece, though they, Redis and the 
   };
   let campaign = tool(...CAMPAIGN, "--out", "queued");
   const workers = [worker(), worker(), worker()];
-  let kills = 0;
+  let kills = before;
   for (; kills < KILLS; kills++) {
     const { child, isWorking } = workers[kills % 3]!;
     await Promise.race([isWorking, over(campaign)]);
@@ -80,7 +94,7 @@ test("three workers equal the campaign in one piece, though they, Redis and the 
       redis.kill("SIGKILL");
       await over(redis);
       // Once it comes back empty.
-      redis = await redisAt(port, kills < 10 ? folder : cwd);
+      redis = await redisAt(port, kills < 10 ? data : cwd);
     }
     if (kills === 4) {
       campaign.kill("SIGKILL");
@@ -88,15 +102,12 @@ test("three workers equal the campaign in one piece, though they, Redis and the 
       campaign = tool(...CAMPAIGN, "--resume", path.join(cwd, "queued"));
     }
   }
-  expect(kills).toBe(KILLS);
   expect(await over(campaign)).toBe(1);
-  const at = (name: string): string => path.join(cwd, name);
-  expect(linesIn(at("queued"))).toEqual(linesIn(at("one")));
-  expect(failuresIn(at("queued"))).toEqual(failuresIn(at("one")));
-  expect(reportIn(at("queued"))).toEqual(reportIn(at("one")));
   // Whoever is left goes home.
   expect(await Promise.all(workers.map(({ child }) => over(child)))).toEqual([0, 0, 0]);
-}, 600_000);
+  redis.kill("SIGKILL");
+  return kills;
+}
 
 /** Gives runners `killWorker()`, before their guards could refuse it. */
 const ARMED = {
