@@ -24,7 +24,7 @@ export type EtcdClientSettings = {
   readonly requestTimeoutUs: number;
   /** Pause before the next attempt: a random time up to this. */
   readonly backoffUsMax: number;
-  /** Seconds that a session lives; the next one is opened as needed. Absent or 0: no sessions. */
+  /** Seconds that a session lives, more while commands are slow; the next one is opened as needed. Absent or 0: no sessions. */
   readonly sessionTtl?: number;
 };
 
@@ -42,6 +42,8 @@ export type Outcome<T> =
 
 /** Between its attempts a request keeps these. */
 type Request = { readonly method: Method; readonly body: Bytes; readonly isRead: boolean; readonly deadlineUs: number };
+
+const COMMANDS_PER_SESSION_MIN = 4;
 
 /** Those that are one command each, and so can be part of a session. */
 const COMMANDS: readonly Method[] = [
@@ -120,7 +122,10 @@ export class EtcdClient {
     }
   }
 
-  async #openSession(TTL: number, deadlineUs: number): Promise<Session | null> {
+  async #openSession(ttlMin: number, deadlineUs: number): Promise<Session | null> {
+    // Each session costs the log a grant, a revocation and a refused command. Were it to end after one command or none, a
+    // slow log would get slower, until it carried nothing else.
+    const TTL = Math.max(ttlMin, Math.floor((COMMANDS_PER_SESSION_MIN * this.#commandUs) / 1_000_000));
     const body = encodeBytes("LeaseGrantRequest", { ID: "0", TTL });
     // Repeated as a read is: a lease that nobody has heard of ends by itself.
     const outcome = await this.#ask({ method: "lease/grant", body, isRead: true, deadlineUs }, null, undefined);

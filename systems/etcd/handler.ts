@@ -120,6 +120,7 @@ export class Handler {
   #hasCaughtUp = false;
   /** Expired leases whose revocation is on its way through the log. */
   readonly #revoking: Set<Id> = new Set();
+  #isCheckpointing = false;
 
   constructor(store: Store, group: Group, options: HandlerOptions) {
     this.#store = store;
@@ -250,8 +251,14 @@ export class Handler {
 
   /** Tells the log how long leases have left, each this often. To be called now and then. */
   async checkpointLeases(everyUs: number): Promise<void> {
+    // One at a time, or they would fill a log that is slower than the ticks.
+    if (this.#isCheckpointing) return;
     const checkpoints = this.#store.lessor.dueCheckpoints(this.#options.nowUs(), everyUs);
-    if (checkpoints.length > 0) await this.#checkpoint(checkpoints);
+    if (checkpoints.length === 0) return;
+    this.#isCheckpointing = true;
+    await this.#checkpoint(checkpoints).finally(() => {
+      this.#isCheckpointing = false;
+    });
   }
 
   async #checkpoint(checkpoints: readonly Checkpoint[]): Promise<void> {

@@ -1,5 +1,5 @@
 /** Requests and orders of requests that no well-meaning workload draws. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { restoreImage, takeImage } from "./backup.ts";
 import { EtcdError } from "./errors.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -109,6 +109,19 @@ test("checkpoints do not outrun a renewal", async () => {
   expect(lessor.dueCheckpoints(1, 1)).toHaveLength(1);
   await lessor.undoCheckpoints("7", async () => expect(lessor.dueCheckpoints(2, 1)).toEqual([]));
   expect(lessor.dueCheckpoints(3, 1)).toHaveLength(1);
+});
+
+test("one checkpoint is under way at a time", async () => {
+  const member = await withLeases("7");
+  const propose = vi.spyOn(member.group, "propose");
+  const checkpoint = (): Promise<void> => {
+    member.nowUs += SECOND_US;
+    return member.handler.checkpointLeases(1);
+  };
+  await Promise.all([checkpoint(), checkpoint()]);
+  expect(propose).toHaveBeenCalledTimes(1);
+  await checkpoint();
+  expect(propose).toHaveBeenCalledTimes(2);
 });
 
 test("no expiry is proposed to a corrupt group", async () => {

@@ -476,8 +476,9 @@ export class RaftCore {
   }
 
   /** A snapshot that this node took is durable; the log up to `compactTo` may go. */
-  snapshotTaken(snapshot: Snapshot, compactTo: number): void {
+  snapshotTaken(snapshot: Snapshot, upTo: number): void {
     this.#snapshot = snapshot;
+    const compactTo = this.#leadership?.compactableUpTo(upTo, this.#nowUs) ?? upTo;
     if (compactTo <= this.#log.baseIndex) return;
     this.#log.compactTo(compactTo);
     this.#configurations.compactTo(compactTo);

@@ -38,6 +38,9 @@ import type { StepListener } from "./step.ts";
 /** Reads that may wait at one leader; more are refused, and asked again by their clients. */
 export const READS_PENDING_MAX: number = 4_096;
 
+/** The most that a log keeps beyond its usual length, for a follower that catches up. As many as etcd always keeps. */
+export const CATCH_UP_ENTRIES_MAX: number = 5_000;
+
 /** What a leadership needs of its node. */
 export type LeaderContext = {
   readonly id: NodeId;
@@ -113,6 +116,20 @@ export class Leadership {
   /** Up to where each follower is known to hold this leader's log, in the order of their ids. */
   matches(): FollowerMatch[] {
     return this.#followers.map(({ id: node, match: index }) => ({ node, index }));
+  }
+
+  /**
+   * How far the log may be compacted, up to `wanted`. A follower needs the entries after the snapshot that it gets: where
+   * sending one takes longer than the next needs to come due, it would otherwise get nothing but snapshots, forever.
+   */
+  compactableUpTo(wanted: number, nowUs: number): number {
+    let index = wanted;
+    for (const { isCatchingUp, heardUs, snapshot, match } of this.#followers) {
+      const holds = snapshot?.index ?? match;
+      const isUp = heardUs !== null && nowUs - heardUs < this.#context.options.electionTimeoutUsMax;
+      if (isCatchingUp && isUp && wanted - holds <= CATCH_UP_ENTRIES_MAX) index = Math.min(index, holds);
+    }
+    return index;
   }
 
   /** This node was removed from the group, and that is committed: its office is over. */
@@ -204,6 +221,7 @@ export class Leadership {
     const commit = this.#context.commit();
     this.#context.send({ kind: "append", from: id, to: follower.id, term, prevIndex, prevTerm, commit, entries });
     follower.sent(prevIndex + entries.length, nowUs);
+    if (follower.next > this.#context.log.lastIndex) follower.isCatchingUp = false;
   }
 
   /** At most batchEntriesMax entries and batchBytesMax bytes, but at least one entry where there is one. */

@@ -24,6 +24,8 @@ export class Progress {
   /** The snapshot under way, its chunk in question, and whether that chunk was sent and not yet answered. */
   snapshot: Snapshot | null = null;
   snapshotOffset = 0;
+  /** From the first chunk of a snapshot until it has been sent the end of the log. */
+  isCatchingUp = false;
   #isProbeOut = false;
   /** Monotonic time of the last sign of progress; what has been under way for long after it is taken as lost. */
   #progressUs: number;
@@ -89,6 +91,7 @@ export class Progress {
 
   startSnapshot(snapshot: Snapshot): void {
     this.#enter("snapshot");
+    this.isCatchingUp = true;
     this.snapshot = snapshot;
     this.snapshotOffset = 0;
   }
