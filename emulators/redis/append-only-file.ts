@@ -21,6 +21,8 @@ const POSTPONED_MS_MAX = 2_000;
 export type Loading = {
   readonly options: Options;
   readonly log: (line: string) => void;
+  /** Throws RedisError for words that call no command. */
+  readonly check: (words: readonly string[]) => void;
   /** Gets each command of the file. */
   readonly run: (words: readonly string[]) => void;
 };
@@ -156,7 +158,7 @@ function syncFolder(name: string): void {
 }
 
 /** Runs the commands of a file. Of the last one the end may be missing, or be no commands: it is cut off. */
-function load(file: string, isLast: boolean, { options, log, run }: Loading): void {
+function load(file: string, isLast: boolean, { options, log, check, run }: Loading): void {
   const text = fs.readFileSync(file, "latin1");
   const reader = new RequestReader();
   reader.push(text);
@@ -165,7 +167,7 @@ function load(file: string, isLast: boolean, { options, log, run }: Loading): vo
   let valid = 0;
   let isDamaged = false;
   while (reader.position < text.length) {
-    const words = text[reader.position] === "*" ? nextOf(reader) : undefined;
+    const words = text[reader.position] === "*" ? nextOf(reader, check) : undefined;
     isDamaged = words === undefined;
     if (words === undefined || words === null) break;
     const name = words[0]!.toLowerCase(); // a command has a name
@@ -189,9 +191,12 @@ function load(file: string, isLast: boolean, { options, log, run }: Loading): vo
 }
 
 /** Null: it is not whole; undefined: it is none. */
-function nextOf(reader: RequestReader): readonly string[] | null | undefined {
+function nextOf(reader: RequestReader, check: Loading["check"]): readonly string[] | null | undefined {
   try {
-    return reader.next();
+    const words = reader.next();
+    // A torn sector may hit the name and spare the lengths around it.
+    if (words !== null) check(words);
+    return words;
   } catch (error) {
     if (error instanceof RedisError) return undefined;
     throw error;

@@ -53,7 +53,12 @@ function load(): AppendOnlyFile {
   });
   redis.isLoading = true;
   try {
-    return AppendOnlyFile.open({ options, log, run: (words) => redis.execute(client, words) });
+    return AppendOnlyFile.open({
+      options,
+      log,
+      check: (words) => redis.commandOf(words),
+      run: (words) => redis.execute(client, words),
+    });
   } catch (error) {
     return end(error);
   } finally {

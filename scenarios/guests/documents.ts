@@ -21,10 +21,15 @@ export const guestAutomerge: Scenario = scenario({
   settings: {
     ...SETTINGS,
     writesInPlace: { kind: "boolean", truePerMillion: 0, about: "the published storage adapter, which does not sync" },
+    hasResendBug: { kind: "boolean", truePerMillion: 0, about: "the server offers no document by itself" },
+    hasResetBug: { kind: "boolean", truePerMillion: 0, about: "the published client adapter, which throws" },
   },
   node: (_, { settings }) =>
-    guest("./programs/automerge-server.mjs", { env: { WRITES_IN_PLACE: String(settings.writesInPlace) } }),
-  client: guestClient("./programs/automerge-client.mjs"),
+    guest("./programs/automerge-server.mjs", {
+      env: { WRITES_IN_PLACE: String(settings.writesInPlace), HAS_RESEND_BUG: String(settings.hasResendBug) },
+    }),
+  client: (host, { settings }) =>
+    guestClient("./programs/automerge-client.mjs", { env: { HAS_RESET_BUG: String(settings.hasResetBug) } })(host),
   faults: { kinds: [...WITHOUT_CRASHES, "kill", "power-loss"], intensityPerMille: 2000 },
   checks: [delivery(() => ({ converges: true }))],
 });

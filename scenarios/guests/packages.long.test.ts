@@ -38,6 +38,9 @@ test.each([
   ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
   ["postgres", "1559", "a power loss tore the lock file"],
   ["automerge", "13", "the adapter threw the reset of its socket"],
+  ["automerge", "42", "the server did not send again what a broken connection had lost"],
+  ["postgres", "1050", "faults stopped every transfer"],
+  ["bullmq", "431", "a power loss left zeros in the name of a command"],
   ["yjs", "1474", "each segment that a partition had taken waited for a timeout of its own"],
   ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
   ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
@@ -67,6 +70,8 @@ test.each([
 
 test.each([
   ["aedes-pubrel", "second"],
+  ["automerge-resend", "first"],
+  ["automerge-reset", "first, then uncaught ECONNRESET"],
   ["socket-io-session", "first"],
   ["socket-io-buffer", "first second second"],
 ])("the finding %s shows on real sockets, and not with its workaround", async (name, received) => {

@@ -8,6 +8,7 @@ import { delivery } from "./delivery.ts";
 
 const ACCOUNTS = 3;
 const BALANCE = 100;
+const OPERATIONS = 100;
 const SCHEMA = `CREATE TABLE IF NOT EXISTS ledger (id int);
   CREATE TABLE IF NOT EXISTS accounts AS SELECT generate_series(1, ${ACCOUNTS}) AS id, ${BALANCE} AS balance`;
 
@@ -36,13 +37,17 @@ export const guestPostgres: Scenario = scenario({
     guestClient("./programs/pg-client.mjs", { env: { AUTOCOMMITS: String(settings.autocommits) } })(host),
   network,
   operations: (random, context) =>
-    spread(random, context, 100, (id) => {
+    spread(random, context, OPERATIONS, (id) => {
       const from = random.between(1, ACCOUNTS);
       const value = { id, from, to: (from % ACCOUNTS) + 1, amount: random.between(1, 40) };
       return random.chance(600_000) ? { f: "transfer", value } : { f: "read", value: null };
     }),
   livenessOperations: (process) => [{ process, afterUs: 1_000, f: "read", value: null }],
-  finalOperations: () => [{ process: 0, afterUs: 1_000, f: "audit", value: null }],
+  finalOperations: () => [
+    // Faults may have stopped every other transfer. This one is covered whatever the balances are.
+    { process: 0, afterUs: 1_000, f: "transfer", value: { id: OPERATIONS, from: 1, to: 2, amount: 0 } },
+    { process: 0, afterUs: 1_000, f: "audit", value: null },
+  ],
   faults: { kinds: [...WITHOUT_CRASHES, "kill", "power-loss"], killsClients: true },
   checks: [satisfies("bank", { "total-amount": ACCOUNTS * BALANCE }), ledger],
 });

@@ -1,4 +1,4 @@
-// A sync server, which keeps documents in files and offers none by itself.
+// A sync server, which keeps documents in files.
 import fs from "node:fs";
 import path from "node:path";
 import { Repo } from "@automerge/automerge-repo";
@@ -23,5 +23,6 @@ new Repo({
   network: [new WebSocketServerAdapter(server, 1_000)],
   storage: new Storage("documents"),
   peerId: "server",
-  sharePolicy: async () => false,
+  // Only a server that offers a document forgets what it had sent on a broken connection (findings/README.md).
+  sharePolicy: async () => process.env.HAS_RESEND_BUG !== "true",
 });

@@ -1,0 +1,14 @@
+// See automerge-reset in findings/README.md.
+import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
+
+// The published adapter throws every error of its socket but ECONNREFUSED, where nobody can catch it. And when it tries
+// again, it leaves the earlier socket open without a listener for errors.
+export class QuietAdapter extends WebSocketClientAdapter {
+  onError = () => {};
+
+  connect(...args) {
+    const earlier = this.socket;
+    super.connect(...args);
+    earlier?.on("error", () => {}).terminate();
+  }
+}
