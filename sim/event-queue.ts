@@ -26,6 +26,11 @@ export type QueuedEvent<K, O> = {
 
 const SLOTS_MAX = 1 << 22;
 
+/** An integer out of a Float64Array is a float to V8, which then boxes every field that it, or a sum with it, is put in. */
+function unboxed(integer: number): number {
+  return integer < 0x8000_0000 ? integer | 0 : integer;
+}
+
 export class EventQueue<K, O> {
   #tieOrder: TieOrder;
   #size = 0;
@@ -105,9 +110,9 @@ export class EventQueue<K, O> {
     if (this.#size === 0) return false;
     const slot = this.#heap[0]!;
     into.id = this.#generation[slot]! * SLOTS_MAX + slot;
-    into.timeUs = this.#time[slot]!;
+    into.timeUs = unboxed(this.#time[slot]!);
     into.tieKey = this.#tie[slot]!;
-    into.sequence = this.#seq[slot]!;
+    into.sequence = unboxed(this.#seq[slot]!);
     into.isSync = this.#sync[slot] === 1;
     into.kind = this.#kind[slot] as K;
     into.owner = this.#owner[slot] as O;

@@ -196,7 +196,6 @@ export class World implements Kernel {
     this.#sliced = options.isSliced === true ? new SlicedOrdinals() : null;
     this.#queue = new EventQueue((tieKey, timeUs) => this.#tieOrder(tieKey, timeUs));
     this.#event = {
-      id: 0,
       timeUs: 0,
       tieKey: 0,
       sequence: 0,
@@ -205,6 +204,8 @@ export class World implements Kernel {
       owner: null,
       a: null,
       b: null,
+      // Last: it outgrows small integers, and V8 would then box the `id` of all literals of this size that begin with one.
+      id: 0,
     };
     if (typeof this.#strategy === "object") this.#drawChangePoints(this.#strategy.pct);
   }

@@ -56,7 +56,11 @@ export class EtcdError extends Error {
   /** The status code of gRPC. */
   readonly code: number;
   constructor(reason: ErrorName, code: keyof typeof CODES = ERRORS[reason][0]) {
+    // A refusal is an answer, and its stack would cost more than most requests.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(ERRORS[reason][1]);
+    Error.stackTraceLimit = stackTraceLimit;
     this.name = "EtcdError";
     this.reason = reason;
     this.code = CODES[code];
@@ -65,6 +69,6 @@ export class EtcdError extends Error {
 
 /** The refusal with this text; null when it is none of etcd's. */
 export function refusalOf(message: string): EtcdError | null {
-  const reason = (Object.keys(ERRORS) as ErrorName[]).find((name) => ERRORS[name][1] === message);
+  const reason = ERROR_NAMES.find((name) => ERRORS[name][1] === message);
   return reason === undefined ? null : new EtcdError(reason);
 }

@@ -1,6 +1,6 @@
 /** An engine in memory: a map, and its keys in order. */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { arrayOfBytes, type Bytes, bytesOfArray } from "./bytes.ts";
+import { type Bytes, bytesOfArray } from "./bytes.ts";
 import type { Engine, EngineEntry, EngineRange, EngineWrite, InstantEngine } from "./engine.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
@@ -40,9 +40,11 @@ export class MemoryEngine implements InstantEngine {
 
   checkpoint(): readonly Uint8Array[] {
     const chunks: Uint8Array[] = [];
-    let writer = new ByteWriter();
+    // A short key and value take a byte each for their lengths.
+    let writer = new ByteWriter(Math.min(CHUNK_BYTES, this.#bytes + 2 * this.#values.size));
     for (const key of this.#keys.all) {
-      writer.blob(arrayOfBytes(key));
+      writer.uint(key.length);
+      for (let i = 0; i < key.length; i++) writer.byte(key.charCodeAt(i));
       writer.blob(this.#values.get(key)!); // #keys has no others
       if (writer.length < CHUNK_BYTES) continue;
       chunks.push(writer.finish());

@@ -282,14 +282,16 @@ export type Field = {
   readonly zero: unknown;
 };
 
-export type Layout = { readonly fields: readonly Field[]; readonly byNumber: ReadonlyMap<number, Field> };
+export type Layout = { readonly fields: readonly Field[]; readonly byNumber: readonly (Field | undefined)[] };
 
 const ZEROS: Scalars = { bytes: "", string: "", int64: 0, id: "0", bool: false };
 
 const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   Object.entries(MESSAGES).map(([message, table]) => {
     const fields = Object.entries(table).map(fieldOf);
-    return [message, { fields, byNumber: new Map(fields.map((field) => [field.number, field])) }];
+    const byNumber: Field[] = [];
+    for (const field of fields) byNumber[field.number] = field;
+    return [message, { fields, byNumber }];
   }),
 );
 

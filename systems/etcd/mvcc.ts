@@ -171,11 +171,13 @@ export class MvccWriter {
   range(range: KeyRange, options: RangeOptions = {}): Work<RangeResult> {
     const { revision = 0 } = options;
     const main = revision <= 0 ? this.revision : revision;
-    const record = function* (this: MvccWriter, key: Bytes, state: KeyState): Work<KeyValue> {
-      const changed = this.#changed.get(key);
-      return changed?.mod_revision === state.main ? changed : yield* recordOf(key, state);
-    };
-    return rangeOf(this.#index, range, main, options, record.bind(this));
+    return rangeOf(this.#index, range, main, options, (key, state) => this.#recordOf(key, state));
+  }
+
+  // A method: each evaluation of a `function*` makes a prototype of its own, which slows down every `yield*` that meets it.
+  *#recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
+    const changed = this.#changed.get(key);
+    return changed?.mod_revision === state.main ? changed : yield* recordOf(key, state);
   }
 
   put(key: Bytes, value: Bytes, lease: string): void {

@@ -78,7 +78,7 @@ function readMessage(reader: WireReader, { fields, byNumber }: Layout): Values {
   while (reader.hasMore) {
     const tag = Number(reader.integer("a field's tag"));
     const wire = tag % 8;
-    const field = byNumber.get((tag - wire) / 8);
+    const field = byNumber[(tag - wire) / 8];
     if (field === undefined) reader.skip(wire);
     else if (!field.isList) values[field.name] = readValue(reader, field, wire);
     else {

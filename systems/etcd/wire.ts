@@ -55,6 +55,7 @@ export class WireReader {
 
   /** Signed, of 64 bits. A number where it is short, as nearly all are. */
   integer(what: string): number | bigint {
+    if (this.#at < this.#end && this.#bytes.charCodeAt(this.#at) < 128) return this.#bytes.charCodeAt(this.#at++);
     let value = 0;
     let scale = 1;
     for (let i = 0; i < EXACT_BYTES; i++) {

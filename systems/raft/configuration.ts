@@ -53,6 +53,7 @@ export function isQuorum(configuration: Configuration, isIn: (id: NodeId) => boo
 
 /** Everybody who gets the log, in ascending order. */
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly NodeId[] {
+  if (outgoing.length + learners.length === 0) return voters;
   return [...new Set([...voters, ...outgoing, ...learners])].sort((a, b) => a - b);
 }
 
