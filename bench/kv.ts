@@ -18,6 +18,7 @@ const LOADS = {
   kv: { ...SETTINGS, thinkUsMax: 50_000 },
   "kv-etcd": { ...SETTINGS, clients: 16, thinkUsMax: 50_000 },
 };
+const AIMS = { "kv-calm": "aim: twice 5c9f549", kv: "floor 100", "kv-etcd": "aim: half of kv-calm" };
 const WARM_UP_RUNS = 40;
 const RUNS = 100;
 const PAIRS = 20;
@@ -33,13 +34,16 @@ export async function benchKv(against?: string): Promise<void> {
     const load = median(
       runs.map(({ operations: { ok, fail, info }, virtualUs }) => ((ok + fail + info) * 1e6) / virtualUs),
     );
-    const note = `median run; ${load.toFixed(0)} operations a virtual s, ${short(events)} events/s`;
+    const note = `median run; ${load.toFixed(0)} operations a virtual s, ${short(events)} events/s; ${AIMS[name]}`;
     row(`${name}: virtual seconds a second, one core`, speed.toFixed(0), note);
     if (against !== undefined && name === "kv-calm") {
       const theirs = speedOf(warmRuns(against, name));
       row(`${name}: the same of ${against}`, theirs.toFixed(0), `ours is ${(speed / theirs).toFixed(2)} times that`);
     }
     row(`${name}: without checks and monitors`, `${(await gainWithoutChecks(name)).toFixed(2)} times`, "as fast");
+    if (name === "kv-etcd") continue;
+    const seedMs = median(warmRuns(OWN_CHECKOUT, name, {}).map(({ wallMs }) => wallMs));
+    row(`${name}: one seed, all settings drawn`, `${seedMs.toFixed(0)} ms`, "median; at most 250 of one core");
   }
 }
 
@@ -48,8 +52,8 @@ function speedOf(runs: readonly RunLine[]): number {
   return median(runs.map(({ virtualUs, wallMs }) => virtualUs / 1000 / wallMs));
 }
 
-function warmRuns(checkout: string, name: Name): readonly RunLine[] {
-  const held = Object.entries(LOADS[name]).flatMap(([setting, value]) => ["--set", `${setting}=${value}`]);
+function warmRuns(checkout: string, name: Name, settings: object = LOADS[name]): readonly RunLine[] {
+  const held = Object.entries(settings).flatMap(([setting, value]) => ["--set", `${setting}=${value}`]);
   const words = [name, "--seeds", `1..${WARM_UP_RUNS + RUNS}`, "--workers", "1", ...held];
   return withCampaign(checkout, words, (store) => {
     const { lines } = readLines(path.join(store, "results.jsonl"), (message) => {
