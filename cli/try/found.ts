@@ -30,7 +30,9 @@ export function foundLines(port: number, spoken: Spoken | null): readonly string
 
 export function memoryLines(retention: readonly Retention[]): readonly string[] {
   if (retention.length === 0) return ["memory: not measured; that takes a GET which try has found"];
-  const lines = retention.flatMap(({ path, bytes }) => {
+  const lines = retention.flatMap(({ path, bytes, crash }) => {
+    if (crash !== null)
+      return [`memory: not measured for GET ${path}: the service crashed without any fault, of ${crash}`];
     if (bytes === null) return [`memory: not measured for GET ${path}: it failed, wrote files or was slow`];
     return bytes === 0 ? [] : [`memory may leak: each GET ${path} keeps about ${bytes} bytes for 400 s or more`];
   });

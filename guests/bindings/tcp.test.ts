@@ -10,6 +10,11 @@ test("keep-alive finds a dead peer: ten probes after the delay, or by the defaul
     control.powerLoss("n1");
     await control.run(10_000_000_000);
   });
-  // The last is 7200 + 9 * 75 s, on a clock that drifts.
-  expect(lines).toEqual(["option ETIMEDOUT 15", "method ETIMEDOUT 40", "system ETIMEDOUT 7876"]);
+  // The last two are 7200 + 9 * 75 s, on a clock that drifts.
+  expect([...lines].sort()).toEqual([
+    "method ETIMEDOUT 40",
+    "option ETIMEDOUT 15",
+    "system ETIMEDOUT 7876",
+    "too long ETIMEDOUT 7876",
+  ]);
 });

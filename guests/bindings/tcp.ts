@@ -16,6 +16,8 @@ type NodeName = { address?: string; port?: number; family?: string };
 
 /** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
 const CONNECT_US = 127_000_000;
+/** MAX_TCP_KEEPIDLE of Linux. */
+const KEEP_IDLE_S_MAX = 32_767;
 /** The defaults of tcp(7). */
 const LINUX_KEEP_ALIVE: KeepAliveOptions = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probesMax: 9 };
 
@@ -318,9 +320,9 @@ class TcpHandle extends Handle {
     return 0;
   }
 
-  /** Times in seconds; the defaults are libuv's. Without a delay the timing stays as it was. */
+  /** Times in seconds; the defaults are libuv's. Without a delay that Linux accepts the timing stays as it was. */
   setKeepAlive(isOn: boolean, delay: number, interval?: number, count?: number): number {
-    if (isOn && delay > 0)
+    if (isOn && delay > 0 && delay <= KEEP_IDLE_S_MAX)
       this.#probing = { idleUs: delay * 1e6, intervalUs: (interval || 1) * 1e6, probesMax: count || 10 };
     this.#isKeptAlive = isOn;
     this.#connection?.setKeepAlive(isOn ? this.#probing : null);

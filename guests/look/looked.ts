@@ -26,6 +26,8 @@ export type Retention = {
   readonly path: string;
   /** What each GET of the path leaves in memory; 0 when that does not grow, null when it could not be measured. */
   readonly bytes: number | null;
+  /** The first line of an error that ended the service meanwhile. */
+  readonly crash: string | null;
 };
 
 export type LookRequest = {

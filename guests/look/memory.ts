@@ -36,7 +36,12 @@ export async function measureRetention(
     v8.setFlagsFromString(`--${flag}`);
   const probe = new MemoryProbe(control, service);
   const found: Retention[] = [];
-  for (const path of paths) found.push({ path, bytes: await probe.bytesKeptBy(path) });
+  const { uncaught } = control.world.properties;
+  for (const path of paths) {
+    const before = uncaught.length;
+    const bytes = await probe.bytesKeptBy(path);
+    found.push({ path, bytes, crash: uncaught[before]?.error.split("\n")[0] ?? null });
+  }
   return found;
 }
 

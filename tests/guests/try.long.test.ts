@@ -70,3 +70,9 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
   ]);
   expect(code).toBe(EXIT.held);
 }, 600_000);
+
+test("a crash that only the many requests of the measurement reach is named", async () => {
+  const cwd = folderWith(`let n = 0; ${PLAIN}.on("request", () => { if (++n === 450) throw new Error("too many"); })`);
+  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  expect(stdout).toContain("the service crashed without any fault, of Error: too many\n");
+});
