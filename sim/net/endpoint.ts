@@ -82,6 +82,12 @@ export class Endpoint {
   #duplicateAcks = 0;
   /** Until this is acknowledged, every acknowledgement that is not enough asks for the next lost segment (NewReno). */
   #recoverSeq = 0;
+  /** The end of what was last sent again. */
+  #resentSeq = 0;
+  /** How many units the next round trip of a recovery sends again. */
+  #resendCount = 1;
+  /** Duplicate acknowledgements up to here may answer needless copies, and tell of no loss (RFC 6582, section 4). */
+  #echoSeq = -1;
   /** When the oldest thing in flight was first sent, or something was last acknowledged. */
   #progressUs = 0;
   #windowTold = 0;
@@ -276,7 +282,7 @@ export class Endpoint {
     if (isNew) {
       this.#backoff = 0;
       this.#duplicateAcks = 0;
-      if (this.#recoverSeq > sendSide.ackedSeq && sendSide.oldest !== undefined) this.#retransmit();
+      if (this.#recoverSeq > sendSide.ackedSeq) this.#recover();
       if (this.#state === "syn-received") this.#opened();
       this.#arm(true);
       if (this.#mustDrain && sendSide.bufferedBytes < options.sendBufferBytes) {
@@ -285,7 +291,7 @@ export class Endpoint {
         this.#context.wake(this);
       }
     } else if (segment.kind === "ack" && segment.ack === sendSide.ackedSeq && sendSide.oldest !== undefined) {
-      this.#duplicateAcks++;
+      if (segment.ack > this.#echoSeq) this.#duplicateAcks++;
       if (this.#duplicateAcks === DUPLICATE_ACKS && this.#recoverSeq <= sendSide.ackedSeq) {
         kernel.mark("net.fast-retransmit");
         this.#recoverSeq = sendSide.nextSeq;
@@ -385,12 +391,25 @@ export class Endpoint {
     this.#arm(false);
   }
 
+  /** Begins a recovery, with the oldest unit alone. */
   #retransmit(): void {
-    const unit = this.#sendSide.oldest;
-    if (unit === undefined) return;
-    unit.isRetransmitted = true;
-    this.#context.kernel.mark("net.retransmit");
-    this.#send(unit);
+    this.#resentSeq = 0;
+    this.#resendCount = 1;
+    this.#recover();
+  }
+
+  /** Slow start (RFC 5681, section 3.1): once all that was sent again is acknowledged, twice as much follows. */
+  #recover(): void {
+    if (this.#sendSide.ackedSeq < this.#resentSeq) return;
+    for (const unit of this.#sendSide.oldestUnits(this.#resendCount)) {
+      if (this.#resendCount > 1 && unit.seq >= this.#recoverSeq) break;
+      unit.isRetransmitted = true;
+      this.#resentSeq = unit.seq + unit.length;
+      this.#context.kernel.mark("net.retransmit");
+      this.#send(unit);
+    }
+    if (this.#resendCount > 1) this.#echoSeq = this.#sendSide.nextSeq;
+    this.#resendCount *= 2;
   }
 
   #send(unit: Unit): void {

@@ -41,6 +41,10 @@ export class SendSide {
     return this.#inFlight[0];
   }
 
+  oldestUnits(count: number): readonly Unit[] {
+    return this.#inFlight.slice(0, count);
+  }
+
   get nextSeq(): number {
     return this.#nextSeq;
   }

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { makeFault, makeNetWorld, type NetWorld } from "../../tests/conformance/net-world.ts";
 import type { Connection, ConnectionHandlers, Net, NetError } from "../host.ts";
 import type { RuleProperties } from "./properties.ts";
@@ -631,5 +631,59 @@ describe("keep-alive", () => {
     net.on("n1", () => client.connection!.setKeepAlive({ idleUs: 9_000_000, intervalUs: 1, probesMax: 1 }));
     await net.runTo(1_100_000);
     expect(net.world.pendingEvents).toBe(0);
+  });
+
+  it("that is turned on late counts from the last segment", async () => {
+    const { net, client, server } = await pair();
+    net.on("n2", () => void server.connection!.write(new Uint8Array(1)));
+    await net.runTo(1_000_000);
+    net.end("n2", "power-loss");
+    net.on("n1", () => client.connection!.setKeepAlive({ idleUs: 2_000_000, intervalUs: 1_000_000, probesMax: 3 }));
+    await net.runTo(60_000_000);
+    expect(client.closedUs).toBe(client.atUs[0]! + 5_000_000);
+  });
+
+  it("that is overdue probes at once", async () => {
+    const { net, client } = await pair();
+    await net.runTo(9_000_000);
+    net.end("n2", "power-loss");
+    net.on("n1", () => client.connection!.setKeepAlive({ idleUs: 2_000_000, intervalUs: 1_000_000, probesMax: 3 }));
+    await net.runTo(60_000_000);
+    expect(client.closedUs).toBe(12_000_000);
+  });
+});
+
+describe("recovery of many small writes", () => {
+  const FAR = { net: { link: { latency: { shape: "constant", minUs: 20_000, meanUs: 20_000 } } } } as const;
+  async function stream({ net, client }: Pair, forUs: number): Promise<void> {
+    for (let us = 0; us < forUs; us += 5_000) {
+      net.on("n1", () => void client.connection!.write(new Uint8Array(1)));
+      await net.runTo(net.world.nowUs + 5_000);
+    }
+  }
+
+  it.each([
+    ["hold", { hold: true }],
+    ["delay", { delay: { shape: "constant", minUs: 251_300, meanUs: 251_300 } }],
+  ] as const)("retransmission ends after a needless timeout: %s", async (name, props) => {
+    const ends = await pair(FAR);
+    await stream(ends, 500_000);
+    const heal = ends.net.network.addRule({ ...BOTH, props, fault: null });
+    await stream(ends, 300_000);
+    if (name === "hold") heal();
+    await stream(ends, 10_000_000);
+    const mark = vi.spyOn(ends.net.world, "mark");
+    await stream(ends, 2_000_000);
+    expect(mark.mock.calls.filter(([name]) => name === "net.retransmit").length).toBe(0);
+  });
+
+  it("recovers faster than a segment per round trip", async () => {
+    const ends = await pair(FAR);
+    const heal = ends.net.network.addRule({ ...BOTH, props: { block: true }, fault: null });
+    await stream(ends, 2_000_000);
+    heal();
+    const healedUs = ends.net.world.nowUs;
+    await ends.net.runTo(600_000_000);
+    expect(ends.server.atUs[399]! - healedUs).toBeLessThan(3_000_000);
   });
 });
