@@ -138,3 +138,18 @@ test("an addition that is refused does not make a voter of the learner that was 
   expect(await Promise.all([add(true), add(false)])).toEqual(["done", "too-many-requests"]);
   expect(await outcomeOf(member.handler.cluster.promoteDue())).toBe("done");
 });
+
+test("checkpoints go on after one has failed", async () => {
+  const member = await withLeases("7");
+  const propose = vi.spyOn(member.group, "propose").mockRejectedValueOnce(new EtcdError("timeout"));
+  for (let i = 0; i < 2; i++) {
+    member.nowUs += SECOND_US;
+    await member.handler.checkpointLeases(1).catch(() => {});
+  }
+  expect(propose).toHaveBeenCalledTimes(2);
+});
+
+test("a refusal leaves other errors their stacks", () => {
+  void new EtcdError("timeout");
+  expect(Error.stackTraceLimit).toBeGreaterThan(0);
+});

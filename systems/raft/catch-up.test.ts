@@ -52,3 +52,23 @@ test("nor does one that answers and never gets anywhere, beyond a limit", () => 
   expect(advance(cluster, CATCH_UP_ENTRIES_MAX, isChunk)).toBe(4);
   expect(advance(cluster, 1, isChunk)).toBe(5 + CATCH_UP_ENTRIES_MAX);
 });
+
+const isAppendFor3 = ({ to, kind }: Message): boolean => to === 3 && kind === "append";
+
+test("a lost append after the snapshot costs no second one", () => {
+  const cluster = whileSending();
+  advance(cluster, 3, isChunk);
+  beat(cluster, isAppendFor3);
+  expect(cluster.node(3).applied).toBe(4);
+  advance(cluster, 3, isAppendFor3);
+  beat(cluster);
+  expect(cluster.marks.get("raft.snapshot-sent")).toBe(1);
+});
+
+test("nothing is kept for a snapshot that the log has left behind", () => {
+  const cluster = whileSending();
+  beat(cluster, isFor3);
+  expect(advance(cluster, 3, isFor3)).toBe(7);
+  beat(cluster, isChunk);
+  expect(advance(cluster, 3, isChunk)).toBe(10);
+});

@@ -127,7 +127,8 @@ export class Leadership {
     for (const { isCatchingUp, heardUs, snapshot, match } of this.#followers) {
       const holds = snapshot?.index ?? match;
       const isUp = heardUs !== null && nowUs - heardUs < this.#context.options.electionTimeoutUsMax;
-      if (isCatchingUp && isUp && wanted - holds <= CATCH_UP_ENTRIES_MAX) index = Math.min(index, holds);
+      const isWithinReach = holds >= this.#context.log.baseIndex && wanted - holds <= CATCH_UP_ENTRIES_MAX;
+      if (isCatchingUp && isUp && isWithinReach) index = Math.min(index, holds);
     }
     return index;
   }
@@ -221,7 +222,6 @@ export class Leadership {
     const commit = this.#context.commit();
     this.#context.send({ kind: "append", from: id, to: follower.id, term, prevIndex, prevTerm, commit, entries });
     follower.sent(prevIndex + entries.length, nowUs);
-    if (follower.next > this.#context.log.lastIndex) follower.isCatchingUp = false;
   }
 
   /** At most batchEntriesMax entries and batchBytesMax bytes, but at least one entry where there is one. */
@@ -272,6 +272,7 @@ export class Leadership {
       if (isNews) this.#advanceCommit(nowUs);
       this.#sendAppends(follower, nowUs);
       this.#continueTransfer();
+      if (follower.isCatchingUp) follower.isCatchingUp = follower.match < (this.#context.snapshot()?.index ?? 0);
       return;
     }
     this.#onRejection(follower, reply, nowUs);

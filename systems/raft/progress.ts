@@ -24,7 +24,7 @@ export class Progress {
   /** The snapshot under way, its chunk in question, and whether that chunk was sent and not yet answered. */
   snapshot: Snapshot | null = null;
   snapshotOffset = 0;
-  /** From the first chunk of a snapshot until it has been sent the end of the log. */
+  /** From the first chunk of a snapshot until it holds all that the leader's newest one covers. */
   isCatchingUp = false;
   #isProbeOut = false;
   /** Monotonic time of the last sign of progress; what has been under way for long after it is taken as lost. */
