@@ -87,7 +87,7 @@ const NO_MARKS: readonly string[] = [];
 export class RaftCore {
   readonly id: NodeId;
   readonly #configurations: ConfigurationLog;
-  /** All members but this node; follows from the configuration. */
+  /** All voters but this node; follows from the configuration. */
   #others: readonly NodeId[] = [];
   readonly #options: RaftOptions;
   readonly #randomBetween: (min: number, max: number) => number;
@@ -131,6 +131,8 @@ export class RaftCore {
   readonly #assembly = new SnapshotAssembly();
   #install: Snapshot | null = null;
   #isInstalling = false;
+  /** Since it last stood for election, one whose log is behind has asked for its vote. */
+  #hasRefusedLog = false;
 
   constructor(init: CoreInit) {
     this.id = init.id;
@@ -363,12 +365,14 @@ export class RaftCore {
         this.#leadership?.onHeartbeatReply(message, this.#nowUs);
         break;
       case "vote":
+        this.#noteRequest(message);
         this.#onVote(message);
         break;
       case "vote-reply":
         this.#onVoteReply(message);
         break;
       case "pre-vote":
+        this.#noteRequest(message);
         this.#onPreVote(message);
         break;
       case "pre-vote-reply":
@@ -537,6 +541,7 @@ export class RaftCore {
       this.#drawElectionTimeout();
       return;
     }
+    this.#hasRefusedLog = false;
     const isAlone = isQuorum(this.#configurations.current, (id) => id === this.id);
     if (this.#options.hasPreVote && !isTransfer && !isAlone) {
       this.#askForPreVotes();
@@ -548,9 +553,13 @@ export class RaftCore {
   /**
    * A voter may, also one that is being removed: until that is committed it may hold the only log that can win, while
    * the others still need its vote (thesis, section 4.2.2). It does not count itself.
+   *
+   * So may a learner that had to refuse its vote. Whoever asked holds a promotion that a later leader has cut off here:
+   * it cannot win without this node, and its longer log may keep all other voters from winning.
    */
   #mayCampaign(): boolean {
     const { current, index } = this.#configurations;
+    if (this.#hasRefusedLog && current.learners.includes(this.id)) return true;
     return isVoter(current, this.id) || (index > this.#commit && isVoter(this.#configurations.at(index - 1), this.id));
   }
 
@@ -610,6 +619,10 @@ export class RaftCore {
   #hasLiveLeader(): boolean {
     if (!this.#options.hasCheckQuorum || this.#leader === 0) return false;
     return this.#role === "leader" || this.#nowUs - this.#leaderHeardUs < this.#options.electionTimeoutUsMin;
+  }
+
+  #noteRequest({ lastTerm, lastIndex }: VoteMessage): void {
+    if (!this.#hasLiveLeader() && !this.#log.isCoveredBy(lastTerm, lastIndex)) this.#hasRefusedLog = true;
   }
 
   #bind(): void {
@@ -746,7 +759,8 @@ export class RaftCore {
   }
 
   #configurationChanged(): void {
-    this.#others = membersOf(this.#configurations.current).filter((id) => id !== this.id);
+    const { current } = this.#configurations;
+    this.#others = membersOf(current).filter((id) => id !== this.id && isVoter(current, id));
   }
 
   #logChangedFrom(index: number): void {

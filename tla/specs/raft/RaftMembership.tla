@@ -24,7 +24,14 @@ ChangeGroup(i, to) ==
   /\ claims' = [claims EXCEPT ![term[i]].log = Append(@, [term |-> term[i], group |-> to])]
   /\ UNCHANGED <<voting, commit, chosen, disk, office, reads>>
 
+\* Somebody may take this learner for a voter, and need its vote (IsNeeded of Reconfiguration).
+MayBeNeeded(i) ==
+  /\ i \in GroupAt(i).learners
+  /\ \/ i \in Founder
+     \/ \E t \in DOMAIN claims : \E n \in DOMAIN claims[t].log :
+          "group" \in DOMAIN claims[t].log[n] /\ IsVoterOf(i, claims[t].log[n].group)
+
 \* Those whom a candidate asks may know of a change that it has not heard of, and the other way round: voters answer
 \* whoever asks.
-MayStand(i) == IsEligible(i, log[i], commit[i], GroupOf(Founder))
+MayStand(i) == IF IsEligible(i, log[i], commit[i], GroupOf(Founder)) THEN TRUE ELSE MayBeNeeded(i)
 =============================================================================

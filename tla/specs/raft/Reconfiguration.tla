@@ -30,10 +30,15 @@ Init ==
   /\ commit = [i \in Node |-> IF i = First THEN 1 ELSE 0]
   /\ offices = {[term |-> 1, node |-> First]} /\ chosen = <<[term |-> 1]>>
 
+\* A learner stands where it must refuse its vote to one who takes it for a voter: a later leader has cut that promotion off.
+IsNeeded(i, askers) == i \in GroupAt(i).learners /\ \E j \in askers : IsVoterOf(i, GroupAt(j)) /\ ~IsUpToDate(log[j], log[i])
+Eligible == {i \in Node : IsEligible(i, log[i], commit[i], Start)}
+Standing(up) == {i \in up : i \in Eligible \/ IsNeeded(i, up \cap Eligible)}
+
 \* Voters answer whoever asks: their own log may not know yet who belongs to the group.
 Elect(i, voters) ==
   LET t == 1 + CHOOSE n \in {term[j] : j \in voters} : \A j \in voters : term[j] <= n
-  IN /\ i \in voters /\ IsEligible(i, log[i], commit[i], Start) /\ IsQuorumOf(voters, GroupAt(i))
+  IN /\ i \in voters /\ IsQuorumOf(voters, GroupAt(i))
      /\ \A j \in voters : IsUpToDate(log[i], log[j])
      /\ t <= TermMax
      /\ term' = [j \in Node |-> IF j \in voters THEN t ELSE term[j]]
@@ -70,7 +75,7 @@ Commit(i) ==
 
 Next ==
   \E i \in Node :
-    \/ \E voters \in SUBSET Node : Elect(i, voters)
+    \/ i \in Standing(Node) /\ \E voters \in SUBSET Node : Elect(i, voters)
     \/ Propose(i)
     \/ Change(i)
     \/ \E j \in Node : Replicate(i, j)
@@ -84,6 +89,12 @@ HasNoLearners == \A i \in Node : GroupAt(i).learners = {}
 
 -----------------------------------------------------------------------------
 ElectionSafety == \A a, b \in offices : a.term = b.term => a = b
+
+\* Nodes that are a quorum of every group that anybody knows can elect one of them, though all others are gone for good.
+CanElect ==
+  \A up \in SUBSET Node :
+    (\A j \in Node : IsQuorumOf(up, GroupAt(j))) =>
+      \E i \in Standing(up) : IsQuorumOf({j \in up : IsUpToDate(log[i], log[j])}, GroupAt(i))
 
 \* Whoever is elected after something was committed has it.
 IsPrefix(a, b) == Len(a) <= Len(b) /\ a = SubSeq(b, 1, Len(a))
