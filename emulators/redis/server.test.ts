@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { guest, redisServer } from "../../guests/index.ts";
 import { simulate } from "../../guests/run.test.help.ts";
 import type { Control } from "../../sim/control.ts";
+import type { Program } from "../../sim/host.ts";
 
 /** What a client that counts is told: first for 1.25 s, then by a server that has lost its power and is back. */
 async function countOver(appendfsync: string, seed: string): Promise<{ before: string[]; after: string[] }> {
@@ -38,4 +39,23 @@ test("a power loss may take what was not synced when that is done once a second"
   // The disk decides what of it was written all the same.
   expect(Math.min(...next)).toBeLessThan(13);
   expect(Math.max(...next)).toBe(13);
+});
+
+test("a command whose name is damaged begins the corrupt tail", async () => {
+  const flags = ["--appendonly", "yes", "--aof-load-corrupt-tail-max-size", "100"];
+  const server = guest(redisServer, { argv: flags });
+  const tail = ["INCR", "IN\0\0", "INCR"].map((name) => `*2\r\n$4\r\n${name}\r\n$5\r\ncount\r\n`).join("");
+  const damaged: Program = async (host) => {
+    if (host.boot.incarnation > 1)
+      await (await host.disk.open("/app/appendonlydir/appendonly.aof.1.incr.aof")).append(Buffer.from(tail));
+    await server(host);
+  };
+  const client = guest(new URL("fixtures/counter.mjs", import.meta.url));
+  const { lines } = await simulate({ n1: damaged, c1: client }, async (control) => {
+    await control.run(150_000);
+    control.kill("n1");
+    control.boot("n1");
+    await control.run(250_000);
+  });
+  expect(lines.filter((line) => line.startsWith(":"))).toEqual([":1", ":3"]);
 });
