@@ -7,6 +7,7 @@ import type { Control } from "../../sim/control.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
 import { readDurableLog } from "../../systems/raft/durable-log.ts";
+import { dueIndex } from "./due-index.ts";
 import type { KV_SETTINGS } from "./settings.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -123,6 +124,7 @@ function appliedEverywhere(
   nodes: () => readonly string[],
   seen: ReadonlyMap<string, LastState>,
 ): Eventually {
+  const dueOf = dueIndex();
   const pending = (): string | null => {
     const sound = nodes().filter(
       (node) =>
@@ -133,11 +135,12 @@ function appliedEverywhere(
       return { node, record: record?.incarnation === control.host(node).incarnationNumber ? record : undefined };
     });
     const commit = Math.max(0, ...records.map(({ record }) => record?.commit ?? 0));
+    const due = dueOf(commit);
     const group = records.find(({ record }) => record?.commit === commit)?.record?.configuration;
     for (const { node, record } of records) {
       if (record === undefined) return `${node} is up and its disk sound, but it takes no part`;
       if (group !== undefined && !membersOf(group).includes(record.node)) continue;
-      if (record.applied < commit) return `${node} has applied up to ${record.applied}, ${commit} is committed`;
+      if (record.applied < due) return `${node} has applied up to ${record.applied}, ${commit} is committed`;
     }
     return null;
   };
