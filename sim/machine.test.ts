@@ -207,12 +207,15 @@ test("real I/O that leaks in is an error that says so", async () => {
       } catch (error) {
         leaked = error;
       }
+      hasFired = true;
     }, 5);
   };
   let leaked: unknown = null;
+  let hasFired = false;
   await simulate(program, async (control) => {
     await control.run(1_000);
-    await new Promise((resolve) => realTimeout(resolve, 20));
+    // Real timers of different lengths have no promised order.
+    while (!hasFired) await new Promise((resolve) => realTimeout(resolve, 20));
   });
   expect(leaked).toBeInstanceOf(SimulationError);
   expect(String(leaked)).toContain("while no event of that host was running");
