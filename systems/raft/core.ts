@@ -479,7 +479,7 @@ export class RaftCore {
     this.#resignIfRemoved();
   }
 
-  /** A snapshot that this node took is durable; the log up to `compactTo` may go. */
+  /** A snapshot that this node took is durable; the log may go as far as `upTo`. */
   snapshotTaken(snapshot: Snapshot, upTo: number): void {
     this.#snapshot = snapshot;
     const compactTo = this.#leadership?.compactableUpTo(upTo, this.#nowUs) ?? upTo;

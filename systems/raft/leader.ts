@@ -124,13 +124,17 @@ export class Leadership {
    */
   compactableUpTo(wanted: number, nowUs: number): number {
     let index = wanted;
-    for (const { isCatchingUp, heardUs, snapshot, match } of this.#followers) {
+    for (const { id, isCatchingUp, snapshot, match } of this.#followers) {
       const holds = snapshot?.index ?? match;
-      const isUp = heardUs !== null && nowUs - heardUs < this.#context.options.electionTimeoutUsMax;
       const isWithinReach = holds >= this.#context.log.baseIndex && wanted - holds <= CATCH_UP_ENTRIES_MAX;
-      if (isCatchingUp && isUp && isWithinReach) index = Math.min(index, holds);
+      if (isCatchingUp && this.#isUp(id, nowUs) && isWithinReach) index = Math.min(index, holds);
     }
     return index;
+  }
+
+  #isUp(follower: NodeId, nowUs: number): boolean {
+    const heardUs = this.#followerOf(follower)?.heardUs;
+    return heardUs != null && nowUs - heardUs < this.#context.options.electionTimeoutUsMax;
   }
 
   /** This node was removed from the group, and that is committed: its office is over. */
@@ -346,10 +350,7 @@ export class Leadership {
       current: configurations.current,
       isCommitted: configurations.index <= commit,
       hasCommittedInTerm: log.termAt(commit) === term,
-      isUp: (id) => {
-        const heardUs = id === self ? nowUs : this.#followerOf(id)?.heardUs;
-        return heardUs != null && nowUs - heardUs < options.electionTimeoutUsMax;
-      },
+      isUp: (id) => id === self || this.#isUp(id, nowUs),
       hasCaughtUp: (id) => this.#followerOf(id)?.isWithin(options.batchEntriesMax, log.lastIndex) === true,
     });
     if (typeof next === "string") return next;
