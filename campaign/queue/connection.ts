@@ -5,6 +5,7 @@
  * What stands in Redis is work, never the record: the coordinator keeps what it waits for, and hands it out again where
  * Redis has lost it.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { Job as QueuedJob, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";
 import { UsageError } from "../../runtime/errors.ts";
@@ -69,6 +70,9 @@ const DONE_SECONDS = 30;
 export const ALIVE_SECONDS = 10;
 
 const PROBE_MS = 5_000;
+/** Who starts while Redis restarts waits for so long; after that the address is taken for a wrong one. */
+const RESTART_MS = 10_000;
+const RETRY_MS = 250;
 /** How long Redis is waited for at the end: it may be gone. */
 export const FAREWELL_MS = 3_000;
 
@@ -78,32 +82,47 @@ export async function connect(url: string, notice: (message: string) => void): P
   const shown = url.replace(/\/\/.*@/, "//");
   if (!/^rediss?:\/\//.test(url) || !URL.canParse(url))
     throw new UsageError(`--queue: expected redis://host:port, found ${JSON.stringify(shown)}.`);
-  const probe = new Redis(url, { lazyConnect: true, commandTimeout: PROBE_MS, retryStrategy: () => null });
-  // `connect` itself only says that the connection is closed.
-  let reason: string | null = null;
-  probe.on("error", (error) => {
-    reason = error.message;
-  });
-  try {
-    await probe.connect();
-    const policy = /maxmemory_policy:(\S+)/.exec(await probe.info("memory"))?.[1] ?? "noeviction";
-    // A database that does not exist is only reported as an event.
-    if (reason !== null) throw new Error(reason);
-    if (policy !== "noeviction")
-      throw new UsageError(
-        `--queue: ${shown} drops keys when its memory is full (maxmemory-policy ${policy}), and runs would be lost. Set it to noeviction.`,
-      );
-  } catch (error) {
-    if (error instanceof UsageError) throw error;
-    throw new UsageError(`--queue: ${shown} cannot be reached: ${reason ?? "no answer"}`);
-  } finally {
-    probe.disconnect();
+  const endMs = performance.now() + RESTART_MS;
+  for (let attempt = 0; ; attempt++) {
+    const failure = await probe(
+      new Redis(url, { lazyConnect: true, commandTimeout: PROBE_MS, retryStrategy: () => null }),
+      shown,
+    );
+    if (failure === null) break;
+    // What Redis itself has refused (a password, a database) it will refuse again.
+    if (failure.name === "ReplyError" || performance.now() >= endMs)
+      throw new UsageError(`--queue: ${shown} cannot be reached: ${failure.message}`);
+    if (attempt === 0) notice(`${shown} does not answer; trying again for ${RESTART_MS / 1_000} s`);
+    await delay(RETRY_MS);
   }
   const redis = new Redis(url, { maxRetriesPerRequest: null });
   // It connects again by itself, for as long as that takes.
   redis.on("error", () => {});
   redis.on("ready", () => redis.once("reconnecting", () => notice(`${shown} is gone; waiting for it to come back`)));
   return { redis, bullmq };
+}
+
+/** Null: it answers. Throws UsageError where it may forget work. */
+async function probe(redis: Redis, shown: string): Promise<Error | null> {
+  // `connect` itself only says that the connection is closed, and nothing of a database that does not exist.
+  let failure: Error | null = null;
+  redis.on("error", (error) => {
+    failure = error;
+  });
+  let memory: string;
+  try {
+    await redis.connect();
+    memory = await redis.info("memory");
+  } catch (error) {
+    return failure ?? (error as Error);
+  } finally {
+    redis.disconnect();
+  }
+  const policy = /maxmemory_policy:(\S+)/.exec(memory)?.[1] ?? "noeviction";
+  if (policy === "noeviction") return failure;
+  throw new UsageError(
+    `--queue: ${shown} drops keys when its memory is full (maxmemory-policy ${policy}), and runs would be lost. Set it to noeviction.`,
+  );
 }
 
 async function packages(): Promise<Pick<Connection, "bullmq"> & { readonly Redis: typeof Redis }> {

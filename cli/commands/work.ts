@@ -15,12 +15,12 @@ export async function workCommand(args: WorkArguments): Promise<number> {
   const workers = workerCount(args.workers);
   const { connect } = await import("../../campaign/queue/connection.ts");
   const { work } = await import("../../campaign/queue/work.ts");
-  const interrupt = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
   const notice = (message: string): void => {
     if (!args.quiet) terminal.err(`${message}\n`);
   };
   const connection = await connect(args.queue, notice);
+  const interrupt = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
   try {
     await work(connection, { workers, signal: interrupt.signal, notice });
   } finally {

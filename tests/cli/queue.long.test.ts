@@ -1,5 +1,6 @@
 /** Needs redis-server (Debian's package of that name). */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import * as net from "node:net";
@@ -41,7 +42,8 @@ async function redisAt(port: number, data: string): Promise<ChildProcess> {
   throw new Error("redis-server does not answer: apt-get install redis-server");
 }
 
-const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "queue", "--seeds", "240", "--no-shrink", "--quiet"];
+const SEEDS = 240;
+const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "queue", "--seeds", `${SEEDS}`, "--no-shrink", "--quiet"];
 const KILLS = 20;
 
 type Worker = { readonly child: ChildProcess; readonly isWorking: Promise<unknown> };
@@ -87,7 +89,8 @@ async function campaignUnderKills(cwd: string, before: number): Promise<number> 
     const { child, isWorking } = workers[kills % 3]!;
     await Promise.race([isWorking, over(campaign)]);
     await delay(100);
-    if (campaign.exitCode !== null) break;
+    // A Redis that is emptied after the last result would forget that the workers may go home.
+    if (campaign.exitCode !== null || resultsIn(path.join(cwd, "queued")) >= SEEDS) break;
     child.kill("SIGKILL");
     workers[kills % 3] = worker();
     if (kills % 8 === 2) {
@@ -107,6 +110,12 @@ async function campaignUnderKills(cwd: string, before: number): Promise<number> 
   expect(await Promise.all(workers.map(({ child }) => over(child)))).toEqual([0, 0, 0]);
   redis.kill("SIGKILL");
   return kills;
+}
+
+/** Of a store that is being written. */
+function resultsIn(store: string): number {
+  const file = path.join(store, "results.jsonl");
+  return fs.existsSync(file) ? fs.readFileSync(file, "utf8").split("\n").length - 1 : 0;
 }
 
 /** Gives runners `killWorker()`, before their guards could refuse it. */
@@ -175,6 +184,26 @@ test.concurrent("a result that is too large stays out of Redis", async () => {
   void seedbed(work, { cwd });
   expect((await seedbed([...campaign, "--seed", "1"], { cwd })).code).toBe(0);
   expect(fs.statSync(path.join(cwd, "appendonlydir", "appendonly.aof.1.incr.aof")).size).toBeLessThan(70_000);
+});
+
+test("a worker that starts while Redis restarts waits for it", async () => {
+  const { cwd, port, redis, campaign, work } = await rig();
+  redis.kill("SIGKILL");
+  await over(redis);
+  const worker = start(process.execPath, [...main(), ...work], cwd);
+  expect(String(await once(worker.stderr!, "data"))).toContain("trying again");
+  await redisAt(port, cwd);
+  expect((await seedbed([...campaign, "--seed", "1"], { cwd })).code).toBe(0);
+  expect(await over(worker)).toBe(0);
+});
+
+test.concurrent("an address where nobody answers is given up, or left by Ctrl-C", async () => {
+  const work = ["work", "--queue", `redis://127.0.0.1:${await freePort()}`];
+  expect(await seedbed(work, { cwd: folder, onErr: (_text, kill) => kill("SIGINT") })).toMatchObject({ code: 130 });
+  expect(await seedbed(work, { cwd: folder })).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining("cannot be reached: connect ECONNREFUSED"),
+  });
 });
 
 test("Ctrl-C sends the workers home", async () => {
