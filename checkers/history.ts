@@ -81,7 +81,8 @@ export function show(value: unknown): string {
  * Throws HistoryError when indexes do not rise, a process invokes twice, or a completion has no invocation.
  */
 export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
-  const open = new Map<number, number>();
+  // Entries stay: a map that is deleted from keeps allocating new tables.
+  const open = new Map<number, number | undefined>();
   const completions = new Int32Array(events.length).fill(-1);
   const retired = new Set<number>();
   let last = Number.NEGATIVE_INFINITY;
@@ -93,7 +94,7 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
       if (retired.has(event.process)) {
         throw new HistoryError(0, `no invocation by a process after its info`, `${show(event.f)} ${where(event)}`);
       }
-      if (open.has(event.process)) {
+      if (open.get(event.process) !== undefined) {
         throw new HistoryError(0, "the completion of the operation before", `a second invoke ${where(event)}`);
       }
       open.set(event.process, position);
@@ -108,7 +109,7 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
     }
     demandEcho(events[invocation]!, event);
     completions[invocation] = position;
-    open.delete(event.process);
+    open.set(event.process, undefined);
     if (event.type === "info") retired.add(event.process);
   }
   return buildOperations(events, completions);

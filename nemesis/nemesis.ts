@@ -91,10 +91,11 @@ export class Nemesis {
     }
     if (this.#triggers.isEmpty) return;
     const before = world.onPoint;
-    world.onPoint = (on, name, incarnation) => {
+    const offer: typeof before = (on, name, incarnation) => {
       before?.(on, name, incarnation);
       if (!this.#isOver) this.#triggers.offer(on, name, incarnation, world.nowUs);
     };
+    world.onPoint = offer;
   }
 
   /**

@@ -79,12 +79,21 @@ export function requireJson(value: unknown, part: string, level = 0): PlainJson 
       const prototype: unknown = Object.getPrototypeOf(value);
       if (prototype !== Object.prototype && prototype !== null) break;
       const copy: { [name: string]: unknown } = { ...value };
-      for (const name of Object.keys(copy)) copy[name] = requireJson(copy[name], `${part}.${name}`, level + 1);
+      for (const name of Object.keys(copy)) {
+        const inner = copy[name];
+        if (!isItsOwnCopy(inner)) copy[name] = requireJson(inner, `${part}.${name}`, level + 1);
+      }
       return copy as PlainJson;
     }
     default:
   }
   return complain(part, "JSON (null, true, false, finite numbers, texts, lists, plain objects)", value);
+}
+
+/** True for most values, whose place then needs no name. */
+function isItsOwnCopy(value: unknown): value is PlainJson {
+  if (typeof value === "number") return value !== 0 && Number.isFinite(value);
+  return typeof value === "string" || typeof value === "boolean" || value === null;
 }
 
 const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value"];
@@ -94,7 +103,14 @@ export function requireOperations(value: unknown, part: string, processes: numbe
   const list = requireList(value, part, "a list of operations");
   if (list.length > OPERATIONS_MAX)
     throw new ScenarioError(part, `expected at most ${OPERATIONS_MAX} operations, found ${list.length}.`);
-  return list.map((item, i) => requireOperation(item, `${part}[${i}]`, processes));
+  return list.map((item, i) => {
+    try {
+      // To name thousands of places takes longer than to check them: only one that is wrong gets its name.
+      return requireOperation(item, "", processes);
+    } catch {
+      return requireOperation(item, `${part}[${i}]`, processes);
+    }
+  });
 }
 
 function requireOperation(value: unknown, part: string, processes: number): PlannedOperation {

@@ -226,15 +226,15 @@ function measure(
 export function hottestConcurrency(history: readonly HistoryEvent[], processes: number): number {
   const outstanding = new Map<string, number>();
   /** The key of what each client has outstanding. */
-  const open = new Map<number, string>();
+  const open = new Array<string | undefined>(processes);
   let most = 0;
   for (const { process, type, key = "" } of history) {
     const client = process % processes;
-    const before = open.get(client);
+    const before = open[client];
     if (before !== undefined) outstanding.set(before, outstanding.get(before)! - 1); // it was counted when it was opened
-    open.delete(client);
+    open[client] = undefined;
     if (type !== "invoke") continue;
-    open.set(client, key);
+    open[client] = key;
     const now = (outstanding.get(key) ?? 0) + 1;
     outstanding.set(key, now);
     if (now > most) most = now;

@@ -23,7 +23,8 @@ function byKind(tables: readonly object[]): ReadonlyMap<string, readonly Listene
 }
 
 function momentOf(control: Control, host: string, incarnation: number): Moment {
-  return { timeUs: control.nowUs, host, incarnation, isQuarantined: control.quarantined.has(host) };
+  const { nowUs: timeUs, quarantined } = control;
+  return { timeUs, host, incarnation, isQuarantined: quarantined.size > 0 && quarantined.has(host) };
 }
 
 type Delivery = { readonly before: (host: string) => void; readonly after: (host: string) => void };

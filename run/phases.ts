@@ -99,6 +99,10 @@ function strategyOf({ ties, isFifo }: Settings): Strategy {
   return ties === "pct" ? { pct: { depth: PCT_DEPTH, eventsExpected: PCT_EVENTS } } : "random";
 }
 
+function observerError(kind: string, error: unknown): ScenarioError {
+  return new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
+}
+
 /** One run, once: made, then `run` is called. */
 export class Run {
   readonly #scenario: Scenario;
@@ -142,8 +146,7 @@ export class Run {
     this.#soughtProperty = options.soughtProperty ?? null;
     this.#untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
     this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
-    this.#control.world.onObserverError = (kind, error) =>
-      new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
+    this.#control.world.onObserverError = observerError;
     this.#workload = new Workload(this.#control, this.#context.clients);
     this.#addHosts();
     this.#isSpecificationAlone = options.isSpecificationAlone ?? false;
@@ -171,8 +174,8 @@ export class Run {
     });
     if (!goesOn && !this.#isSpecificationAlone) {
       const { properties } = this.#control.world;
-      properties.onViolation = () => this.#stopEarly();
-      if (scenario.uncaughtIsFailure !== false) properties.onUncaught = () => this.#stopEarly();
+      properties.onViolation = this.#stopEarly.bind(this);
+      if (scenario.uncaughtIsFailure !== false) properties.onUncaught = this.#stopEarly.bind(this);
     }
   }
 
@@ -304,14 +307,15 @@ export class Run {
 
   async #completeAll(operations: readonly PlannedOperation[], name: string, withinUs: number): Promise<void> {
     const startUs = this.#control.nowUs;
-    this.#workload.onIdle = () => {
+    const pauseIfIdle = (): void => {
       if (this.#workload.isIdle) this.#control.world.pause();
     };
+    this.#workload.onIdle = pauseIfIdle;
     this.#workload.assign(operations, { mustSucceed: true });
     while (this.#goesOn && !this.#workload.isIdle && this.#control.nowUs < startUs + withinUs) {
       await this.#runUntil(startUs + withinUs);
     }
-    this.#workload.onIdle = () => {};
+    this.#workload.onIdle = null;
     if (!this.#goesOn) return;
     if (this.#workload.isIdle) {
       if (name === "liveness") this.#liveness = validVerdict(name, operations.length);

@@ -8,7 +8,7 @@ import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import { requireOutcome } from "./answers.ts";
 import type { Client, Outcome, PlannedOperation } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
-import { hashText } from "../sim/hash.ts";
+import { hashWords } from "../sim/hash.ts";
 import type { EventKind, Incarnation } from "../sim/kernel.ts";
 import { describeThrown } from "./place.ts";
 import type { Thrown } from "./result.ts";
@@ -39,7 +39,7 @@ export class Workload {
   readonly #slots: Slot[];
   readonly #thrown: Map<string, { readonly error: string; times: number }> = new Map();
   /** Called when a process has nothing left to do. */
-  onIdle: () => void = () => {};
+  onIdle: (() => void) | null = null;
 
   constructor(control: Control, hosts: readonly string[]) {
     this.#control = control;
@@ -100,7 +100,7 @@ export class Workload {
   #scheduleNext(slot: Slot, pauseUs = 0): void {
     const operation = slot.queue[slot.next];
     if (operation === undefined) {
-      this.onIdle();
+      this.onIdle?.();
       return;
     }
     const incarnation = this.#control.host(slot.host).incarnation;
@@ -195,12 +195,15 @@ export class Workload {
     if (error !== undefined) event.error = error;
     this.history.push(event);
     world.note(slot.process);
-    world.note(
-      hashText(`${type} ${operation.f} ${operation.key ?? ""} ${JSON.stringify(value)} ${JSON.stringify(result)}`).lo,
-    );
+    world.note(hashWords([type, f, key ?? "", jsonOf(value), jsonOf(result)]));
     if (world.isTracing) {
       const { index: _index, timeUs: _timeUs, ...data } = event;
       world.trace(`client.${type}`, slot.host, data);
     }
   }
+}
+
+/** Most values are absent, and JSON.stringify is a call out of compiled code. */
+function jsonOf(value: PlainJson | undefined): string {
+  return value === null || value === undefined ? `${value}` : JSON.stringify(value);
 }

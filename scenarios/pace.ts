@@ -114,6 +114,7 @@ export function atPace(
     const startUs = atUs + afterUs;
     readyUs.set(process, startUs + options.operationUs);
     const within = stretchAt(startUs, stretches);
+    if (within === undefined && afterUs === operation.afterUs) return operation;
     const what = within?.kind === "read-only" ? options.asRead(operation) : {};
     return { ...operation, ...what, afterUs };
   });

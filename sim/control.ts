@@ -65,11 +65,13 @@ export class Control {
     this.world.epochUs = options.clocks?.epochUs ?? EPOCH_US;
     this.network = new Network(this.world, options.network);
     this.world.invariants.push(() => this.network.assertSound());
-    this.world.onUncaught = (incarnation, error) => this.#crash(incarnation, error);
-    this.world.onPaused = (event) => {
+    // No function literals here: V8 would put them into the old space, and the whole run with them.
+    this.world.onUncaught = this.#crash.bind(this);
+    const keep: World["onPaused"] = (event) => {
       const machine = this.#machines[event.owner!.hostIndex]!;
       if (!machine.park(event)) this.world.mark("host.parked-overflow");
     };
+    this.world.onPaused = keep;
   }
 
   get nowUs(): number {

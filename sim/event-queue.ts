@@ -51,6 +51,11 @@ export class EventQueue<K, O> {
   #slotCount = 0;
   // By place in the heap: the slot. Invariant: #position[#heap[i]] === i.
   #heap: Int32Array;
+  /**
+   * Place 0 was popped, and still counts in #size. Most events schedule one that is due soon: it sinks from there by a step
+   * or two, where the last one would sink through the whole heap, and the new one rise again.
+   */
+  #isRootVacant = false;
 
   constructor(tieOrder: TieOrder, capacity = 1024) {
     this.#tieOrder = tieOrder;
@@ -65,25 +70,29 @@ export class EventQueue<K, O> {
   }
 
   get size(): number {
-    return this.#size;
+    return this.#isRootVacant ? this.#size - 1 : this.#size;
   }
 
   /** The time of the next event; Infinity when there is none. */
   get nextTimeUs(): number {
+    this.#fillRoot();
     return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#time[this.#heap[0] as number]!;
   }
 
   /** Whose the next event is; null when there is none. */
   get nextOwner(): O | null {
+    this.#fillRoot();
     return this.#size === 0 ? null : this.#owner[this.#heap[0]!]!;
   }
 
   get nextKind(): K | null {
+    this.#fillRoot();
     return this.#size === 0 ? null : this.#kind[this.#heap[0]!]!;
   }
 
   /** Gives the next event a later time, behind what was put off to it before; it keeps its id. */
   postponeNext(timeUs: number): void {
+    this.#fillRoot();
     const slot = this.#heap[0]!; // there is one
     this.#time[slot] = timeUs;
     this.#seq[slot] = this.#sequence++;
@@ -101,12 +110,15 @@ export class EventQueue<K, O> {
     this.#owner[slot] = owner;
     this.#a[slot] = a;
     this.#b[slot] = b;
-    this.#up(this.#size++, slot);
+    if (this.#isRootVacant) this.#down(0, slot);
+    else this.#up(this.#size++, slot);
+    this.#isRootVacant = false;
     return this.#generation[slot]! * SLOTS_MAX + slot;
   }
 
   /** Takes the next event into `into`; false when there is none. */
   pop(into: QueuedEvent<K, O>): boolean {
+    this.#fillRoot();
     if (this.#size === 0) return false;
     const slot = this.#heap[0]!;
     into.id = this.#generation[slot]! * SLOTS_MAX + slot;
@@ -118,7 +130,8 @@ export class EventQueue<K, O> {
     into.owner = this.#owner[slot] as O;
     into.a = this.#a[slot];
     into.b = this.#b[slot];
-    this.#removeAt(0);
+    this.#release(slot);
+    this.#isRootVacant = true;
     return true;
   }
 
@@ -128,14 +141,17 @@ export class EventQueue<K, O> {
 
   /** Removes a pending event; false when it is not pending. */
   cancel(id: number): boolean {
+    this.#fillRoot();
     const slot = this.#slotOf(id);
     if (slot < 0) return false;
-    this.#removeAt(this.#position[slot]!);
+    this.#fill(this.#position[slot]!);
+    this.#release(slot);
     return true;
   }
 
   /** Gives a pending event another time; it keeps its sequence. False when it is not pending. */
   move(id: number, timeUs: number): boolean {
+    this.#fillRoot();
     const slot = this.#slotOf(id);
     if (slot < 0) return false;
     this.#time[slot] = timeUs;
@@ -145,12 +161,14 @@ export class EventQueue<K, O> {
 
   /** Restores the heap after the tie order has changed its mind. */
   rebuild(tieOrder: TieOrder): void {
+    this.#fillRoot();
     this.#tieOrder = tieOrder;
     for (let i = (this.#size >> 1) - 1; i >= 0; i--) this.#down(i, this.#heap[i]!);
   }
 
   /** Throws when the heap does not hold together. */
   assertSound(): void {
+    this.#fillRoot();
     for (let i = 0; i < this.#size; i++) {
       const slot = this.#heap[i]!;
       assertInvariant(this.#position[slot] === i, `event ${slot} is at place ${i} of the queue`);
@@ -161,7 +179,7 @@ export class EventQueue<K, O> {
   }
 
   #slotOf(id: number): number {
-    const slot = id % SLOTS_MAX;
+    const slot = id & (SLOTS_MAX - 1);
     const isPending = slot < this.#slotCount && this.#generation[slot] === Math.floor(id / SLOTS_MAX);
     return isPending && this.#position[slot]! >= 0 ? slot : -1;
   }
@@ -193,8 +211,7 @@ export class EventQueue<K, O> {
     this.#heap = wider(this.#heap, new Int32Array(capacity));
   }
 
-  #removeAt(place: number): void {
-    const slot = this.#heap[place]!;
+  #release(slot: number): void {
     this.#position[slot] = -1;
     this.#generation[slot] = (this.#generation[slot]! + 1) & 0x7fffffff;
     // Payloads are dropped at once: a dead host's memory must not hang on a free slot.
@@ -203,8 +220,18 @@ export class EventQueue<K, O> {
     this.#a[slot] = undefined;
     this.#b[slot] = undefined;
     this.#free[this.#freeCount++] = slot;
+  }
+
+  #fillRoot(): void {
+    if (!this.#isRootVacant) return;
+    this.#isRootVacant = false;
+    this.#fill(0);
+  }
+
+  /** The last event of the heap takes the place of one that has left. */
+  #fill(place: number): void {
     const last = this.#heap[--this.#size]!;
-    if (last !== slot) this.#settle(place, last);
+    if (place < this.#size) this.#settle(place, last);
   }
 
   #isBefore(x: number, y: number): boolean {

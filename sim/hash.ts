@@ -24,18 +24,34 @@ function rounds(state: number, word: number): number {
   return (Math.imul(h, 5) + 0xe6546b64) | 0;
 }
 
-/** 64 bits of a text, over its UTF-16 units. */
-export function hashText(text: string): Hash64 {
-  let lo = 0x9747b28c | 0;
-  let hi = 0x3c6ef372;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    lo = rounds(lo, unit);
-    hi = rounds(hi, unit ^ 0x5bd1e995);
+function absorb(before: number, text: string, mask: number): number {
+  let state = before;
+  for (let i = 0; i < text.length; i++) state = rounds(state, text.charCodeAt(i) ^ mask);
+  return state;
+}
+
+const TEXT_SEED = 0x9747b28c | 0;
+
+/** 32 bits of a text, over its UTF-16 units; unsigned. */
+export function hashText32(text: string): number {
+  return avalanche(absorb(TEXT_SEED, text, 0) ^ text.length);
+}
+
+/** The hashText32 of these texts with blanks between them, which are not put together for that. */
+export function hashWords(words: readonly string[]): number {
+  let state = TEXT_SEED;
+  let length = -1;
+  for (const word of words) {
+    state = absorb(length < 0 ? state : rounds(state, 0x20), word, 0);
+    length += word.length + 1;
   }
-  lo = avalanche(lo ^ text.length);
-  hi = avalanche(hi ^ lo);
-  return { lo, hi };
+  return avalanche(state ^ Math.max(0, length));
+}
+
+/** 64 bits of a text; `lo` is its hashText32. */
+export function hashText(text: string): Hash64 {
+  const lo = hashText32(text);
+  return { lo, hi: avalanche(absorb(0x3c6ef372, text, 0x5bd1e995) ^ lo) };
 }
 
 /** 32 uniform bits for (seed, consumer, ordinal, purpose). */

@@ -2,6 +2,7 @@
  * The Host of one incarnation, as its program sees it, over the kernel. Every call first passes the gate: inert after
  * the end, an error outside an event of its own.
  */
+import { HostChannel } from "./channel.ts";
 import type { HostGlobals } from "./engine.ts";
 import { hashText, scale } from "./hash.ts";
 import type { Boot, Clock, Disk, Host, HostRandom, Net, PlainData, Timer, TimerOptions, Timers } from "./host.ts";
@@ -117,6 +118,7 @@ export class SimulatedHost {
       observe: (kind, data) => {
         if (this.#enter()) world.observe(this.incarnation, kind, data);
       },
+      channel: (kind) => new HostChannel(world, this.incarnation, world.topic(kind)),
       mark: (mark) => {
         if (this.#enter()) world.mark(mark);
       },

@@ -51,6 +51,8 @@ export type Host = {
   log(message: string, details?: () => PlainData): void;
   /** Emitted at each atomic step of a protocol, for monitors. A no-op in production; never changes a run. */
   observe(kind: string, data: () => unknown): void;
+  /** The same for a kind that is emitted at nearly every event: one that nobody hears costs a comparison. */
+  channel<Data>(kind: string): Channel<Data>;
   /** Marks a rare branch as reached, so that a test can demand it. */
   mark(name: string): void;
   /** A safety property: a false condition fails the run with `name`. */
@@ -64,6 +66,13 @@ export type Host = {
   reachable(name: string): void;
   /** True now and then in simulation (one site in four is active in a run), never in production. */
   buggify(name: string): boolean;
+};
+
+/** Observations of one kind, in the manner of node:diagnostics_channel. */
+export type Channel<Data> = {
+  /** Never true in production. It must decide nothing but whether to make data for `publish`. */
+  readonly hasSubscribers: boolean;
+  publish(data: Data): void;
 };
 
 export type Boot = {
@@ -286,6 +295,11 @@ export type File = {
    * written.
    */
   write(offset: number, bytes: Uint8Array): Promise<void>;
+  /**
+   * `write`, and if that succeeds `sync`, as two linked requests of io_uring: the program is woken once. They remain two
+   * operations, and a crash may come between them. Rejects as either does.
+   */
+  writeAndSync(offset: number, bytes: Uint8Array): Promise<void>;
   /** Writes at the end of the file as it is when the write runs; returns the offset where the bytes begin. */
   append(bytes: Uint8Array): Promise<number>;
   truncate(length: number): Promise<void>;

@@ -100,6 +100,8 @@ export type Kernel = {
   enter(incarnation: Incarnation): boolean;
   /** Records an error that code under test did not catch, and crashes its host. */
   uncaught(incarnation: Incarnation, error: unknown): void;
+  /** The present event was scheduled as synchronous, and settles a promise after all. */
+  requireBarrier(): void;
   /** The thread of the incarnation blocks for this long once the present event is over: its other events wait. */
   block(incarnation: Incarnation, forUs: number): void;
 

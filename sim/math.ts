@@ -6,19 +6,16 @@
  */
 
 const LN2_Q16 = 45426; // ln 2 in units of 2^-16
-const MANTISSA_MIN = 32_768;
-/** What fractionOf has returned so far: every message asks, and its steps cannot overlap in the processor. */
-const FRACTIONS: Uint16Array = new Uint16Array(MANTISSA_MIN);
 
 /** floor(log2(x) * 2^16) for an integer x from 1 to 2^32 - 1, to 15 fractional bits. */
 function binaryLogQ16(x: number): number {
   const whole = 31 - Math.clz32(x);
   // The mantissa in [2^15, 2^16): products stay below 2^32, so unsigned 32-bit arithmetic is exact.
   const mantissa = whole >= 15 ? x >>> (whole - 15) : x << (15 - whole);
-  FRACTIONS[mantissa - MANTISSA_MIN] ||= fractionOf(mantissa);
-  return whole * 65536 + FRACTIONS[mantissa - MANTISSA_MIN]!;
+  return whole * 65536 + fractionOf(mantissa);
 }
 
+/** Computed each time: a table of all results would miss the cache, which takes longer. */
 function fractionOf(first: number): number {
   let mantissa = first;
   let fraction = 0;

@@ -9,6 +9,7 @@
  * The file is longer than most because the loop and what it touches at every event belong together.
  */
 import { Causes } from "./causes.ts";
+import type { Observer, Topic } from "./channel.ts";
 import { Digest } from "./digest.ts";
 import type { Engine, HostGlobals } from "./engine.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
@@ -74,7 +75,6 @@ export class SimulationError extends Error {
   }
 }
 
-type Observer = (host: string, incarnation: number, data: unknown) => void;
 type PointListener = (on: "disk" | "message" | "mark" | "state", name: string, incarnation: Incarnation | null) => void;
 
 /**
@@ -157,6 +157,7 @@ export class World implements Kernel {
   readonly #event: QueuedEvent<EventKind, Incarnation | null>;
   #current: Incarnation | null = null;
   #isInEvent = false;
+  #needsBarrier = false;
   #isPauseAsked = false;
   /** No incarnation has blocked so far: then nobody has to look whether one does. */
   #hasBlocked = false;
@@ -171,7 +172,7 @@ export class World implements Kernel {
   readonly #sliced: SlicedOrdinals | null;
   readonly #streams: Map<string, Random> = new Map();
   readonly #consumers: Map<string, Consumer> = new Map();
-  readonly #observers: Map<string, Observer[]> = new Map();
+  readonly #topics: Map<string, Topic> = new Map();
   /** Null: no trace is recorded. */
   readonly #causes: Causes | null;
   readonly #observedChanges: ObservedChanges | null;
@@ -327,6 +328,10 @@ export class World implements Kernel {
     if (incarnation.isAlive) this.onUncaught(incarnation, unhandled);
   }
 
+  requireBarrier(): void {
+    this.#needsBarrier = true;
+  }
+
   block(incarnation: Incarnation, forUs: number): void {
     incarnation.busyUntilUs = Math.max(incarnation.busyUntilUs ?? 0, this.nowUs) + forUs;
     this.#hasBlocked = true;
@@ -428,18 +433,29 @@ export class World implements Kernel {
 
   /** Calls back for every observation of the kind; observers must not touch the simulation. */
   onObservation(kind: string, observer: Observer): void {
-    const observers = this.#observers.get(kind) ?? [];
-    observers.push(observer);
-    this.#observers.set(kind, observers);
+    const topic = this.topic(kind);
+    topic.observers.push(observer);
+    topic.isHeard = true;
+  }
+
+  /** The same object for the same kind. */
+  topic(kind: string): Topic {
+    let topic = this.#topics.get(kind);
+    if (topic === undefined) {
+      topic = { kind, observers: [], isHeard: this.isTracing };
+      this.#topics.set(kind, topic);
+    }
+    return topic;
   }
 
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
-    const observers = this.#observers.get(kind);
-    if (observers === undefined && this.#observedChanges === null) return;
-    const value = data();
+    const topic = this.topic(kind);
+    if (topic.isHeard) this.publish(incarnation, topic, data());
+  }
+
+  publish(incarnation: Incarnation, { kind, observers }: Topic, value: unknown): void {
     const changes = this.#observedChanges?.of(incarnation, kind, value) ?? null;
     if (changes !== null) this.trace("host.observe", incarnation.hostName, changes);
-    if (observers === undefined) return;
     for (const observer of observers) {
       try {
         observer(incarnation.hostName, incarnation.number, value);
@@ -493,6 +509,7 @@ export class World implements Kernel {
   #execute(kind: EventKind, owner: Incarnation | null, a: unknown, b: unknown, isSync: boolean): boolean {
     this.#current = owner;
     this.#isInEvent = true;
+    this.#needsBarrier = !isSync;
     this.engine.setCurrent(owner === null ? this.testSide : (owner.globals ?? null));
     const run = kind.run as (a: unknown, b: unknown) => void | Promise<void>;
     try {
@@ -502,7 +519,7 @@ export class World implements Kernel {
     } catch (error) {
       this.#failed(owner, error);
     }
-    if (!isSync) return false;
+    if (this.#needsBarrier) return false;
     if (this.engine.jobCount !== null) {
       this.#claim = { handler: `${kind.name} of ${owner?.hostName ?? "the test side"}`, jobs: this.engine.jobCount() };
       return false;

@@ -96,7 +96,8 @@ export function partsOf(name: string, value: PlainJson): readonly Fields[] {
     if (inner === null || typeof inner !== "object") return;
     const part = (inner as Fields)[name];
     if (part !== undefined) parts.push(part as Fields);
-    for (const other of Object.values(inner)) if (other !== part) visit(other);
+    if (Array.isArray(inner)) inner.forEach(visit);
+    else for (const other in inner) if (other !== name) visit((inner as Fields)[other]!); // one of its names
   };
   visit(value);
   return parts;

@@ -83,9 +83,9 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   #advance(proposedUs: number): void {
     const limitUs = this.#logTimeUs === 0 ? proposedUs : this.#logTimeUs + this.#limits.logTimeAdvanceUsMax;
     this.#logTimeUs = Math.max(this.#logTimeUs, Math.min(proposedUs, limitUs));
-    for (const [id, { activeUs }] of [...this.#sessions]) {
+    this.#sessions.forEach(({ activeUs }, id) => {
       if (this.#logTimeUs - activeUs >= this.#limits.sessionTtlUs) this.#sessions.delete(id);
-    }
+    });
   }
 
   #idleLongest(): number {
@@ -109,5 +109,6 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
 function textOf(result: KvResultRecord): string {
   if (result.status === "registered") return `session ${result.session}`;
   if (result.status !== "applied") return result.status;
-  return `${result.isSwapped ? "applied" : "applied, but not swapped"}${result.isRepeated ? ", a repetition" : ""}`;
+  const applied = result.isSwapped ? "applied" : "applied, but not swapped";
+  return result.isRepeated ? `${applied}, a repetition` : applied;
 }

@@ -104,7 +104,7 @@ function orderReturns(operations: readonly Operation[]): Int32Array {
   const completed: number[] = [];
   for (let i = 0; i < operations.length; i += 1) if (!isOptional(operations[i]!)) completed.push(i);
   completed.sort((left, right) => operations[left]!.return - operations[right]!.return || left - right);
-  return Int32Array.from(completed);
+  return new Int32Array(completed);
 }
 
 type Classes = {
@@ -209,7 +209,7 @@ export class Frontiers {
     }
     candidates.sort((left, right) => returnsAt[left]! - returnsAt[right]! || left - right);
     this.#meter.hold((open.length + 2 * words) * 4 + 100);
-    const built = { candidates: Int32Array.from(candidates), pure: Int32Array.from(pure), blindMask, exactMask };
+    const built = { candidates: new Int32Array(candidates), pure: new Int32Array(pure), blindMask, exactMask };
     this.#known[frontier] = built;
     return built;
   }

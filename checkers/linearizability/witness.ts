@@ -135,24 +135,23 @@ export function findFault<S>(
   model: Model<S>,
   meter: Meter,
 ): string | undefined {
-  const missing = new Set<number>();
-  for (const operation of operations) if (!operation.isPending) missing.add(operation.id);
   const seen = new Set<number>();
   let latestCall = Number.NEGATIVE_INFINITY;
   let states: readonly S[] = [model.init];
   for (const operation of order) {
     if (seen.has(operation.id)) return `operation ${operation.id} occurs twice`;
     seen.add(operation.id);
-    missing.delete(operation.id);
     if (operation.return < latestCall) return `operation ${operation.id} returned before one placed earlier was called`;
     latestCall = Math.max(latestCall, operation.call);
     states = distinctStates(
-      states.flatMap((state) => model.step(state, operation, meter)),
+      states.length === 1
+        ? model.step(states[0]!, operation, meter)
+        : states.flatMap((state) => model.step(state, operation, meter)),
       model,
     );
     if (states.length === 0) return `operation ${operation.id} is illegal where it stands`;
   }
-  for (const id of missing) return `operation ${id} is missing`;
+  for (const { id, isPending } of operations) if (!isPending && !seen.has(id)) return `operation ${id} is missing`;
   return undefined;
 }
 

@@ -154,7 +154,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#checkConfiguration(mirror);
     if (oldDurable !== null) this.#checkRecovered(mirror, oldDurable);
     if (isSameBoot) this.#checkMonotone(previous, record);
-    this.#noteVote(record);
+    if (!isSameBoot || previous.durableTerm !== record.durableTerm || previous.durableVote !== record.durableVote)
+      this.#noteVote(record);
     const wasLeader = isSameBoot && previous.role === "leader" && previous.term === record.term;
     if (record.role === "leader" && !wasLeader) this.#checkNewLeader(mirror);
     // A leader may enter another configuration as soon as it has committed: it counted by the one before.
@@ -191,7 +192,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#checkTruncation(mirror, record, previous, from);
       this.#checkConflict(mirror, record, from, entries[0]);
     }
-    mirror.entries.length = Math.max(0, from - mirror.baseIndex - 1);
+    if (from !== lastIndex + 1) mirror.entries.length = Math.max(0, from - mirror.baseIndex - 1);
     while (mirror.configurations.length > 1 && lastOf(mirror.configurations).index >= from) mirror.configurations.pop();
     this.#append(mirror, record, from, entries);
   }

@@ -74,7 +74,9 @@ export class EtcdProcess implements Client {
   }
 
   /** An operation that is tried again until it is answered writes another value each time. */
-  #withFreshValue({ isFresh, ...fields }: Planned): Planned {
+  #withFreshValue(planned: Planned): Planned {
+    if (planned["isFresh"] === undefined) return planned;
+    const { isFresh, ...fields } = planned;
     return isFresh === true ? { ...fields, value: `${fields["value"]}.${this.#freshValues++}` } : fields;
   }
 

@@ -57,7 +57,7 @@ export function etcdOperations(random: Random, context: EtcdContext): PlannedOpe
               { random, keys, key, other, value: `p${process}.${turn}` },
               settings.compactions,
             );
-      operations.push({ process, afterUs, ...asked });
+      operations.push({ process, afterUs, f: asked.f, value: asked.value });
     }
   }
   return paced(operations, random, settings, { operationUs: 4 * settings.latencyUs, asRead: readInstead });

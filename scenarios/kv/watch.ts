@@ -86,7 +86,7 @@ function monitorsOf(
       : { voters: founders, isForgiven: (host: string) => control.quarantined.has(host) };
   // A rule that could judge nothing is left out: its silence must not pass for a verdict.
   if (!settings.isWatchedClosely) return [new RaftMonitor(group)];
-  const readDisk = (host: string): RaftDurableLog => readDurableLog(control.durableView(host));
+  const readDisk = (host: string): RaftDurableLog => readDurableLog(control.host(host).disk.durableFiles());
   return [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()];
 }
 
@@ -99,8 +99,11 @@ function follow(control: Control, seen: Map<string, LastState>): Counts {
   const counts: Counts = { leaderChanges: 0, snapshotInstalls: 0 };
   listenTo<RaftRecords>(control, {
     "raft.state": (record, { host }) => {
-      const before = seen.get(host)?.record;
-      seen.set(host, { record });
+      const last = seen.get(host);
+      const before = last?.record;
+      if (last === undefined) seen.set(host, { record });
+      else last.record = record;
+      if (before?.role === record.role && before.term === record.term && record.change?.kind !== "install") return;
       if (record.change?.kind === "install") counts.snapshotInstalls++;
       if (record.role === "leader" && !leaders.has(record.term)) {
         leaders.add(record.term);

@@ -22,18 +22,19 @@ export function kvKeys({ settings }: KvContext): string[] {
 
 export function kvOperations(random: Random, context: KvContext): PlannedOperation[] {
   const keys = kvKeys(context);
-  const weights = drawWeights(random.fork("weights"));
+  const kinds = drawKinds(random.fork("weights"));
   const thinkUsMax = context.settings.thinkUsMax;
   const latest = new Map<string, string>();
   const operations: PlannedOperation[] = [];
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
     for (let process = 0; process < context.clients.length; process++) {
       const key = random.chance(HOT_KEY_PER_MILLION) ? keys[0]! : random.pick(keys);
-      const kind = pickKind(random, weights);
+      const kind = random.pick(kinds);
       const value = `p${process}.${turn}`;
       const before = latest.get(key) ?? null;
       if (kind === "put" || kind === "cas") latest.set(key, value);
-      operations.push({ process, afterUs: random.between(0, thinkUsMax), ...operationOf(kind, key, value, before) });
+      const afterUs = random.between(0, thinkUsMax);
+      operations.push({ process, afterUs, f: kind, key, value: argumentOf(kind, value, before) });
     }
   }
   return paced(operations, random, context.settings, kvPace(context));
@@ -58,37 +59,16 @@ export function kvPace({ settings }: KvContext): PaceOptions {
   return { operationUs: 4 * settings.latencyUs, asRead: () => ({ f: "get", value: null }) };
 }
 
-function operationOf(
-  kind: Kind,
-  key: string,
-  value: string,
-  before: string | null,
-): Pick<PlannedOperation, "f" | "key" | "value"> {
-  switch (kind) {
-    case "get":
-    case "delete":
-      return { f: kind, key, value: null };
-    case "put":
-      return { f: kind, key, value };
-    // Expects what the plan wrote last: often right, often overtaken.
-    case "cas":
-      return { f: kind, key, value: [before, value] };
-  }
+function argumentOf(kind: Kind, value: string, before: string | null): PlannedOperation["value"] {
+  // Expects what the plan wrote last: often right, often overtaken.
+  if (kind === "cas") return [before, value];
+  return kind === "put" ? value : null;
 }
 
-function drawWeights(random: Random): { readonly [kind in Kind]: number } {
+/** Each kind as often as it weighs. */
+function drawKinds(random: Random): readonly Kind[] {
   const weights = { ...WEIGHTS };
   for (const kind of KINDS) weights[kind] *= random.pick([0, 1, 1, 1, 2]);
   if (weights.put === 0 && weights.cas === 0) weights.put = WEIGHTS.put;
-  return weights;
-}
-
-function pickKind(random: Random, weights: { readonly [kind in Kind]: number }): Kind {
-  const total = KINDS.reduce((sum, kind) => sum + weights[kind], 0);
-  let place = random.below(total);
-  for (const kind of KINDS) {
-    if (place < weights[kind]) return kind;
-    place -= weights[kind];
-  }
-  return "get";
+  return KINDS.flatMap((kind) => new Array<Kind>(weights[kind]).fill(kind));
 }

@@ -6,50 +6,53 @@ import type { Disk, File } from "../host.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { OpenFile } from "./file-system.ts";
 import { hashPath } from "./paths.ts";
-import type { Operation, OperationName } from "./service-queue.ts";
+import { type Effect, KINDS, type OperationKind } from "./service-queue.ts";
 
-/** Queues one operation of this incarnation: its name, path, hash of the path, bytes to move, and its work. */
+/** What an operation is about: a path, and the hash that stands for it. */
+export type Subject = Pick<OpenFile, "path" | "pathHash">;
+
+/** Queues one operation of this incarnation. The parameters are fields of Operation. */
 export type Submit = <T>(
-  name: OperationName,
-  path: string,
-  pathHash: number,
+  kind: OperationKind,
+  subject: Subject,
   length: number,
-  effect: (operation: Operation) => T,
+  effect: Effect<T>,
+  linkedSync?: Effect,
 ) => Promise<T>;
 
 export function attachDisk(effects: DiskEffects, submit: Submit): Disk {
-  const submitPath = <T>(name: OperationName, path: string, effect: (operation: Operation) => T): Promise<T> =>
-    submit(name, path, hashPath(String(path)), 0, effect);
+  const submitPath = <T>(kind: OperationKind, path: string, effect: Effect<T>): Promise<T> =>
+    submit(kind, { path, pathHash: hashPath(String(path)) }, 0, effect);
   return {
     open: (path, options) =>
-      submitPath("open", path, (operation) => {
+      submitPath(KINDS.open, path, (operation) => {
         const file = effects.open(operation, path, options?.create === true, options?.exclusive === true);
         return attachFile(effects, submit, file);
       }),
-    rename: (from, to) => submitPath("rename", from, (operation) => effects.rename(operation, from, to)),
-    unlink: (path) => submitPath("unlink", path, (operation) => effects.unlink(operation, path)),
-    mkdir: (path) => submitPath("mkdir", path, (operation) => effects.mkdir(operation, path)),
-    rmdir: (path) => submitPath("rmdir", path, (operation) => effects.rmdir(operation, path)),
-    list: (path) => submitPath("list", path, (operation) => effects.list(operation, path)),
-    syncDir: (path) => submitPath("syncDir", path, (operation) => effects.syncDir(operation, path)),
+    rename: (from, to) => submitPath(KINDS.rename, from, (operation) => effects.rename(operation, from, to)),
+    unlink: (path) => submitPath(KINDS.unlink, path, (operation) => effects.unlink(operation, path)),
+    mkdir: (path) => submitPath(KINDS.mkdir, path, (operation) => effects.mkdir(operation, path)),
+    rmdir: (path) => submitPath(KINDS.rmdir, path, (operation) => effects.rmdir(operation, path)),
+    list: (path) => submitPath(KINDS.list, path, (operation) => effects.list(operation, path)),
+    syncDir: (path) => submitPath(KINDS.syncDir, path, (operation) => effects.syncDir(operation, path)),
   };
 }
 
 function attachFile(effects: DiskEffects, submit: Submit, file: OpenFile): File {
-  const { path, pathHash } = file;
+  const sync: Effect<void> = (operation) => effects.sync(operation, file);
   return {
-    path,
+    path: file.path,
     read: ({ offset, length }) =>
-      submit("read", path, pathHash, sane(length), (operation) => effects.read(operation, file, offset, length)),
+      submit(KINDS.read, file, sane(length), (operation) => effects.read(operation, file, offset, length)),
     write: (offset, bytes) =>
-      submit("write", path, pathHash, bytes.length, (operation) => effects.write(operation, file, offset, bytes)),
-    append: (bytes) =>
-      submit("append", path, pathHash, bytes.length, (operation) => effects.append(operation, file, bytes)),
-    truncate: (length) =>
-      submit("truncate", path, pathHash, 0, (operation) => effects.truncate(operation, file, length)),
-    sync: () => submit("sync", path, pathHash, 0, (operation) => effects.sync(operation, file)),
-    size: () => submit("size", path, pathHash, 0, (operation) => effects.size(operation, file)),
-    close: () => submit("close", path, pathHash, 0, () => effects.close(file)),
+      submit(KINDS.write, file, bytes.length, (operation) => effects.write(operation, file, offset, bytes)),
+    writeAndSync: (offset, bytes) =>
+      submit(KINDS.write, file, bytes.length, (operation) => effects.write(operation, file, offset, bytes), sync),
+    append: (bytes) => submit(KINDS.append, file, bytes.length, (operation) => effects.append(operation, file, bytes)),
+    truncate: (length) => submit(KINDS.truncate, file, 0, (operation) => effects.truncate(operation, file, length)),
+    sync: () => submit(KINDS.sync, file, 0, sync),
+    size: () => submit(KINDS.size, file, 0, (operation) => effects.size(operation, file)),
+    close: () => submit(KINDS.close, file, 0, () => effects.close(file)),
   };
 }
 

@@ -12,7 +12,7 @@
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
-import { copySector, dropPagesBeyond, type FileData, isClean, type Page } from "./file-data.ts";
+import { copySector, dropPagesBeyond, type FileData, isClean, type Page, stableOf } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
 import { settleHarm } from "./sector-harm.ts";
@@ -72,6 +72,8 @@ export function judgeFile(judgement: Judgement, path: string, data: FileData): v
   const keepPerMillion = MOODS[scale(kernel.outcome(consumer, ordinal, PURPOSE.diskMood), MOODS.length)]!; // In range: scaled.
   const length = judgeLength(judgement, data, ordinal, keepPerMillion);
   const file: FileJudgement = { judgement, path, data, tear: judgement.tearRule(path), keepPerMillion, length };
+  // From here on cache and device change apart from each other.
+  for (const page of data.pages.values()) stableOf(data, page);
   for (const index of data.dirtyPages) judgePage(file, index, data.pages.get(index)!); // Listed pages exist.
   checkClaims(file);
   forgetCache(data, length);

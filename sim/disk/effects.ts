@@ -83,13 +83,13 @@ export class DiskEffects {
       this.#files.write(file, offset, bytes);
       return;
     }
-    this.#files.require(file, operation.name);
+    this.#files.require(file, operation.kind.name);
     this.#maybeFailWrite(operation, file, offset, bytes);
     const latent = latentUnderPartialWrite(data, offset, offset + bytes.length);
     if (latent !== null) {
       // The rest of the sector would have to be read first.
       this.#strike(latent, "disk.latent-write");
-      throw diskError("EIO", operation.name, file.path);
+      throw diskError("EIO", operation.kind.name, file.path);
     }
     const { path } = file;
     const phantom = this.#faults.striking("disk-phantom", path, operation.ordinal, PURPOSE.diskPhantom);
@@ -112,7 +112,7 @@ export class DiskEffects {
     const prefix = this.#draw(operation, PURPOSE.diskShortPrefix, bytes.length + 1);
     if (prefix > 0) this.#files.write(file, offset, bytes.subarray(0, prefix));
     this.#strike(fault, "disk.eio");
-    throw diskError("EIO", operation.name, file.path);
+    throw diskError("EIO", operation.kind.name, file.path);
   }
 
   #hide(file: OpenFile, offset: number, bytes: Uint8Array, fault: ActiveFault, what: string): void {
@@ -240,7 +240,7 @@ export class DiskEffects {
     const active = this.#faults.striking("disk-eio", path, operation.ordinal, PURPOSE.diskEio);
     if (active === null) return null;
     const { operations } = active.spec;
-    return operations === undefined || operations.includes(operation.name) ? active.fault : null;
+    return operations === undefined || operations.includes(operation.kind.name) ? active.fault : null;
   }
 
   #maybeFail(operation: Operation, path: string): void {
@@ -248,7 +248,7 @@ export class DiskEffects {
     const fault = this.#failing(operation, path);
     if (fault === null) return;
     this.#strike(fault, "disk.eio");
-    throw diskError("EIO", operation.name, path);
+    throw diskError("EIO", operation.kind.name, path);
   }
 
   /** Runs what may need room; when only a disk-full fault denied it, that is its effect. */

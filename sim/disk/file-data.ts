@@ -1,8 +1,8 @@
 /**
  * The bytes of one file: what programs see (the cache) and what the device holds (stable), in pages of eight sectors.
  *
- * A page is made when a byte of it is first written, so holes cost nothing and an append touches one page. The cache
- * and the stable copy have buffers of their own: a sync copies dirty sectors and allocates no page in the steady state.
+ * A page is made when a byte of it is first written, so holes cost nothing and an append touches one page. A sync
+ * copies nothing: a stable sector gets a copy of its own when it is about to be overwritten, which few of a log ever are.
  */
 import type { ActiveFault } from "../kernel.ts";
 import type { Slab } from "./slab.ts";
@@ -12,8 +12,10 @@ import { coverHarm, settleHarm, viewHarm } from "./sector-harm.ts";
 
 export type Page = {
   readonly cache: Uint8Array;
-  /** Null while nothing of the page is stable: zeros. */
+  /** Stable sectors but for the shared ones; null: zeros. To be read through `stableOf`. */
   stable: Uint8Array | null;
+  /** Bit s: sector s is stable as the cache has it. */
+  shared: number;
   /** Bit s: sector s of the page was changed since it was last made stable. */
   dirty: number;
 };
@@ -82,18 +84,34 @@ export function missingPages(data: FileData, offset: number, end: number): numbe
 function pageAt(data: FileData, index: number): Page {
   const found = data.pages.get(index);
   if (found !== undefined) return found;
-  const page: Page = { cache: data.space.slab.take(data.space.pageBytes), stable: null, dirty: 0 };
+  const page: Page = { cache: data.space.slab.take(data.space.pageBytes), stable: null, shared: 0, dirty: 0 };
   data.pages.set(index, page);
   data.space.usedPages += 1;
   return page;
 }
 
+/** Whether a sector of the page has ever reached the device. */
+export function isOnDevice(page: Page): boolean {
+  return page.stable !== null || page.shared !== 0;
+}
+
+/** What the device holds of a page, from now on apart from the cache; null: nothing yet. */
+export function stableOf({ space }: FileData, page: Page): Uint8Array | null {
+  if (page.shared === 0) return page.stable;
+  page.stable ??= space.slab.take(space.pageBytes);
+  for (let s = 0; page.shared !== 0; s += 1, page.shared >>>= 1)
+    if ((page.shared & 1) === 1) copySector(page.stable, page.cache, s, space.sectorBytes);
+  return page.stable;
+}
+
+/** To be called before these bytes of the cache change. */
 function markDirty(data: FileData, index: number, page: Page, fromByte: number, toByte: number): void {
   const { sectorBytes } = data.space;
   const first = Math.floor(fromByte / sectorBytes);
   const last = Math.floor((toByte - 1) / sectorBytes);
   if (page.dirty === 0) data.dirtyPages.push(index);
   page.dirty |= (2 << last) - (1 << first);
+  if ((page.shared & page.dirty) !== 0) stableOf(data, page);
   if (data.orphans !== null) {
     // Written again: the kernel marks the whole page dirty, so the next sync writes what the failed one dropped.
     for (let s = first; s <= last; s += 1) data.orphans.delete(index * SECTORS_PER_PAGE + s);
@@ -113,8 +131,8 @@ export function writeBytes(data: FileData, offset: number, bytes: Uint8Array): v
     const count = Math.min(pageBytes - from, end - position);
     const page = pageAt(data, index);
     const start = position - offset;
-    page.cache.set(count === bytes.length ? bytes : bytes.subarray(start, start + count), from);
     markDirty(data, index, page, from, from + count);
+    page.cache.set(count === bytes.length ? bytes : bytes.subarray(start, start + count), from);
     position += count;
   }
   if (end > data.size) data.size = end;
@@ -154,14 +172,14 @@ export function truncateData(data: FileData, length: number): void {
     for (const [index, page] of data.pages) {
       const start = index * pageBytes;
       if (start + pageBytes <= length || start >= data.size) continue;
-      if (page.stable === null && start >= length) {
+      if (!isOnDevice(page) && start >= length) {
         forgetPage(data, index, page);
         continue;
       }
       const from = Math.max(0, length - start);
       const to = Math.min(pageBytes, data.size - start);
-      page.cache.fill(0, from, to);
       markDirty(data, index, page, from, to);
+      page.cache.fill(0, from, to);
     }
   }
   data.size = length;
@@ -184,24 +202,15 @@ function forgetPage(data: FileData, index: number, page: Page): void {
 
 /** Makes the contents and the length stable. Sectors that a failed sync orphaned stay as they are. */
 export function makeStable(data: FileData): void {
-  const { sectorBytes, pageBytes } = data.space;
   const isShrinking = data.size < data.stableSize;
   for (const index of data.dirtyPages) {
     const page = data.pages.get(index)!; // A forgotten page leaves the list.
-    const first = 31 - Math.clz32(page.dirty & -page.dirty);
-    const last = 31 - Math.clz32(page.dirty);
-    page.stable ??= data.space.slab.take(pageBytes);
-    if (page.dirty === (2 << last) - (1 << first)) {
-      page.stable.set(page.cache.subarray(first * sectorBytes, (last + 1) * sectorBytes), first * sectorBytes);
-    } else {
-      for (let s = first; s <= last; s += 1) {
-        if (((page.dirty >>> s) & 1) === 1) copySector(page.stable, page.cache, s, sectorBytes);
-      }
-    }
+    page.shared |= page.dirty;
     if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, page.dirty);
     page.dirty = 0;
   }
-  data.dirtyPages = [];
+  // Emptied in place: a new list would grow again at the next write.
+  while (data.dirtyPages.length > 0) data.dirtyPages.pop();
   data.stableSize = data.size;
   if (isShrinking) dropPagesBeyond(data, data.size);
 }
@@ -226,9 +235,10 @@ export function stableBytes(data: FileData): Uint8Array {
   const out = new Uint8Array(data.stableSize);
   for (const [index, page] of data.pages) {
     const start = index * pageBytes;
-    if (page.stable === null || start >= data.stableSize) continue;
+    const stable = stableOf(data, page);
+    if (stable === null || start >= data.stableSize) continue;
     const count = Math.min(pageBytes, data.stableSize - start);
-    out.set(count === pageBytes ? page.stable : page.stable.subarray(0, count), start);
+    out.set(count === pageBytes ? stable : stable.subarray(0, count), start);
   }
   if (data.harm !== null) {
     for (const [sector, harm] of data.harm) viewHarm(harm, out, sector * data.space.sectorBytes, 0);
@@ -271,8 +281,9 @@ export function orphanDirty(data: FileData, fault: ActiveFault): boolean {
   for (const sector of dirtySectors(data)) {
     const page = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE))!; // It has a dirty sector.
     const start = (sector % SECTORS_PER_PAGE) * sectorBytes;
+    const stable = stableOf(data, page);
     let isEqual = true;
-    for (let i = start; i < start + sectorBytes && isEqual; i += 1) isEqual = page.cache[i] === (page.stable?.[i] ?? 0);
+    for (let i = start; i < start + sectorBytes && isEqual; i += 1) isEqual = page.cache[i] === (stable?.[i] ?? 0);
     data.dirtyHarm?.delete(sector);
     if (isEqual) continue;
     isLacking = true;

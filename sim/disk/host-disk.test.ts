@@ -26,6 +26,34 @@ describe("the disk of a host", () => {
     expect(await digestOf("a")).not.toBe(await digestOf("b"));
   });
 
+  it("does by writeAndSync what a write and a sync do, wherever the power fails", async () => {
+    const endOf = async (atUs: number, save: (file: File, bytes: Uint8Array) => Promise<void>): Promise<unknown> => {
+      const rig = new DiskRig();
+      const program = async (disk: Disk): Promise<void> => {
+        const file = await disk.open("/f", { create: true });
+        await disk.syncDir("/");
+        for (let i = 1; i < 100; i += 1) await save(file, new Uint8Array(600).fill(i));
+      };
+      await rig.boot(program, { atUs, how: "power-loss" });
+      return [rig.world.digest.hex(), rig.disk.durableView()];
+    };
+    for (let atUs = 2_000; atUs < 9_000; atUs += 350) {
+      const apart = await endOf(atUs, (file, bytes) => file.write(0, bytes).then(() => file.sync()));
+      expect(await endOf(atUs, (file, bytes) => file.writeAndSync(0, bytes))).toEqual(apart);
+    }
+  });
+
+  it("tells of a write that fails in its own event, and does not sync after it", async () => {
+    const rig = new DiskRig();
+    const points: string[] = [];
+    rig.world.onPoint = (_on, name) => void points.push(name);
+    await rig.run(async (disk) => {
+      const file = await disk.open("/f", { create: true });
+      await file.writeAndSync(-1, bytesOf("x")).catch(() => file.close());
+    });
+    expect(points).toEqual(["open", "open-done", "write", "write-done", "close", "close-done"]);
+  });
+
   it("serves operations in order, each after its own latency", async () => {
     const write = { minUs: 7, maxUs: 7, tailPerMillion: 0, tailMaxUs: 7 };
     const rig = new DiskRig({ write, metadata: { ...write, minUs: 3, maxUs: 3 }, bytesPerUs: 10 });

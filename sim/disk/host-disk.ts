@@ -9,8 +9,9 @@
 import { avalanche } from "../hash.ts";
 import { type Disk, DiskError } from "../host.ts";
 import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
-import { attachDisk } from "./attached-disk.ts";
+import { attachDisk, type Subject, type Submit } from "./attached-disk.ts";
 import { type Judgement, judgeFile, type PowerLossReport } from "./durability.ts";
+import { type DurableFile, durableFiles } from "./durable-files.ts";
 import { DiskEffects } from "./effects.ts";
 import { FaultLedger, hasClaims, type LastingHarm } from "./fault-ledger.ts";
 import type { DiskFaultSpec } from "./faults.ts";
@@ -18,15 +19,13 @@ import { stableBytes } from "./file-data.ts";
 import { type FileSize, fileSizes } from "./file-sizes.ts";
 import { FileSystem } from "./file-system.ts";
 import { createDirectory, type DirectoryNode, eachFile, type NameOperation } from "./names.ts";
-import { type DiskOptions, diskOptions, drawLatencyUs } from "./options.ts";
+import { type DiskOptions, diskOptions, drawLatencyUs, type LatencyRange } from "./options.ts";
 import { hashPath, splitPath } from "./paths.ts";
-import { OPERATIONS, type Operation, type OperationName, ServiceQueue } from "./service-queue.ts";
+import { type Effect, KINDS, type Operation, type OperationKind, ServiceQueue } from "./service-queue.ts";
 import { type SystemCall, type SystemFiles, systemFiles, withSystemCalls } from "./system-calls.ts";
 
 export type HostDiskOptions = Partial<DiskOptions>;
 
-const DONE: ReadonlyMap<OperationName, string> = new Map(OPERATIONS.map((name) => [name, `${name}-done`]));
-const CODES: ReadonlyMap<OperationName, number> = new Map(OPERATIONS.map((name, i) => [name, (i + 1) << 24]));
 /** The odds that the operation in service at the end of an incarnation has happened. */
 const IN_SERVICE_PER_MILLION = 500_000;
 const NAME_MOODS = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
@@ -102,9 +101,14 @@ export class HostDisk {
     this.#queue.drop();
     this.#files.closeAll();
     if (!this.#faults.active.isEmpty) this.#faults.rollBack((root) => this.#replaceRoot(root));
-    const disk = attachDisk(this.#effects, (name, path, pathHash, length, effect) =>
-      this.#submit(incarnation, name, path, pathHash, length, effect),
-    );
+    const submit: Submit = (kind, subject, length, effect, linkedSync) => {
+      if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
+      return new Promise((resolve, reject) => {
+        const operation = this.#operation(incarnation, kind, subject, length, effect, linkedSync);
+        this.#enqueue(operation, resolve, reject);
+      });
+    };
+    const disk = attachDisk(this.#effects, submit);
     const files = (operation: Operation): SystemFiles => systemFiles(this.#effects, this.#files, operation);
     return withSystemCalls(disk, {
       install: (folders) => {
@@ -112,11 +116,11 @@ export class HostDisk {
       },
       block: (call) => this.#block(incarnation, call, files),
       submit: ({ name, path, length = 0, work }) =>
-        this.#submit(incarnation, name, path, hashPath(path), length, (operation) => work(files(operation))),
+        submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation))),
     });
   }
 
-  /** Does at once what `#submit` and `#complete` do in turn; the latency is the thread's to wait for. */
+  /** Does at once what `submit` and `#complete` do in turn; the latency is the thread's to wait for. */
   #block<T>(
     incarnation: Incarnation,
     { name, path, length = 0, work }: SystemCall<T>,
@@ -126,13 +130,7 @@ export class HostDisk {
     if (!kernel.enter(incarnation)) return null;
     kernel.point("disk", name, incarnation);
     if (!incarnation.isAlive) return null;
-    const nobody = (): void => {};
-    const settled = { resolve: nobody, reject: nobody, next: null, isHeld: false };
-    const ordinal = ++this.#operationCount;
-    const operation: Operation = {
-      ...{ name, ordinal, incarnation, path, pathHash: hashPath(path), length, effect: nobody },
-      ...settled,
-    };
+    const operation = this.#operation(incarnation, KINDS[name], { path, pathHash: hashPath(path) }, length, nobody);
     kernel.block(incarnation, this.#latencyUs(operation));
     let done: { readonly value: T } | DiskError;
     try {
@@ -142,7 +140,7 @@ export class HostDisk {
       done = error;
     }
     this.#record(operation, done instanceof DiskError ? done : null);
-    kernel.point("disk", DONE.get(name)!, incarnation); // Every name has one.
+    kernel.point("disk", operation.kind.done, incarnation);
     if (!incarnation.isAlive) return null;
     if (done instanceof DiskError) throw done;
     return done;
@@ -198,11 +196,12 @@ export class HostDisk {
    * bytes.
    */
   durableView(): readonly { readonly path: string; readonly bytes: Uint8Array }[] {
-    const files: { path: string; bytes: Uint8Array }[] = [];
-    eachFile(this.#files.names.root, "stable", (path, file) => {
-      files.push({ path, bytes: stableBytes(file.data) });
-    });
-    return files;
+    return this.durableFiles().map(({ path, bytes }) => ({ path, bytes }));
+  }
+
+  /** The same, but the bytes of a file are copied only when they are asked for. */
+  durableFiles(): readonly DurableFile[] {
+    return durableFiles(this.#files.names.root);
   }
 
   /** Every file that programs see, with its size and how much of it is durable. */
@@ -266,8 +265,7 @@ export class HostDisk {
   #endService(isPowerLoss: boolean): void {
     const operation = this.#queue.drop();
     if (operation === null) return;
-    const isSync = operation.name === "sync" || operation.name === "syncDir";
-    if (isPowerLoss && isSync) return; // Its sectors and names are judged one by one.
+    if (isPowerLoss && isSync(operation.kind)) return; // Its sectors and names are judged one by one.
     if (!this.#kernel.chance(IN_SERVICE_PER_MILLION, this.#consumer, operation.ordinal, PURPOSE.diskInService)) return;
     this.#kernel.mark("disk.done-unseen");
     this.#effects.isUnseen = true;
@@ -280,38 +278,40 @@ export class HostDisk {
     }
   }
 
-  #submit<T>(
+  #operation(
     incarnation: Incarnation,
-    name: OperationName,
-    path: string,
-    pathHash: number,
+    kind: OperationKind,
+    { path, pathHash }: Subject,
     length: number,
-    effect: (operation: Operation) => T,
-  ): Promise<T> {
-    if (!this.#kernel.enter(incarnation)) return new Promise(() => {});
-    return new Promise<T>((resolve, reject) => {
-      this.#operationCount += 1;
-      const ordinal = this.#operationCount;
-      const next = null;
-      this.#queue.push({
-        name,
-        ordinal,
-        incarnation,
-        path,
-        pathHash,
-        length,
-        effect,
-        resolve,
-        reject,
-        next,
-        isHeld: false,
-      });
-    });
+    effect: Effect,
+    linkedSync: Effect | null = null,
+  ): Operation {
+    const ordinal = ++this.#operationCount;
+    return {
+      kind,
+      ordinal,
+      incarnation,
+      path,
+      pathHash,
+      length,
+      effect,
+      linkedSync,
+      resolve: nobody,
+      reject: nobody,
+      next: null,
+      isHeld: false,
+    };
+  }
+
+  #enqueue(operation: Operation, resolve: Operation["resolve"], reject: Operation["reject"]): void {
+    operation.resolve = resolve;
+    operation.reject = reject;
+    this.#queue.push(operation);
   }
 
   #latencyUs(operation: Operation): number {
     const { options } = this;
-    const range = options[latencyClass(operation.name)];
+    const range = latencyOf(options, operation.kind);
     const us = drawLatencyUs(this.#kernel, this.#consumer, operation.ordinal, range);
     const wholeUs = options.bytesPerUs === 0 ? us : us + Math.ceil(operation.length / options.bytesPerUs);
     return this.#faults.active.isEmpty ? wholeUs : this.#faults.slow(wholeUs);
@@ -319,8 +319,8 @@ export class HostDisk {
 
   #complete(operation: Operation): void {
     const kernel = this.#kernel;
-    const { name, incarnation } = operation;
-    kernel.point("disk", name, incarnation);
+    const { kind, incarnation, linkedSync, resolve, reject } = operation;
+    kernel.point("disk", kind.name, incarnation);
     if (!incarnation.isAlive) return; // A trigger crashed the host: the operation has not happened.
     let value: unknown;
     let failure: DiskError | null = null;
@@ -331,28 +331,37 @@ export class HostDisk {
       failure = error;
     }
     this.#record(operation, failure);
-    kernel.point("disk", DONE.get(name)!, incarnation); // Every name has one.
+    kernel.point("disk", operation.kind.done, incarnation);
     if (!incarnation.isAlive) return; // It has happened, and it is unknown.
-    if (failure === null) operation.resolve(value as never);
-    else operation.reject(failure);
+    if (failure !== null) {
+      kernel.requireBarrier();
+      reject(failure);
+    } else if (linkedSync === null) resolve(value as never);
+    else this.#enqueue(this.#operation(incarnation, KINDS.sync, operation, 0, linkedSync), resolve, reject);
   }
 
   #record(operation: Operation, failure: DiskError | null): void {
-    const { name, path, length, ordinal } = operation;
+    const { kind, path, length, ordinal } = operation;
     const kernel = this.#kernel;
     const outcome =
       failure === null ? 0 : failure.code.charCodeAt(1) * 256 + failure.code.charCodeAt(failure.code.length - 1);
-    kernel.note(CODES.get(name)! ^ outcome); // Every name has one.
+    kernel.note(kind.code ^ outcome);
     kernel.note(operation.pathHash ^ avalanche(length));
     if (kernel.isTracing) {
       const result = failure === null ? "ok" : failure.code;
-      kernel.trace(`disk.${name}`, this.hostName, { path, length, ordinal, result });
+      kernel.trace(`disk.${kind.name}`, this.hostName, { path, length, ordinal, result });
     }
   }
 }
 
-function latencyClass(name: OperationName): "read" | "write" | "sync" | "metadata" {
-  if (name === "read") return "read";
-  if (name === "write" || name === "append") return "write";
-  return name === "sync" || name === "syncDir" ? "sync" : "metadata";
+function nobody(): void {}
+
+function isSync({ name }: OperationKind): boolean {
+  return name === "sync" || name === "syncDir";
+}
+
+function latencyOf(options: DiskOptions, kind: OperationKind): LatencyRange {
+  if (kind.name === "write" || kind.name === "append") return options.write;
+  if (isSync(kind)) return options.sync;
+  return kind.name === "read" ? options.read : options.metadata;
 }

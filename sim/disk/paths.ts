@@ -1,7 +1,7 @@
 /**
  * Paths and names of the simulated file system, and the integer hashes that stand for them in digests and keys.
  */
-import { avalanche, hashText } from "../hash.ts";
+import { avalanche, hashText32 } from "../hash.ts";
 import { DiskError } from "../host.ts";
 
 const NAME_UNITS_MAX = 255;
@@ -49,7 +49,7 @@ function codePointRank(unit: number): number {
 
 /** Stands for a path in digests and in the keys of outcomes. */
 export function hashPath(path: string): number {
-  return hashText(path).lo;
+  return hashText32(path) | 0;
 }
 
 /** One 32-bit ordinal for what has an address of three parts (a power loss, a file, a sector). */

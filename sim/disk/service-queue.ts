@@ -25,8 +25,23 @@ export const OPERATIONS = [
 
 export type OperationName = (typeof OPERATIONS)[number];
 
-export type Operation = {
+/** What follows from the name of an operation. */
+export type OperationKind = {
   readonly name: OperationName;
+  /** The point that triggers see when it has happened. */
+  readonly done: string;
+  /** Stands for the name in digests. */
+  readonly code: number;
+};
+
+export const KINDS = Object.fromEntries(
+  OPERATIONS.map((name, i) => [name, { name, done: `${name}-done`, code: (i + 1) << 24 }]),
+) as { readonly [name in OperationName]: OperationKind };
+
+export type Effect<T = unknown> = (operation: Operation) => T;
+
+export type Operation = {
+  readonly kind: OperationKind;
   /** The how-manieth operation of this disk: names it in keyed outcomes. */
   readonly ordinal: number;
   readonly incarnation: Incarnation;
@@ -36,7 +51,9 @@ export type Operation = {
   /** Bytes to move. */
   readonly length: number;
   /** Does the work and returns what the promise must hold; throws DiskError. */
-  readonly effect: (operation: Operation) => unknown;
+  readonly effect: Effect;
+  /** Of a sync that is submitted once this operation has succeeded, and takes over its promise. */
+  readonly linkedSync: Effect | null;
   resolve: (value: never) => void;
   reject: (error: unknown) => void;
   next: Operation | null;
@@ -55,7 +72,7 @@ export type ServiceHooks = {
 export class ServiceQueue {
   static readonly #SERVED: EventKind = {
     name: "disk.complete",
-    sync: false,
+    sync: null,
     run: (queue: ServiceQueue, operation: Operation) => queue.#served(operation),
   };
   readonly #kernel: Kernel;
@@ -111,7 +128,8 @@ export class ServiceQueue {
     this.#serving = operation;
     const { incarnation: owner } = operation;
     const servedUs = nowUs + this.#hooks.latencyUs(operation);
-    this.#kernel.at(servedUs, { owner, kind: ServiceQueue.#SERVED, a: this, b: operation });
+    const isSync = operation.linkedSync !== null;
+    this.#kernel.at(servedUs, { owner, kind: ServiceQueue.#SERVED, a: this, b: operation, isSync });
   }
 
   #served(operation: Operation): void {

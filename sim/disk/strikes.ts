@@ -3,7 +3,7 @@
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
-import type { FileData } from "./file-data.ts";
+import { type FileData, isOnDevice, stableOf } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
 import { harmInView, latentHarm, replacingHarm, setDirtyHarm, setHarm, viewHarm } from "./sector-harm.ts";
@@ -19,7 +19,7 @@ function storedSectors(files: readonly StoredFile[]): StoredSector[] {
   for (const file of files) {
     const { pages, stableSize, space } = file.data;
     for (const index of [...pages.keys()].sort((a, b) => a - b)) {
-      if (pages.get(index)?.stable === null) continue;
+      if (!isOnDevice(pages.get(index)!)) continue; // Just listed.
       for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
         const sector = index * SECTORS_PER_PAGE + s;
         if (sector * space.sectorBytes < stableSize) all.push({ file, sector });
@@ -51,7 +51,8 @@ function deviceBytes({ file, sector }: StoredSector): Uint8Array {
   const { data } = file;
   const { sectorBytes } = data.space;
   const start = (sector % SECTORS_PER_PAGE) * sectorBytes;
-  const stable = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE))?.stable;
+  const page = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE));
+  const stable = page && stableOf(data, page);
   const bytes = stable?.slice(start, start + sectorBytes) ?? new Uint8Array(sectorBytes);
   const harm = data.harm?.get(sector);
   if (harm !== undefined) viewHarm({ ...harm, isLatent: false }, bytes, 0, 0);

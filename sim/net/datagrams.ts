@@ -34,8 +34,13 @@ export class Datagrams implements Protocol {
   readonly #topology: Topology;
   readonly #wire: Wire;
   readonly #typeHashes: Map<string, number> = new Map();
-  readonly #arriveSync: EventKind;
-  readonly #arriveAsync: EventKind;
+  /** Kernel work: it also runs while the host is paused, because the message then goes into a buffer. */
+  readonly #arrival: EventKind = {
+    name: "net.arrive",
+    sync: null,
+    isKernelWork: true,
+    run: (packet: Packet, expected: DatagramPort) => this.#arrive(packet, expected),
+  };
   /** The target was down, or had no such port, when the message was sent. */
   readonly #seek: EventKind = { name: "net.seek", sync: true, run: (packet: Packet) => this.#find(packet) };
   readonly #resume: EventKind = { name: "net.resume", sync: false, run: (packet: Packet) => this.#take(packet) };
@@ -44,19 +49,6 @@ export class Datagrams implements Protocol {
     this.#kernel = kernel;
     this.#topology = topology;
     this.#wire = wire;
-    // Kernel work: it also runs while the host is paused, because the message then goes into a buffer.
-    this.#arriveSync = {
-      name: "net.arrive",
-      sync: true,
-      isKernelWork: true,
-      run: (packet: Packet) => this.#arrive(packet, true),
-    };
-    this.#arriveAsync = {
-      name: "net.arrive",
-      sync: false,
-      isKernelWork: true,
-      run: (packet: Packet) => this.#arrive(packet, false),
-    };
   }
 
   open<M>(host: NetHost, incarnation: Incarnation, options: DatagramOptions<M>): DatagramSocket<M> {
@@ -106,9 +98,14 @@ export class Datagrams implements Protocol {
     if (port === undefined || to.incarnation === null) {
       return kernel.at(packet.arriveUs, { owner: null, kind: this.#seek, a: packet, isSync: true, tieKey: link.key });
     }
-    const kind = port.isSync ? this.#arriveSync : this.#arriveAsync;
-    const { isSync } = port;
-    return kernel.at(packet.arriveUs, { owner: to.incarnation, kind, a: packet, isSync, tieKey: link.key });
+    return kernel.at(packet.arriveUs, {
+      owner: to.incarnation,
+      kind: this.#arrival,
+      a: packet,
+      b: port,
+      isSync: port.isSync,
+      tieKey: link.key,
+    });
   }
 
   isAwaited(packet: Packet): boolean {
@@ -152,10 +149,11 @@ export class Datagrams implements Protocol {
     }
   }
 
-  #arrive(packet: Packet, isSync: boolean): void | Promise<void> {
+  /** `expected` had the port when the arrival was scheduled. */
+  #arrive(packet: Packet, expected: DatagramPort): void | Promise<void> {
     const { to } = packet.flow.link;
-    const port = to.datagramPorts.get(packet.port);
-    if (port !== undefined && isSync && !port.isSync) {
+    const port = expected.isOpen ? expected : to.datagramPorts.get(packet.port);
+    if (port !== undefined && expected.isSync && !port.isSync) {
       // The port was opened again by somebody whose handler needs the barrier.
       packet.event = this.schedule(packet);
       return;

@@ -57,7 +57,7 @@ export class Wire {
 
   constructor(kernel: Kernel, topology: Topology) {
     this.#kernel = kernel;
-    topology.onReleased = (link) => this.#release(link);
+    topology.onReleased = this.#release.bind(this);
   }
 
   /** Sends a packet: it is dropped now, or its arrival is scheduled. */

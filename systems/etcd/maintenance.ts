@@ -2,7 +2,7 @@
 import { Chunks } from "../raft/chunks.ts";
 import { ask, type Work } from "./engine.ts";
 import type { Group } from "./handler.ts";
-import { make, type Message } from "./messages.ts";
+import { headerAt, type Message } from "./messages.ts";
 import type { Store } from "./store.ts";
 
 /** Of the protocol. */
@@ -43,5 +43,5 @@ export function* defragment(store: Store): Work<Message<"DefragmentResponse">> {
 }
 
 function headerOf({ mvcc }: Store): Message<"ResponseHeader"> {
-  return make("ResponseHeader", { revision: mvcc.revision });
+  return headerAt(mvcc.revision);
 }

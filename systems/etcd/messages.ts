@@ -275,6 +275,8 @@ export type ResponseOp = Message<"ResponseOp">;
 export type Field = {
   readonly name: string;
   readonly number: number;
+  /** Among the fields of its message. */
+  readonly place: number;
   readonly type: string;
   readonly kind: keyof Scalars | "enum" | "message";
   readonly isList: boolean;
@@ -295,13 +297,13 @@ const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   }),
 );
 
-function fieldOf([name, [number, declared]]: [string, readonly [number, string]]): Field {
+function fieldOf([name, [number, declared]]: [string, readonly [number, string]], place: number): Field {
   const isList = declared.endsWith("[]");
   const type = isList ? declared.slice(0, -2) : declared;
   const scalar = type as keyof Scalars;
   const kind = isEnum(type) ? "enum" : isMessage(type) ? "message" : scalar;
   const zero = isEnum(type) ? ENUMS[type][0] : (ZEROS[scalar] ?? null);
-  return { name, number, type, kind, isList, zero: isList ? [] : zero };
+  return { name, number, place, type, kind, isList, zero: isList ? [] : zero };
 }
 
 export function layoutOf(message: MessageName): Layout {
@@ -325,4 +327,9 @@ export function make<N extends MessageName>(message: N, fields?: Partial<Message
   const values: { [field: string]: unknown } = {};
   for (const { name, zero } of fieldsOf(message)) values[name] = zero;
   return Object.assign(values, fields) as Message<N>;
+}
+
+/** As the store makes it: who the member is, the handler adds. */
+export function headerAt(revision: number): Message<"ResponseHeader"> {
+  return { cluster_id: "0", member_id: "0", revision, raft_term: 0 };
 }

@@ -7,7 +7,7 @@
  */
 import { crc32 } from "../kit/checksum.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { arrayOfBytes, type Bytes, bytesOfArray } from "./bytes.ts";
+import { arrayOfBytes, type Bytes } from "./bytes.ts";
 import { ask, type EngineWrite, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { KeyIndex, type KeyRange, type KeyState, type Revision } from "./key-index.ts";
@@ -185,7 +185,7 @@ export class MvccWriter {
     const before = this.#index.at(key, main);
     const [created, version] = before === null ? [main, 1] : [before.created, before.version + 1];
     const kv: KeyValue = { key, value, lease, create_revision: created, mod_revision: main, version };
-    this.#add(make("Event", { type: "PUT", kv }), kv);
+    this.#add({ type: "PUT", kv, prev_kv: null }, kv);
   }
 
   /** How many keys it has deleted, in their order. */
@@ -199,9 +199,9 @@ export class MvccWriter {
   }
 
   #add(event: Event, kv: KeyValue): void {
-    const at: Revision = { main: this.#before + 1, sub: this.batch.length };
-    this.batch.push({ key: eventKey(at), value: encode("Event", event) });
-    this.#index.add(kv.key, { ...at, created: kv.create_revision, version: kv.version });
+    const state = { main: this.#before + 1, sub: this.batch.length, created: kv.create_revision, version: kv.version };
+    this.batch.push({ key: eventKey(state), value: encode("Event", event) });
+    this.#index.add(kv.key, state);
     this.#changed.set(kv.key, kv);
   }
 }
@@ -230,10 +230,15 @@ function* recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
 
 /** Sorts as revisions do. */
 function eventKey({ main, sub }: Revision): Bytes {
-  const writer = new ByteWriter(12);
-  writer.u64(main);
-  writer.u32(sub);
-  return EVENTS + bytesOfArray(writer.finish());
+  const high = Math.floor(main / 0x1_0000_0000);
+  // In one call: a text that was joined from parts has to be copied before it can be compared or looked up.
+  // biome-ignore format: a word in each line
+  return String.fromCharCode(
+    EVENTS.charCodeAt(0),
+    high >>> 24, (high >>> 16) & 255, (high >>> 8) & 255, high & 255,
+    main >>> 24, (main >>> 16) & 255, (main >>> 8) & 255, main & 255,
+    sub >>> 24, (sub >>> 16) & 255, (sub >>> 8) & 255, sub & 255,
+  );
 }
 
 function revisionOf(key: Bytes): Revision {

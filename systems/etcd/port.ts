@@ -5,7 +5,7 @@ import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import type { Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { type Handler, isMethod, METHODS, type Method } from "./handler.ts";
-import { make, type Message } from "./messages.ts";
+import type { Message } from "./messages.ts";
 import type { Mvcc } from "./mvcc.ts";
 import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { isStreamMethod, STREAMS, type StreamMethod } from "./streams.ts";
@@ -129,5 +129,6 @@ export class ClientPort {
 }
 
 function reply({ connection }: Caller, fields: Partial<Message<"WireResponse">>): boolean {
-  return connection.write(streamFrame(encode("WireResponse", make("WireResponse", fields))));
+  const { id = 0, error = "", body = "", leader = 0 } = fields;
+  return connection.write(streamFrame(encode("WireResponse", { id, error, body, leader })));
 }

@@ -73,20 +73,22 @@ function writeValue({ kind, type }: Field, value: unknown): Bytes {
 }
 
 function readMessage(reader: WireReader, { fields, byNumber }: Layout): Values {
-  const values: Values = {};
-  for (const { name, zero } of fields) values[name] = zero;
+  // By place first: to store under a name that varies is slow, and so is done once for each field.
+  const found = fields.map(({ zero }) => zero);
   while (reader.hasMore) {
     const tag = Number(reader.integer("a field's tag"));
     const wire = tag % 8;
     const field = byNumber[(tag - wire) / 8];
     if (field === undefined) reader.skip(wire);
-    else if (!field.isList) values[field.name] = readValue(reader, field, wire);
+    else if (!field.isList) found[field.place] = readValue(reader, field, wire);
     else {
       // The empty list is shared by all messages.
-      if (values[field.name] === field.zero) values[field.name] = [];
-      readItems(reader, field, wire, values[field.name] as unknown[]);
+      if (found[field.place] === field.zero) found[field.place] = [];
+      readItems(reader, field, wire, found[field.place] as unknown[]);
     }
   }
+  const values: Values = {};
+  for (const { name, place } of fields) values[name] = found[place];
   return values;
 }
 

@@ -2,7 +2,7 @@
 import { compareBytes } from "./bytes.ts";
 import type { Work } from "./engine.ts";
 import type { KeyRange } from "./key-index.ts";
-import { type KeyValue, make, type Message } from "./messages.ts";
+import { type KeyValue, headerAt, type Message } from "./messages.ts";
 import type { RangeOptions, RangeResult } from "./mvcc.ts";
 
 type RangeRequest = Message<"RangeRequest">;
@@ -21,7 +21,7 @@ export function* answerRange(from: Readable, request: RangeRequest): Work<Messag
   const hasMore = limit > 0 && selected.length > limit;
   const kvs = hasMore ? selected.slice(0, limit) : selected;
   return {
-    header: make("ResponseHeader", { revision: from.revision }),
+    header: headerAt(from.revision),
     kvs: request.keys_only ? kvs.map((kv) => ({ ...kv, value: "" })) : kvs,
     more: hasMore,
     count: result.count,

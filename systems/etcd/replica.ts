@@ -149,8 +149,8 @@ export class Replica implements Group, StateMachine {
 
   status(): GroupStatus {
     const { leader = 0, term = 0, applied = 0, commit = 0, id = 0 } = this.#node ?? {};
-    const names = { clusterId: this.#options.clusterId, memberId: String(id), leaderId: String(leader) };
-    return { ...names, term, index: commit, applied };
+    const { clusterId } = this.#options;
+    return { clusterId, memberId: `${id}`, leaderId: `${leader}`, term, index: commit, applied };
   }
 
   propose<K extends CommandKind>(_kind: K, command: Command): Promise<Message<Answers[K]>> {

@@ -9,7 +9,7 @@ import { ask, type EngineWrite, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Lessor, type LessorOptions, NO_LEASE } from "./lessor.ts";
 import { writeMember } from "./members.ts";
-import { type Command, type Id, make, type Message } from "./messages.ts";
+import { type Command, type Id, headerAt, make, type Message } from "./messages.ts";
 import { Mvcc, type MvccWriter } from "./mvcc.ts";
 import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { recall, remember, sessionKey } from "./sessions.ts";
@@ -163,7 +163,7 @@ export class Store {
   }
 
   #header(): Message<"ResponseHeader"> {
-    return make("ResponseHeader", { revision: this.mvcc.revision });
+    return headerAt(this.mvcc.revision);
   }
 
   /** Takes everything from the engine, as after a boot or a snapshot. */

@@ -7,7 +7,7 @@
  */
 import type { Work } from "./engine.ts";
 import { isInRange, type KeyRange } from "./key-index.ts";
-import { type Event, make, type Message } from "./messages.ts";
+import { type Event, headerAt, make, type Message } from "./messages.ts";
 import type { Mvcc } from "./mvcc.ts";
 import { encode } from "./protobuf.ts";
 
@@ -166,7 +166,7 @@ export class WatchStream {
   }
 
   #answer(fields: Partial<WatchResponse>): void {
-    const header = make("ResponseHeader", { revision: this.#mvcc.revision });
+    const header = headerAt(this.#mvcc.revision);
     if (!this.#send(make("WatchResponse", { header, ...fields }))) this.#isFull = true;
   }
 }

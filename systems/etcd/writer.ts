@@ -1,7 +1,7 @@
 /** Puts and deletes of one command, alone or in a transaction, with their answers and the leases of their keys. */
 import type { Work } from "./engine.ts";
 import type { Lessor } from "./lessor.ts";
-import { make, type Message } from "./messages.ts";
+import { headerAt, type Message } from "./messages.ts";
 import type { MvccWriter } from "./mvcc.ts";
 
 export class StoreWriter {
@@ -34,6 +34,6 @@ export class StoreWriter {
   }
 
   #header(): Message<"ResponseHeader"> {
-    return make("ResponseHeader", { revision: this.#changes.revision });
+    return headerAt(this.#changes.revision);
   }
 }

@@ -40,22 +40,24 @@ export class ByteWriter {
   }
 
   u16(value: number): void {
-    this.#reserve(2);
-    this.#bytes[this.#length++] = value >>> 8;
-    this.#bytes[this.#length++] = value;
+    const at = this.#take(2);
+    this.#bytes[at] = value >>> 8;
+    this.#bytes[at + 1] = value;
   }
 
   u32(value: number): void {
-    this.#reserve(4);
-    setU32(this.#bytes, this.#length, value);
-    this.#length += 4;
+    const at = this.#take(4);
+    setU32(this.#bytes, at, value);
   }
 
   /** An integer below 2^48: any index, term, or time in microseconds since a boot. Throws RangeError for another. */
   u48(value: number): void {
     if (!(value >= 0 && value <= U48_MAX)) throw new RangeError(`${value} does not fit into 48 bits.`);
-    this.u16(Math.floor(value / U32_RADIX));
-    this.u32(value >>> 0);
+    const at = this.#take(6);
+    const high = value < U32_RADIX ? 0 : Math.floor(value / U32_RADIX);
+    this.#bytes[at] = high >>> 8;
+    this.#bytes[at + 1] = high;
+    setU32(this.#bytes, at + 2, value | 0);
   }
 
   /**
@@ -102,8 +104,7 @@ export class ByteWriter {
 
   /** Leaves `count` zero bytes. */
   skip(count: number): void {
-    this.#reserve(count);
-    this.#length += count;
+    this.#take(count);
   }
 
   blob(bytes: Uint8Array): void {
@@ -149,9 +150,19 @@ export class ByteWriter {
     this.#length = writeText(this.#bytes, this.#length, value);
   }
 
+  /** The offset of `count` more bytes, which are the caller's to fill. */
+  #take(count: number): number {
+    const at = this.#length;
+    this.#reserve(count);
+    this.#length = at + count;
+    return at;
+  }
+
   #reserve(count: number): void {
-    const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
+    if (this.#length + count > this.#bytes.length) this.#grow(this.#length + count);
+  }
+
+  #grow(needed: number): void {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes);
     this.#bytes = grown;

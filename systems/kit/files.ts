@@ -16,16 +16,13 @@ const READ_ATTEMPTS_MAX = 5;
 const FULL_RETRY_US = 100_000;
 
 /** Repeats the work while the disk is full. What a failed attempt leaves must be overwritten by the next. */
-export async function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof DiskError) || error.code !== "ENOSPC") throw error;
-      host.mark("files.disk-full");
-      await host.timers.sleep(FULL_RETRY_US);
-    }
-  }
+export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
+  return work().then(undefined, async (error: unknown) => {
+    if (!(error instanceof DiskError) || error.code !== "ENOSPC") throw error;
+    host.mark("files.disk-full");
+    await host.timers.sleep(FULL_RETRY_US);
+    return await waitForRoom(host, work);
+  });
 }
 
 /** All bytes of a file; null when there is none. */
@@ -72,6 +69,11 @@ async function readBlock(host: DiskHost, file: File, { path, start, size }: Bloc
 /** Writes at a fixed offset, so that the write can be repeated. */
 export function writeAt(host: DiskHost, file: File, offset: number, bytes: Uint8Array): Promise<void> {
   return waitForRoom(host, () => file.write(offset, bytes));
+}
+
+/** The same, and a sync of the file, which holds nothing else that is unsynced. */
+export function writeDurably(host: DiskHost, file: File, offset: number, bytes: Uint8Array): Promise<void> {
+  return waitForRoom(host, () => file.writeAndSync(offset, bytes));
 }
 
 export type Place = { readonly folder: string; readonly name: string };

@@ -28,6 +28,8 @@ export class SessionTable {
   readonly #sessions: Map<number, Session> = new Map();
   // Invariant: never decreases.
   #logTimeUs = 0;
+  // Invariant: no session has been idle since an earlier time.
+  #activeUsMin = 0;
 
   constructor(limits: SessionLimits) {
     this.#limits = limits;
@@ -47,8 +49,10 @@ export class SessionTable {
     // The first entry of all sets the clock.
     const reachedUs = this.#logTimeUs === 0 ? proposedUs : Math.min(proposedUs, limitUs);
     this.#logTimeUs = Math.max(this.#logTimeUs, reachedUs);
+    if (this.#logTimeUs - this.#activeUsMin < this.#limits.sessionTtlUs) return 0;
     let dropped = 0;
     for (const [id, session] of this.#sessions) {
+      this.#activeUsMin = session.activeUs;
       if (this.#logTimeUs - session.activeUs < this.#limits.sessionTtlUs) break;
       this.#sessions.delete(id);
       dropped += 1;
@@ -93,6 +97,7 @@ export class SessionTable {
 
   decode(reader: ByteReader): void {
     this.#sessions.clear();
+    this.#activeUsMin = 0;
     this.#logTimeUs = reader.u64();
     const count = reader.u32();
     for (let i = 0; i < count; i += 1) {

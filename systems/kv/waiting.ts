@@ -60,6 +60,7 @@ export class WaitingClients {
    * The entry of `term` at `index` was applied: whom its result is for, and whose own entries can be applied no more.
    */
   applied(index: number, term: number): { readonly answered: Waiting | null; readonly lost: readonly Waiting[] } {
+    if (this.#waiting.size === 0) return { answered: null, lost: NONE };
     const waiting = this.#remove(index);
     const lost = this.#removeBelow(index);
     if (waiting === null || waiting.term === term) return { answered: waiting, lost };

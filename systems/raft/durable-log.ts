@@ -7,7 +7,7 @@
  */
 import { EXTENT_NAME, segmentOf } from "./recovery.ts";
 import { snapshotIndexOf } from "./snapshot-file.ts";
-import { type Batch, decodeBatch, decodeExtentFile, type Extent } from "./wal-format.ts";
+import { type Batch, decodeBatch, decodeExtentFile, endOfBatch, type Extent } from "./wal-format.ts";
 
 export type DurableFile = { readonly path: string; readonly bytes: Uint8Array };
 
@@ -18,20 +18,20 @@ export type DurableLog = {
   at(index: number): { readonly term: number; readonly hash: number } | undefined;
 };
 
-type Segment = { readonly number: number; readonly bytes: Uint8Array };
+type Segment = { readonly number: number; readonly file: DurableFile };
 type BatchEnd = { readonly batch: Batch; readonly end: number };
 
-/** `files` are all durable files below the node's directory, in the order of their names. */
+/** `files` are all durable files below the node's directory, in the order of their names. Few are read. */
 export function readDurableLog(files: readonly DurableFile[]): DurableLog {
   let snapshotIndex = 0;
   let extent: Extent | null = null;
   const segments: Segment[] = [];
-  for (const { path, bytes } of files) {
-    const name = path.slice(path.lastIndexOf("/") + 1);
+  for (const file of files) {
+    const name = file.path.slice(file.path.lastIndexOf("/") + 1);
     snapshotIndex = Math.max(snapshotIndex, snapshotIndexOf(name) ?? 0);
-    if (name === EXTENT_NAME) extent = decodeExtentFile(bytes).extent;
+    if (name === EXTENT_NAME) extent = decodeExtentFile(file.bytes).extent;
     const number = segmentOf(name);
-    if (number !== null) segments.unshift({ number, bytes });
+    if (number !== null) segments.unshift({ number, file });
   }
   return { snapshotIndex, at: (index) => entryAt(segments, extent, index) };
 }
@@ -39,8 +39,11 @@ export function readDurableLog(files: readonly DurableFile[]): DurableLog {
 /** Reads backwards, from the newest segment on: the latest batch that begins at or before `index` has the last word. */
 function entryAt(segments: readonly Segment[], extent: Extent | null, index: number): ReturnType<DurableLog["at"]> {
   let isLast = true;
-  for (const { number, bytes } of segments) {
-    for (const placed of batchesOf(number, bytes).reverse()) {
+  for (const { number, file } of segments) {
+    const { bytes } = file;
+    for (const offset of offsetsOf(number, bytes).reverse()) {
+      const placed = decodeBatch(bytes, offset);
+      if (placed === null) return undefined;
       // A later batch is the record of an earlier one's sync; for the last one that is the extent file.
       const entries = isLast && !isOnRecord(placed, extent) ? [] : placed.batch.entries;
       isLast = false;
@@ -51,15 +54,15 @@ function entryAt(segments: readonly Segment[], extent: Extent | null, index: num
   return undefined;
 }
 
-function batchesOf(segment: number, bytes: Uint8Array): BatchEnd[] {
-  const batches: BatchEnd[] = [];
-  for (let offset = 0; offset < bytes.length; ) {
-    const found = decodeBatch(bytes, offset);
-    if (found === null || found.batch.segment !== segment || found.batch.syncedBytes !== offset) break;
-    batches.push(found);
-    offset = found.end;
+/** Of the batches of a segment, up to the first that is damaged. */
+function offsetsOf(segment: number, bytes: Uint8Array): number[] {
+  const offsets: number[] = [];
+  for (let offset = 0; ; ) {
+    const end = endOfBatch(bytes, segment, offset);
+    if (end === null) return offsets;
+    offsets.push(offset);
+    offset = end;
   }
-  return batches;
 }
 
 function isOnRecord({ batch, end }: BatchEnd, extent: Extent | null): boolean {

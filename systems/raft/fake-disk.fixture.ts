@@ -130,6 +130,10 @@ export class FakeDisk implements Disk {
         inode.cache = grown;
         if (isCrashing) throw new CrashError();
       },
+      async writeAndSync(offset, bytes) {
+        await this.write(offset, bytes);
+        await this.sync();
+      },
       append: async () => {
         throw new DiskError("EINVAL", "this fixture has no append");
       },

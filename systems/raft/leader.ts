@@ -329,6 +329,7 @@ export class Leadership {
 
   #advanceCommit(nowUs: number): void {
     const { log, term, configurations } = this.#context;
+    if (this.#context.commit() === log.lastIndex) return;
     const index = reachedByQuorum(configurations.current, this.#holds);
     if (index <= this.#context.commit()) return;
     // Only an entry of the own term is committed by counting; earlier ones follow with it (paper, section 5.4.2, figure
@@ -410,8 +411,9 @@ export class Leadership {
       return;
     }
     // The round has to begin after the request: one that is already out may have been answered before.
-    this.#pendingReads.push({ ...read, index: this.#context.commit(), round: this.#round + 1 });
-    this.#context.step("begin-read", read.from, read.context);
+    const { from, context } = read;
+    this.#pendingReads.push({ from, context, index: this.#context.commit(), round: this.#round + 1 });
+    this.#context.step("begin-read", from, context);
     // A group of one is its own quorum: no reply will ever come to confirm the rounds of its heartbeats.
     this.#confirmReads(nowUs);
     const isRoundOut = this.#confirmedRound < this.#round;
@@ -432,6 +434,7 @@ export class Leadership {
   }
 
   #confirmReads(nowUs: number): void {
+    if (this.#confirmedRound === this.#round) return;
     const confirmed = reachedByQuorum(this.#context.configurations.current, this.#answered);
     if (confirmed <= this.#confirmedRound) return;
     this.#confirmedRound = confirmed;

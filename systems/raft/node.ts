@@ -8,8 +8,8 @@
  * Observations: for monitors "raft.state", "raft.ack" (checkers/raft/record.ts) and "raft.refused" {host, reason}; for
  * validation against the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
  */
-import type { RaftLogChange } from "../../checkers/raft/record.ts";
-import { DiskError, type Host, type Timer } from "../../sim/host.ts";
+import type { RaftAckRecord, RaftLogChange, RaftStateRecord } from "../../checkers/raft/record.ts";
+import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
 import { Applier } from "./applier.ts";
 import { openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -22,7 +22,7 @@ import { checkRaftOptions, type RaftOptions } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { Donor } from "./repair.ts";
-import { type StepListener, stepRecord } from "./step.ts";
+import { type RaftStep, type StepListener, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
 import type { Transport } from "./transport.ts";
 
@@ -63,8 +63,14 @@ export class RaftNode {
   readonly #donor = new Donor();
   readonly #options: RaftOptions;
   readonly #reads: Reads;
-  readonly #step: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
-    this.#host.observe("raft.step", () => stepRecord(this.#core, this.#host.name, name, [a, b, c, d, e]));
+  readonly #states: Channel<RaftStateRecord>;
+  readonly #acks: Channel<RaftAckRecord>;
+  readonly #steps: Channel<RaftStep>;
+  readonly #step: StepListener = (name, a, b, c, d, e) => {
+    if (this.#steps.hasSubscribers) this.#tellStep(name, a, b, c, d, e);
+  };
+  readonly #tellStep: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
+    this.#steps.publish(stepRecord(this.#core, this.#host.name, name, [a, b, c, d, e]));
   readonly #resume = (): void => this.#guard(() => undefined);
   #snapshotIndex: number;
   /** A received snapshot on its way to the disk. */
@@ -93,6 +99,9 @@ export class RaftNode {
     const { members, options } = init;
     const { nodeId: id, storage, snapshot, hardState, entries } = opened;
     this.#host = host;
+    this.#states = host.channel("raft.state");
+    this.#acks = host.channel("raft.ack");
+    this.#steps = host.channel("raft.step");
     this.#storage = storage;
     this.#options = options;
     this.#applier = opened.applier;
@@ -113,7 +122,7 @@ export class RaftNode {
       onStep: this.#step,
     });
     this.#step("boot", this.#core.log.baseIndex, this.#core.log.baseTerm);
-    this.#transport = openTransport(host, init, (message) => this.#guard(() => this.#receive(message)));
+    this.#transport = openTransport(host, init, (message) => this.#receive(message));
     this.#guard(() => undefined, wholeChange(this.#core, "boot"));
   }
 
@@ -205,11 +214,18 @@ export class RaftNode {
     return refusal;
   }
 
+  /** As #guard, without a closure for every message. */
   #receive(message: Message): void {
-    if (message.kind === "repair-request") {
-      const chunk = this.#donor.answer(message, this.#core, this.#options.chunkBytes);
-      if (chunk !== null) this.#transport.send(chunk);
-    } else this.#core.step(message, this.#host.clock.monotonicUs());
+    if (this.#isStopped) return;
+    try {
+      if (message.kind === "repair-request") {
+        const chunk = this.#donor.answer(message, this.#core, this.#options.chunkBytes);
+        if (chunk !== null) this.#transport.send(chunk);
+      } else this.#core.step(message, this.#host.clock.monotonicUs());
+      this.#settle(null);
+    } catch (error) {
+      this.#onInputFailed(error);
+    }
   }
 
   /** Runs one input of the core and deals with what comes out. */
@@ -219,11 +235,15 @@ export class RaftNode {
       input();
       this.#settle(change);
     } catch (error) {
-      if (!(error instanceof RaftInvariantError)) throw error;
-      this.#isStopped = true;
-      this.#host.always(false, "raft-invariant", () => ({ error: error.message }));
-      this.#host.exit(`The protocol is broken: ${error.message}`);
+      this.#onInputFailed(error);
     }
+  }
+
+  #onInputFailed(error: unknown): void {
+    if (!(error instanceof RaftInvariantError)) throw error;
+    this.#isStopped = true;
+    this.#host.always(false, "raft-invariant", () => ({ error: error.message }));
+    this.#host.exit(`The protocol is broken: ${error.message}`);
   }
 
   #settle(change: RaftLogChange | null): void {
@@ -236,10 +256,10 @@ export class RaftNode {
     for (const message of core.takeMessages()) this.#send(message);
     for (const { context, index } of core.takeReadStates()) this.#reads.confirm(context, index);
     for (const context of core.takeReadFailures()) this.#reads.fail(context);
-    this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
+    if (!this.#reads.isEmpty) this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
     this.#arm();
     // The loop begins with a call of the disk that is still pending when it returns: the handler stays synchronous.
-    if (!this.#isFlushing && this.#hasWork()) void this.#flush();
+    if (!this.#isFlushing && this.#hasWork()) this.#flush().then(undefined, this.#onFlushFailed);
   }
 
   #followConfiguration(): void {
@@ -250,9 +270,8 @@ export class RaftNode {
   }
 
   #send(message: Message): void {
-    if (message.kind === "append-reply" && message.isSuccess) {
-      this.#host.observe("raft.ack", () => ackOf(message, this.#host.name));
-    }
+    if (this.#acks.hasSubscribers && message.kind === "append-reply" && message.isSuccess)
+      this.#acks.publish(ackOf(message, this.#host.name));
     this.#transport.send(message);
   }
 
@@ -282,16 +301,15 @@ export class RaftNode {
     told.base = core.log.baseIndex;
     told.durableTerm = core.durableTerm;
     told.durableVote = core.durableVote;
-    this.#host.observe("raft.state", () => {
-      const context = {
-        host: this.#host.name,
-        incarnation: this.#host.boot.incarnation,
-        applied: this.#applier.index,
-        appliedHash: this.#applier.hash,
-        snapshotIndex: this.#snapshotIndex,
-      };
-      return observationOf(core, context, change ?? (from === 0 ? null : suffixChange(core, from)));
-    });
+    if (!this.#states.hasSubscribers) return;
+    const context = {
+      host: this.#host.name,
+      incarnation: this.#host.boot.incarnation,
+      applied: this.#applier.index,
+      appliedHash: this.#applier.hash,
+      snapshotIndex: this.#snapshotIndex,
+    };
+    this.#states.publish(observationOf(core, context, change ?? (from === 0 ? null : suffixChange(core, from))));
   }
 
   // Time
@@ -332,21 +350,15 @@ export class RaftNode {
     );
   }
 
+  readonly #onFlushFailed = (error: unknown): void => {
+    this.#isStopped = true;
+    if (!(error instanceof DiskError)) throw error;
+    this.#host.mark("raft.disk-failed");
+    this.#host.exit(`The disk failed: ${error.message}`);
+  };
+
   async #flush(): Promise<void> {
     this.#isFlushing = true;
-    try {
-      await this.#flushAll();
-    } catch (error) {
-      this.#isStopped = true;
-      if (!(error instanceof DiskError)) throw error;
-      this.#host.mark("raft.disk-failed");
-      this.#host.exit(`The disk failed: ${error.message}`);
-      return;
-    }
-    this.#isFlushing = false;
-  }
-
-  async #flushAll(): Promise<void> {
     /** Synced, but not yet recorded to be: nothing of it may be acknowledged. */
     let unconfirmed: UnsavedState | null = null;
     for (;;) {
@@ -365,6 +377,7 @@ export class RaftNode {
       } else if (this.#install !== null) {
         await this.#installSnapshot(this.#install);
       } else if (!this.#isSnapshotDue()) {
+        this.#isFlushing = false;
         return;
       }
     }

@@ -17,7 +17,7 @@ export class Outbox {
   #taken = 0;
   #durable = 0;
   readonly #held: Held[] = [];
-  #messages: Message[] = [];
+  #messages: Message[] | null = null;
   readonly #onSend: (message: Message) => void;
 
   /** `onSend` hears of a message when nothing holds it back any more. */
@@ -43,18 +43,16 @@ export class Outbox {
   /** Changes up to `sequence` are durable: what waited for them goes out, unless it is of an earlier term. */
   saved(sequence: number, term: number): void {
     this.#durable = sequence;
-    let count = 0;
-    for (const held of this.#held) {
-      if (held.sequence > sequence) break;
-      count += 1;
+    while (this.#held.length > 0 && this.#held[0]!.sequence <= sequence) {
+      const held = this.#held.shift()!;
       // What was said in an earlier term interests nobody any more.
       if (held.message.term === term) this.send(held.message);
     }
-    if (count > 0) this.#held.splice(0, count);
   }
 
   send(message: Message): void {
-    this.#messages.push(message);
+    if (this.#messages === null) this.#messages = [message];
+    else this.#messages.push(message);
     this.#onSend(message);
   }
 
@@ -65,9 +63,8 @@ export class Outbox {
   }
 
   take(): readonly Message[] {
-    if (this.#messages.length === 0) return NO_MESSAGES;
-    const messages = this.#messages;
-    this.#messages = [];
+    const messages = this.#messages ?? NO_MESSAGES;
+    this.#messages = null;
     return messages;
   }
 }

@@ -33,6 +33,10 @@ export class Reads {
     this.#step = step;
   }
 
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0;
+  }
+
   /** The context for a new attempt; 0 when there are too many. `done` is called once. */
   add(nowUs: number, done: (isConfirmed: boolean) => void): number {
     if (this.#waiting.size >= READS_MAX) return 0;
@@ -57,7 +61,6 @@ export class Reads {
 
   /** Serves what may be read now, and gives up what waited too long. */
   serve(applied: number, nowUs: number): void {
-    if (this.#waiting.size === 0) return;
     for (const [context, read] of this.#waiting) {
       if (read.index !== -1 && read.index <= applied) {
         this.#waiting.delete(context);

@@ -14,13 +14,29 @@ import type { File } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
 import { openChecksum, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { type DiskHost, listFolder, readFile, removeFile, replaceFile, waitForRoom, writeAt } from "../kit/files.ts";
+import {
+  type DiskHost,
+  listFolder,
+  readFile,
+  removeFile,
+  replaceFile,
+  waitForRoom,
+  writeDurably,
+} from "../kit/files.ts";
 import type { HardState, UnsavedState } from "./core.ts";
 import type { Entry, NodeId, Snapshot } from "./message.ts";
 import { EXTENT_NAME, type RecoveredState, recover, segmentName, segmentOf, UntrustedDiskError } from "./recovery.ts";
 import { complete, type Donation, salvage } from "./salvage.ts";
 import { encodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
-import { type Batch, BLOCK_BYTES, encodeBatch, encodeExtentFile, encodeSlot, SLOT_STRIDE } from "./wal-format.ts";
+import {
+  type Batch,
+  BLOCK_BYTES,
+  encodeBatch,
+  encodeExtentFile,
+  encodeSlot,
+  SLOT_BYTES,
+  SLOT_STRIDE,
+} from "./wal-format.ts";
 
 export type StorageInit = {
   readonly host: DiskHost;
@@ -166,6 +182,7 @@ export class Storage {
   readonly #segments: Segment[];
   /** Most batches fill one block, and one is written at a time. */
   readonly #block: Uint8Array = new Uint8Array(BLOCK_BYTES);
+  readonly #slotBytes: Uint8Array = new Uint8Array(SLOT_BYTES);
   #file: File;
   #extentFile: File;
   // Invariant: the current segment is synced up to #offset whenever no call is under way.
@@ -205,15 +222,15 @@ export class Storage {
   }
 
   /** Makes a batch durable; everything saved before it is confirmed by that. Rejects with DiskError. */
-  async save(unsaved: UnsavedState): Promise<void> {
-    if (this.#offset >= this.#init.segmentBytes) await this.#nextSegment();
+  save(unsaved: UnsavedState): Promise<void> {
+    return this.#offset < this.#init.segmentBytes ? this.#append(unsaved) : this.#appendToNextSegment(unsaved);
+  }
+
+  #append(unsaved: UnsavedState): Promise<void> {
     const bytes = encodeBatch(this.#batchOf(unsaved), this.#block);
-    const isFirst = this.#offset === 0;
-    await writeAt(this.#init.host, this.#file, this.#offset, bytes);
-    await this.#file.sync();
-    // The name of a new segment has to be durable as well.
-    if (isFirst) await this.#init.host.disk.syncDir(this.#init.directory);
+    const offset = this.#offset;
     this.#offset += bytes.length;
+    return writeDurably(this.#init.host, this.#file, offset, bytes);
   }
 
   #batchOf(unsaved: UnsavedState): Batch {
@@ -240,7 +257,7 @@ export class Storage {
     return this.#segments[this.#segments.length - 1]!;
   }
 
-  async #nextSegment(): Promise<void> {
+  async #appendToNextSegment(unsaved: UnsavedState): Promise<void> {
     const { host, directory } = this.#init;
     const number = this.#current.number + 1;
     const path = `${directory}/${segmentName(number)}`;
@@ -250,14 +267,16 @@ export class Storage {
     this.#segments.push({ number, lastIndexBefore: this.#lastIndex });
     this.#file = file;
     this.#offset = 0;
+    await this.#append(unsaved);
+    // The name of a new segment has to be durable as well.
+    await host.disk.syncDir(directory);
   }
 
   /** Records durably that everything saved is synced: only then may it be acknowledged. Rejects with DiskError. */
-  async confirm(): Promise<void> {
+  confirm(): Promise<void> {
     this.#slot = 1 - this.#slot;
-    const slot = encodeSlot({ segment: this.#current.number, bytes: this.#offset });
-    await writeAt(this.#init.host, this.#extentFile, this.#slot * SLOT_STRIDE, slot);
-    await this.#extentFile.sync();
+    const slot = encodeSlot({ segment: this.#current.number, bytes: this.#offset }, this.#slotBytes);
+    return writeDurably(this.#init.host, this.#extentFile, this.#slot * SLOT_STRIDE, slot);
   }
 
   /** Makes a snapshot durable, and drops the older one and the segments that it covers. Rejects with DiskError. */

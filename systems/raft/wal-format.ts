@@ -13,8 +13,8 @@
  * acknowledged before a durable record, a slot or a later batch, says that it is synced: so damage below the extent is
  * the corruption of promised data, and damage above it is a torn write that nobody relied on.
  */
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { openChecksum, sealChecksum } from "../kit/checksum.ts";
+import { ByteReader, ByteWriter, getU32, setU32 } from "../kit/bytes.ts";
+import { CHECKSUM_BYTES, crc32OfRange, openChecksum, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { readEntry, sizeOfEntries, writeEntry } from "./codec.ts";
 import type { Entry } from "./message.ts";
@@ -23,6 +23,8 @@ export const BLOCK_BYTES: number = 512;
 const MAGIC = 0x5eed;
 const HEADER_BYTES = 61;
 const LENGTH_OFFSET = 6;
+const SEGMENT_OFFSET = 10;
+const SYNCED_OFFSET = 20;
 const FLAG_CHECKPOINT = 1;
 
 export type Batch = {
@@ -88,6 +90,16 @@ export function decodeBatch(file: Uint8Array, offset: number): { readonly batch:
   }
 }
 
+/** The offset behind the batch at `offset`, if it is intact and says that it belongs there; else null. Decodes no entry. */
+export function endOfBatch(file: Uint8Array, segment: number, offset: number): number | null {
+  if (offset + HEADER_BYTES > file.length) return null;
+  const bytes = getU32(file, offset + LENGTH_OFFSET);
+  if (bytes < HEADER_BYTES || offset + bytes > file.length) return null;
+  if (getU32(file, offset + SEGMENT_OFFSET) !== segment || getU32(file, offset + SYNCED_OFFSET) !== offset) return null;
+  const isIntact = getU32(file, offset) === crc32OfRange(file, offset + CHECKSUM_BYTES, offset + bytes);
+  return isIntact ? offset + Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES : null;
+}
+
 function readBatch(reader: ByteReader): Batch {
   const segment = reader.u32();
   const number = reader.u48();
@@ -120,16 +132,14 @@ function readBatch(reader: ByteReader): Batch {
 /** Up to where the log is synced: everything before this offset of this segment, and all earlier segments. */
 export type Extent = { readonly segment: number; readonly bytes: number };
 
-const SLOT_BYTES = 12;
+export const SLOT_BYTES: number = 12;
 /** Far enough apart that no torn sector reaches both slots. */
 export const SLOT_STRIDE: number = 4_096;
 
-export function encodeSlot(extent: Extent): Uint8Array {
-  const writer = new ByteWriter(SLOT_BYTES);
-  writer.skip(4);
-  writer.u32(extent.segment);
-  writer.u32(extent.bytes);
-  return sealChecksum(writer.finish());
+export function encodeSlot(extent: Extent, into: Uint8Array = new Uint8Array(SLOT_BYTES)): Uint8Array {
+  setU32(into, 4, extent.segment);
+  setU32(into, 8, extent.bytes);
+  return sealChecksum(into);
 }
 
 /** Both slots with the same extent, as a new extent file begins. */

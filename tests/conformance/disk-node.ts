@@ -100,6 +100,10 @@ export class NodeDisk implements Disk {
           return buffer.slice(0, count);
         }),
       write: (offset, bytes) => this.#next(() => writeAll(handle, offset, bytes)),
+      writeAndSync: async (offset, bytes) => {
+        await this.#next(() => writeAll(handle, offset, bytes));
+        await this.#next(() => handle.sync());
+      },
       append: (bytes) =>
         this.#next(async () => {
           const { size } = await handle.stat();

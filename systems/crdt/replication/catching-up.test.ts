@@ -25,6 +25,7 @@ function withStallingDisk(host: Host, isStalled: () => boolean): Host {
       path: file.path,
       read: (range) => file.read(range),
       write: (offset, bytes) => file.write(offset, bytes),
+      writeAndSync: (offset, bytes) => file.write(offset, bytes).then(sync),
       append: (bytes) => file.append(bytes),
       truncate: (length) => file.truncate(length),
       sync,
