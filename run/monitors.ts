@@ -2,6 +2,7 @@
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
+import type { Machine } from "../sim/machine.ts";
 import { unknownVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import type { Watch, WatchOptions } from "./scenario.ts";
 
@@ -27,15 +28,15 @@ function momentOf(control: Control, host: string, incarnation: number): Moment {
   return { timeUs, host, incarnation, isQuarantined: quarantined.size > 0 && quarantined.has(host) };
 }
 
-type Delivery = { readonly before: (host: string) => void; readonly after: (host: string) => void };
+type Delivery = { readonly before: (machine: Machine) => void; readonly after: (host: string) => void };
 
 /** Hands each record to all listeners of its kind, in the order of the tables, between `before` and `after`. */
 function deliver(control: Control, nodes: readonly string[], tables: readonly object[], steps: Delivery): void {
   const listeners = byKind(tables);
   for (const [kind, ofKind] of listeners) {
     if (kind.startsWith("host.")) continue;
-    control.world.onObservation(kind, (host, incarnation, record) => {
-      steps.before(host);
+    control.world.onObservation(kind, (host, incarnation, record, hostIndex) => {
+      steps.before(control.hosts[hostIndex]!); // only hosts of this run observe
       const moment = momentOf(control, host, incarnation);
       for (const listener of ofKind) listener(record, moment);
       steps.after(host);
@@ -45,8 +46,9 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
   // fault makes at once.
   control.onLifecycle((host, change) => {
     if (!nodes.includes(host)) return;
-    if (change === "up") steps.before(host);
-    const moment = momentOf(control, host, control.host(host).incarnationNumber);
+    const machine = control.host(host);
+    if (change === "up") steps.before(machine);
+    const moment = momentOf(control, host, machine.incarnationNumber);
     for (const listener of listeners.get(`host.${change}`) ?? []) listener(host, moment);
   });
 }
@@ -81,8 +83,7 @@ export function watchMonitors<Records>(
   monitors: readonly Monitor<Records>[],
 ): MonitorWatch {
   const harm = new Map<string, number>();
-  const noticeHarm = (host: string): void => {
-    const { disk, incarnationNumber } = control.host(host);
+  const noticeHarm = ({ name: host, disk, incarnationNumber }: Machine): void => {
     const count = disk.lastingHarm.length;
     if (count === 0 || count === (harm.get(host) ?? 0)) return;
     harm.set(host, count);
@@ -107,7 +108,7 @@ export function watchMonitors<Records>(
     name: monitor.name,
     verdict: () => verdictOf(monitor, control.nowUs),
   }));
-  return { monitors: options.hasMonitors ? judged : [], noticeHarm };
+  return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
 
 /** Asks the monitor once, at the end. */

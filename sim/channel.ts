@@ -2,7 +2,8 @@
 import type { Channel } from "./host.ts";
 import type { Incarnation, Kernel } from "./kernel.ts";
 
-export type Observer = (host: string, incarnation: number, data: unknown) => void;
+/** `hostIndex` is the place of the host among those of the run. */
+export type Observer = (host: string, incarnation: number, data: unknown, hostIndex: number) => void;
 
 export type Topic = {
   readonly kind: string;

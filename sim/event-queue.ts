@@ -36,7 +36,6 @@ export class EventQueue<K, O> {
   #size = 0;
   #sequence = 0;
   // By slot.
-  #time: Float64Array;
   #seq: Float64Array;
   #tie: Int32Array;
   #sync: Uint8Array;
@@ -51,6 +50,8 @@ export class EventQueue<K, O> {
   #slotCount = 0;
   // By place in the heap: the slot. Invariant: #position[#heap[i]] === i.
   #heap: Int32Array;
+  /** By place too: a comparison then reads two neighbours. */
+  #time: Float64Array;
   /**
    * Place 0 was popped, and still counts in #size. Most events schedule one that is due soon: it sinks from there by a step
    * or two, where the last one would sink through the whole heap, and the new one rise again.
@@ -76,7 +77,7 @@ export class EventQueue<K, O> {
   /** The time of the next event; Infinity when there is none. */
   get nextTimeUs(): number {
     this.#fillRoot();
-    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#time[this.#heap[0] as number]!;
+    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#time[0]!;
   }
 
   /** Whose the next event is; null when there is none. */
@@ -94,15 +95,13 @@ export class EventQueue<K, O> {
   postponeNext(timeUs: number): void {
     this.#fillRoot();
     const slot = this.#heap[0]!; // there is one
-    this.#time[slot] = timeUs;
     this.#seq[slot] = this.#sequence++;
-    this.#down(0, slot);
+    this.#down(0, slot, timeUs);
   }
 
   /** Adds an event and returns its id. Throws RangeError beyond four million pending events. */
   push(timeUs: number, tieKey: number, kind: K, owner: O, a: unknown, b: unknown, isSync: boolean): number {
     const slot = this.#freeCount > 0 ? this.#free[--this.#freeCount]! : this.#newSlot();
-    this.#time[slot] = timeUs;
     this.#seq[slot] = this.#sequence++;
     this.#tie[slot] = tieKey;
     this.#sync[slot] = isSync ? 1 : 0;
@@ -110,8 +109,8 @@ export class EventQueue<K, O> {
     this.#owner[slot] = owner;
     this.#a[slot] = a;
     this.#b[slot] = b;
-    if (this.#isRootVacant) this.#down(0, slot);
-    else this.#up(this.#size++, slot);
+    if (this.#isRootVacant) this.#down(0, slot, timeUs);
+    else this.#up(this.#size++, slot, timeUs);
     this.#isRootVacant = false;
     return this.#generation[slot]! * SLOTS_MAX + slot;
   }
@@ -122,7 +121,7 @@ export class EventQueue<K, O> {
     if (this.#size === 0) return false;
     const slot = this.#heap[0]!;
     into.id = this.#generation[slot]! * SLOTS_MAX + slot;
-    into.timeUs = unboxed(this.#time[slot]!);
+    into.timeUs = unboxed(this.#time[0]!);
     into.tieKey = this.#tie[slot]!;
     into.sequence = unboxed(this.#seq[slot]!);
     into.isSync = this.#sync[slot] === 1;
@@ -154,8 +153,7 @@ export class EventQueue<K, O> {
     this.#fillRoot();
     const slot = this.#slotOf(id);
     if (slot < 0) return false;
-    this.#time[slot] = timeUs;
-    this.#settle(this.#position[slot]!, slot);
+    this.#settle(this.#position[slot]!, slot, timeUs);
     return true;
   }
 
@@ -163,7 +161,7 @@ export class EventQueue<K, O> {
   rebuild(tieOrder: TieOrder): void {
     this.#fillRoot();
     this.#tieOrder = tieOrder;
-    for (let i = (this.#size >> 1) - 1; i >= 0; i--) this.#down(i, this.#heap[i]!);
+    for (let i = (this.#size >> 1) - 1; i >= 0; i--) this.#down(i, this.#heap[i]!, this.#time[i]!);
   }
 
   /** Throws when the heap does not hold together. */
@@ -173,8 +171,8 @@ export class EventQueue<K, O> {
       const slot = this.#heap[i]!;
       assertInvariant(this.#position[slot] === i, `event ${slot} is at place ${i} of the queue`);
       // Ties are left out: to ask for their order is a draw, which `choices` would count.
-      const parent = this.#heap[(i - 1) >> 1] ?? slot;
-      assertInvariant(this.#time[parent]! <= this.#time[slot]!, `event ${parent} is not later than ${slot} below it`);
+      const parentUs = this.#time[(i - 1) >> 1] ?? 0;
+      assertInvariant(parentUs <= this.#time[i]!, `event ${slot} is not earlier than the one above it`);
     }
   }
 
@@ -230,14 +228,14 @@ export class EventQueue<K, O> {
 
   /** The last event of the heap takes the place of one that has left. */
   #fill(place: number): void {
-    const last = this.#heap[--this.#size]!;
-    if (place < this.#size) this.#settle(place, last);
+    const last = --this.#size;
+    if (place < last) this.#settle(place, this.#heap[last]!, this.#time[last]!);
   }
 
-  #isBefore(x: number, y: number): boolean {
-    const tx = this.#time[x]!;
-    const ty = this.#time[y]!;
-    return tx === ty ? this.#winsTie(x, y, tx) : tx < ty;
+  /** Is the event in slot `x`, due at `timeUs`, ahead of that at this place of the heap? */
+  #isBefore(x: number, timeUs: number, place: number): boolean {
+    const otherUs = this.#time[place]!;
+    return timeUs === otherUs ? this.#winsTie(x, this.#heap[place]!, timeUs) : timeUs < otherUs;
   }
 
   /** Apart from #isBefore, which is then small enough to be inlined. */
@@ -252,39 +250,45 @@ export class EventQueue<K, O> {
     return this.#seq[x]! < this.#seq[y]!;
   }
 
-  #settle(place: number, slot: number): void {
-    const parent = (place - 1) >> 1;
-    if (place > 0 && this.#isBefore(slot, this.#heap[parent]!)) this.#up(place, slot);
-    else this.#down(place, slot);
+  #settle(place: number, slot: number, timeUs: number): void {
+    if (place > 0 && this.#isBefore(slot, timeUs, (place - 1) >> 1)) this.#up(place, slot, timeUs);
+    else this.#down(place, slot, timeUs);
   }
 
-  #up(from: number, slot: number): void {
+  #up(from: number, slot: number, timeUs: number): void {
     let place = from;
     while (place > 0) {
       const parent = (place - 1) >> 1;
-      const other = this.#heap[parent]!;
-      if (!this.#isBefore(slot, other)) break;
-      this.#heap[place] = other;
-      this.#position[other] = place;
+      if (!this.#isBefore(slot, timeUs, parent)) break;
+      this.#put(place, this.#heap[parent]!, this.#time[parent]!);
       place = parent;
     }
-    this.#heap[place] = slot;
-    this.#position[slot] = place;
+    this.#put(place, slot, timeUs);
   }
 
-  #down(from: number, slot: number): void {
+  #down(from: number, slot: number, timeUs: number): void {
+    const heap = this.#heap;
+    const time = this.#time;
+    const size = this.#size;
     let place = from;
-    for (;;) {
-      let child = place * 2 + 1;
-      if (child >= this.#size) break;
-      if (child + 1 < this.#size && this.#isBefore(this.#heap[child + 1]!, this.#heap[child]!)) child++;
-      const other = this.#heap[child]!;
-      if (!this.#isBefore(other, slot)) break;
-      this.#heap[place] = other;
-      this.#position[other] = place;
+    for (let child = place * 2 + 1; child < size; child = place * 2 + 1) {
+      if (child + 1 < size) {
+        const leftUs = time[child]!;
+        const rightUs = time[child + 1]!;
+        // As a sum, without a branch: no processor predicts which child is due first.
+        child += +(leftUs === rightUs ? this.#winsTie(heap[child + 1]!, heap[child]!, leftUs) : false);
+        child += +(rightUs < leftUs);
+      }
+      if (this.#isBefore(slot, timeUs, child)) break;
+      this.#put(place, heap[child]!, time[child]!);
       place = child;
     }
+    this.#put(place, slot, timeUs);
+  }
+
+  #put(place: number, slot: number, timeUs: number): void {
     this.#heap[place] = slot;
+    this.#time[place] = timeUs;
     this.#position[slot] = place;
   }
 }

@@ -458,7 +458,7 @@ export class World implements Kernel {
     if (changes !== null) this.trace("host.observe", incarnation.hostName, changes);
     for (const observer of observers) {
       try {
-        observer(incarnation.hostName, incarnation.number, value);
+        observer(incarnation.hostName, incarnation.number, value, incarnation.hostIndex);
       } catch (error) {
         // Its trouble is not the host's: thrown into the host's event, it would pass for an error that the host did not
         // catch.

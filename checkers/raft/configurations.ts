@@ -14,8 +14,8 @@ function halvesOf({ voters, outgoing }: RaftConfigurationRecord): readonly (read
   return outgoing.length === 0 ? [voters] : [voters, outgoing];
 }
 
-export function isQuorumOf(configuration: RaftConfigurationRecord, members: ReadonlySet<number>): boolean {
-  return halvesOf(configuration).every((half) => half.filter((id) => members.has(id)).length * 2 > half.length);
+export function isQuorumOf(configuration: RaftConfigurationRecord, isIn: (id: number) => boolean): boolean {
+  return halvesOf(configuration).every((half) => half.filter(isIn).length * 2 > half.length);
 }
 
 /** For a message: "2 of 1 2 3". */

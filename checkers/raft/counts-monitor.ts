@@ -9,37 +9,41 @@
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStepRecord } from "./record.ts";
 
-const SAID_AS: { readonly [counted: string]: string } = {
-  "count-vote": "send-vote",
-  "receive-ack": "send-ack",
-  "count-round": "answer-round",
-};
-
-const SAID: ReadonlySet<string> = new Set(Object.values(SAID_AS));
+/** Steps that say something, and at the same place those that count it. */
+const SAID: readonly string[] = ["send-vote", "send-ack", "answer-round"];
+const COUNTED: readonly string[] = ["count-vote", "receive-ack", "count-round"];
+/** Messages have two bytes for the id of a member. */
+const IDS = 65_536;
 const VIOLATIONS_MAX = 50;
 
 export class RaftCountsMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.counts-what-was-said";
   readonly listens: Listeners<RaftRecords> = { "raft.step": (record) => this.observe(record) };
   readonly violations: Violation[] = [];
-  /** The most that was said, by what, term, sender and receiver. */
-  readonly #said: Map<string, number> = new Map();
+  /** The most that was said: by term and what, then by sender and receiver. */
+  readonly #said: Map<number, Map<number, number>> = new Map();
 
   /** In the order of the steps. */
   observe({ host, node, name, args, term }: RaftStepRecord): void {
-    const [other = 0, upTo = 0] = args;
-    if (SAID.has(name)) {
-      const key = `${name} ${term} ${node} ${other}`;
-      this.#said.set(key, Math.max(upTo, this.#said.get(key) ?? 0));
+    const other = args[0] ?? 0;
+    const upTo = args[1] ?? 0;
+    if (SAID.includes(name)) {
+      const said = this.#saidIn(term, SAID.indexOf(name));
+      said.set(node * IDS + other, Math.max(upTo, said.get(node * IDS + other) ?? 0));
       return;
     }
-    const saidAs = SAID_AS[name];
-    if (saidAs === undefined || this.violations.length >= VIOLATIONS_MAX) return;
-    const most = this.#said.get(`${saidAs} ${term} ${other} ${node}`);
+    if (!COUNTED.includes(name) || this.violations.length >= VIOLATIONS_MAX) return;
+    const most = this.#saidIn(term, COUNTED.indexOf(name)).get(other * IDS + node);
     if (most !== undefined && upTo <= most) return;
     const what = upTo === 0 ? name : `${name} ${upTo}`;
     const found = most === undefined ? "nothing of the kind" : `${most} at most`;
     const message = `${host} did ${what} of node ${other} in term ${term}; that node had said ${found} to it in this term.`;
     this.violations.push({ message });
+  }
+
+  #saidIn(term: number, what: number): Map<number, number> {
+    const key = term * SAID.length + what;
+    if (!this.#said.has(key)) this.#said.set(key, new Map());
+    return this.#said.get(key)!;
   }
 }

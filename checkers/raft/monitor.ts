@@ -416,7 +416,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const { configuration } = lastOf(mirror.configurations);
     const votes = new Set<number>();
     for (const [voter, vote] of this.#votes.get(term) ?? []) if (vote === node) votes.add(voter);
-    if (!isQuorumOf(configuration, votes)) {
+    if (!isQuorumOf(configuration, (id) => votes.has(id))) {
       const quorum = describeQuorum(configuration);
       const message = `${host} leads in term ${term} with the durable votes of ${namesOf(votes)}; a quorum is ${quorum}.`;
       this.#violate("raft.election-quorum", record, message, { term, votes: votes.size, quorum });
@@ -495,11 +495,12 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       const message = `${record.host} leads in term ${record.term} and committed entry ${commit} of term ${entry.term} by counting copies.`;
       this.#violate("raft.commit-own-term", record, message, { commit, term: record.term, entryTerm: entry.term });
     }
-    const holders = new Set<number>();
-    for (const [node, mirror] of this.#mirrors) {
-      if (mirror.record.durableIndex >= commit && this.#holds(mirror, commit, entry)) holders.add(node);
-    }
-    if (isQuorumOf(configuration, holders)) return;
+    const isHolder = (node: number): boolean => {
+      const mirror = this.#mirrors.get(node);
+      return mirror !== undefined && mirror.record.durableIndex >= commit && this.#holds(mirror, commit, entry);
+    };
+    if (isQuorumOf(configuration, isHolder)) return;
+    const holders = new Set([...this.#mirrors.keys()].filter(isHolder));
     const quorum = describeQuorum(configuration);
     const message = `${record.host} committed entry ${commit} in term ${record.term} with durable copies on ${namesOf(holders)}; a quorum is ${quorum}.`;
     this.#violate("raft.commit-quorum", record, message, {

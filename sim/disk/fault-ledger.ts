@@ -104,6 +104,7 @@ export class FaultLedger {
   /** How many pages may be in use now. */
   pagesMax(): number {
     let max = this.#base.capacityPages;
+    if (this.active.isEmpty) return max;
     for (const { spec, fault, sinceUs } of this.active.of("disk-full", null)) {
       const shrunkBytes = Math.floor(((this.#parts.kernel.nowUs - sinceUs) * spec.shrinkBytesPerSecond) / 1_000_000);
       const freePages = Math.floor((spec.freeBytes - shrunkBytes) / this.#parts.files.space.pageBytes);

@@ -18,7 +18,7 @@ import { type EventId, type EventKind, type Incarnation, type Kernel, PURPOSE } 
 import { contentText } from "../trace.ts";
 import { assertInteger } from "./assert.ts";
 import { flipBits } from "./damage.ts";
-import { makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
+import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
 import { type DatagramPort, freePort, type NetHost, PORT_MAX } from "./net-host.ts";
 import type { Effective } from "./rule.ts";
 import type { Topology } from "./topology.ts";
@@ -93,9 +93,9 @@ export class Datagrams implements Protocol {
   schedule(packet: Packet): EventId {
     const { link } = packet.flow;
     const { to } = link;
-    const port = to.datagramPorts.get(packet.port);
+    const port = portOf(link, packet.port);
     const kernel = this.#kernel;
-    if (port === undefined || to.incarnation === null) {
+    if (port === null || to.incarnation === null) {
       return kernel.at(packet.arriveUs, { owner: null, kind: this.#seek, a: packet, isSync: true, tieKey: link.key });
     }
     return kernel.at(packet.arriveUs, {
@@ -304,6 +304,14 @@ export class Datagrams implements Protocol {
     host.nextDatagramPort = port + 1;
     return port;
   }
+}
+
+/** The open socket at the end of a link. */
+function portOf(link: Link, number: number): DatagramPort | null {
+  const { lastPort } = link;
+  if (lastPort === null || !lastPort.isOpen || lastPort.address.port !== number)
+    link.lastPort = link.to.datagramPorts.get(number) ?? null;
+  return link.lastPort;
 }
 
 function nameOf(packet: Packet): string {

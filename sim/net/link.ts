@@ -35,6 +35,8 @@ export type Link = {
   connectionCount: number;
   /** Resets that belong to no connection; made at the first. */
   strays: Flow | null;
+  /** Where the last datagram went, as most of a link do; it may have been closed since. */
+  lastPort: DatagramPort | null;
 };
 
 export type Flow = {
@@ -118,6 +120,7 @@ export function makeLink(
     held: [],
     connectionCount: 0,
     strays: null,
+    lastPort: null,
   };
   link.flow = makeFlow(link, datagrams, false);
   return link;

@@ -36,9 +36,9 @@ export function reachedByQuorum({ voters, outgoing }: Configuration, reachedBy: 
 
 function reachedByMajority(voters: readonly NodeId[], reachedBy: (id: NodeId) => number): number {
   // Descending, by insertion: for a handful of voters, at every reply, several times as fast as `sort`.
-  const values = voters.map((id) => reachedBy(id));
-  for (let next = 1; next < values.length; next++) {
-    const value = values[next]!;
+  const values = new Array<number>(voters.length);
+  for (let next = 0; next < values.length; next++) {
+    const value = reachedBy(voters[next]!);
     let place = next;
     for (; place > 0 && values[place - 1]! < value; place--) values[place] = values[place - 1]!;
     values[place] = value;
