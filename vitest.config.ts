@@ -40,7 +40,7 @@ const config: ViteUserConfig = defineConfig({
           exclude: [foreign, long, ...guests],
           testTimeout: 60_000,
           isolate: false,
-          execArgv: [...engineFlags(HEAP_MB)],
+          execArgv: [...engineFlags({ heapMbMax: HEAP_MB })],
         },
       },
       {

@@ -13,6 +13,7 @@ import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
+import { isLongLived } from "../runtime/spawn.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
@@ -113,13 +114,15 @@ class Campaign {
 
   /** All that are left, or as many as can be looked after at once. */
   async #someRuns(): Promise<void> {
-    const { elsewhere, workers } = this.#options;
+    const { elsewhere, workers, scenarios, timeLimitMs } = this.#options;
+    const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
     const take = (task: Task, result: PoolResult): void => {
       // The machine may have been busy, or a neighbour greedy: such a run gets a second chance, alone.
       if (result.type === "killed") this.#secondChances.push({ ...task, reason: result.reason });
       else this.#onResult(task, result);
     };
-    if (elsewhere === undefined) await this.#crew.runRounds(workers, this.#rounds(), take);
+    if (elsewhere === undefined)
+      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load) }, this.#rounds(), take);
     else
       await elsewhere.run(this.#tasks(), {
         onResult: take,

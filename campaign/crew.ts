@@ -1,6 +1,6 @@
 /** The processes of a campaign: one pool after the other, each for one kind of work. */
 import type { StopReason } from "./campaign-report.ts";
-import { Pool, type PoolResult } from "./pool.ts";
+import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
 import type { Job } from "./protocol.ts";
 import type { PlannedRun } from "./run-plan.ts";
 
@@ -54,12 +54,12 @@ export class Crew {
     tasks: Iterable<T>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
-    return this.runRounds(workers, [tasks], onResult);
+    return this.runRounds({ workers }, [tasks], onResult);
   }
 
   /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
   async runRounds<T extends Task>(
-    workers: number,
+    runners: Pick<PoolOptions, "workers" | "isLongLived">,
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
@@ -67,7 +67,7 @@ export class Crew {
     const inHand = new Map<Job, T>();
     const { mayStop, runMsMax = RUN_MS_MAX, residentMbMax = RESIDENT_MB_MAX, execPath } = this.#options;
     const pool = new Pool({
-      workers,
+      ...runners,
       ...(mayStop ? { sentMax: 1 } : {}),
       runMsMax,
       residentMbMax,

@@ -21,6 +21,8 @@ export type PoolOptions = {
   /** A runner whose resident memory passes this is killed, MiB. */
   readonly residentMbMax: number;
   readonly execPath?: string;
+  /** See SpawnOptions. Default false. */
+  readonly isLongLived?: boolean;
   /** The runner of another build of the tool; default: our own. */
   readonly entry?: URL;
   /**
@@ -113,10 +115,11 @@ export class Pool {
   }
 
   #spawn(): Runner {
-    const { execPath, entry } = this.#options;
+    const { execPath, entry, isLongLived = false } = this.#options;
     const child = spawnRunner({
       entry: entry ?? new URL(import.meta.url.endsWith(".ts") ? "./runner.ts" : "./runner.js", import.meta.url),
       heapMbMax: HEAP_MB_MAX,
+      isLongLived,
       ...(execPath === undefined ? {} : { execPath }),
     });
     const runner: Runner = {

@@ -13,14 +13,34 @@ export type SpawnOptions = {
   readonly heapMbMax: number;
   /** Another node binary, to compare majors. */
   readonly execPath?: string;
+  /** It will run the same code for long: see `isLongLived`. Default false. */
+  readonly isLongLived?: boolean;
 };
+
+/** From here on, what the engine spends on optimizing harder comes back. */
+const LONG_RUNS_MIN = 100;
+const LONG_MS_MIN = 120_000;
+
+export type RunnerLoad = {
+  /** Of all runners together. */
+  readonly runs: number;
+  readonly scenarios: number;
+  readonly runners: number;
+  /** Absent: they have as long as they need. */
+  readonly timeLimitMs?: number | undefined;
+};
+
+/** Whether runners with this much to do gain from a slower start. It changes no digest. */
+export function isLongLived({ runs, scenarios, runners, timeLimitMs = LONG_MS_MIN }: RunnerLoad): boolean {
+  return runs >= LONG_RUNS_MIN * scenarios * runners && timeLimitMs >= LONG_MS_MIN;
+}
 
 export function spawnRunner(options: SpawnOptions): ChildProcess {
   const entry = fileURLToPath(options.entry);
   const isTypeScript = entry.endsWith(".ts");
   const boot = fileURLToPath(new URL("./boot.mjs", import.meta.url));
   return fork(isTypeScript ? boot : entry, isTypeScript ? [options.entry.href] : [], {
-    execArgv: [...engineFlags(options.heapMbMax, options.execPath === undefined)],
+    execArgv: [...engineFlags(options)],
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
     serialization: "json",
     // What a system prints must not mix with results; a crash report of the engine is of no use to the user either.
@@ -30,14 +50,16 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
   });
 }
 
-/** For a process that simulates, next to others on all cores. `isThisNode`: false for a binary of unknown version. */
-export function engineFlags(heapMbMax: number, isThisNode: boolean = true): readonly string[] {
+/** For a process that simulates, next to others on all cores. */
+export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly string[] {
+  const { heapMbMax, execPath, isLongLived = false } = options;
   return [
     `--max-old-space-size=${heapMbMax}`,
     `--initial-old-space-size=${Math.min(OLD_SPACE_MB_FIRST, heapMbMax >> 1)}`,
     `--min-semi-space-size=${SEMI_SPACE_MB}`,
     `--max-semi-space-size=${SEMI_SPACE_MB}`,
-    ...(isThisNode ? tierFlags(process.versions.node) : []),
+    // The version of another binary is not known.
+    ...(execPath === undefined ? tierFlags(process.versions.node, isLongLived) : []),
     // Helpers of the collector would take time from the other processes.
     "--single-threaded-gc",
   ];
@@ -54,10 +76,8 @@ export function ownProgram(name: string, from: string): readonly string[] {
 
 /** A run spreads its time over hundreds of functions, and V8's defaults are made for a few hot ones. */
 const NODE_20_FLAGS: readonly string[] = [
-  // Optimize later and in smaller pieces: half of the processor time of the first hundred runs went into compiling.
+  // Optimize later: half of the processor time of the first hundred runs went into compiling.
   "--interrupt-budget=150000",
-  "--max-inlined-bytecode-size=120",
-  "--max-inlined-bytecode-size-cumulative=400",
   "--no-turbo-loop-peeling",
   // Learn from the first call, so that what happens once in a run does not throw optimized code away.
   "--no-lazy-feedback-allocation",
@@ -65,9 +85,15 @@ const NODE_20_FLAGS: readonly string[] = [
   "--no-allocation-site-pretenuring",
 ];
 
+/** An event passes through dozens of small functions. To inline them makes warm runs a quarter faster, `npm start` a fifth slower. */
+const INLINING = {
+  little: ["--max-inlined-bytecode-size=120", "--max-inlined-bytecode-size-cumulative=400"],
+  much: ["--max-inlined-bytecode-size=800", "--max-inlined-bytecode-size-cumulative=2500"],
+} as const;
+
 /** Node 22 and later have a middle tier between interpreter and optimizer, and refuse to start with some of these. */
-export function tierFlags(node: string): readonly string[] {
-  return node.startsWith("20.") ? NODE_20_FLAGS : [];
+export function tierFlags(node: string, isLongLived: boolean = false): readonly string[] {
+  return node.startsWith("20.") ? [...NODE_20_FLAGS, ...INLINING[isLongLived ? "much" : "little"]] : [];
 }
 
 /** About what a run allocates: most of it is dead before it is copied. */
