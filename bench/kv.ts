@@ -21,23 +21,31 @@ const LOADS = {
 const AIMS = { "kv-calm": "aim: twice 5c9f549", kv: "floor 100", "kv-etcd": "aim: half of kv-calm" };
 const WARM_UP_RUNS = 40;
 const RUNS = 100;
+const ROUNDS = 3;
 const PAIRS = 20;
 
 type Name = keyof typeof LOADS;
 
-/** `against`: another checkout with its packages installed, whose kv-calm is measured right after ours. */
+/** `against`: another checkout with its packages installed, whose kv-calm is measured in turns with ours. */
 export async function benchKv(against?: string): Promise<void> {
-  for (const name of Object.keys(LOADS) as Name[]) {
-    const runs = warmRuns(OWN_CHECKOUT, name);
+  const names = Object.keys(LOADS) as Name[];
+  const [before, ...ours] = fastestRuns([
+    () => (against === undefined ? [] : warmRuns(against, "kv-calm")),
+    ...names.map((name) => () => warmRuns(OWN_CHECKOUT, name)),
+  ]);
+  const calm = speedOf(ours[names.indexOf("kv-calm")]!);
+  for (const [i, name] of names.entries()) {
+    const runs = ours[i]!;
     const speed = speedOf(runs);
-    const events = median(runs.map((run) => (1000 * run.events) / run.wallMs));
+    const events = median(runs.map((run) => (1e6 * run.events) / run.virtualUs));
     const load = median(
       runs.map(({ operations: { ok, fail, info }, virtualUs }) => ((ok + fail + info) * 1e6) / virtualUs),
     );
-    const note = `median run; ${load.toFixed(0)} operations a virtual s, ${short(events)} events/s; ${AIMS[name]}`;
+    const note = `median run; ${load.toFixed(0)} operations and ${short(events)} events a virtual s; ${AIMS[name]}`;
     row(`${name}: virtual seconds a second, one core`, speed.toFixed(0), note);
-    if (against !== undefined && name === "kv-calm") {
-      const theirs = speedOf(warmRuns(against, name));
+    if (name !== "kv-calm") row(`${name}: as a share of kv-calm`, (speed / calm).toFixed(2));
+    else if (against !== undefined) {
+      const theirs = speedOf(before!);
       row(`${name}: the same of ${against}`, theirs.toFixed(0), `ours is ${(speed / theirs).toFixed(2)} times that`);
     }
     row(`${name}: without checks and monitors`, `${(await gainWithoutChecks(name)).toFixed(2)} times`, "as fast");
@@ -45,6 +53,16 @@ export async function benchKv(against?: string): Promise<void> {
     const seedMs = median(warmRuns(OWN_CHECKOUT, name, {}).map(({ wallMs }) => wallMs));
     row(`${name}: one seed, all settings drawn`, `${seedMs.toFixed(0)} ms`, "median; at most 250 of one core");
   }
+}
+
+/**
+ * Repeats the campaigns in turns, and keeps the fastest run of each seed. On a shared machine the same campaign takes a
+ * third longer from one minute to the next, and whatever disturbs a run makes it slower.
+ */
+function fastestRuns(campaigns: readonly (() => readonly RunLine[])[]): readonly (readonly RunLine[])[] {
+  const rounds = Array.from({ length: ROUNDS }, () => campaigns.map((campaign) => campaign()));
+  const faster = (one: RunLine, other: RunLine): RunLine => (other.wallMs < one.wallMs ? other : one);
+  return rounds.reduce((best, round) => best.map((runs, i) => runs.map((run, k) => faster(run, round[i]![k]!))));
 }
 
 /** The median leaves out the few runs that are validated or checked deeply. */
