@@ -131,7 +131,7 @@ export class RaftCore {
   readonly #assembly = new SnapshotAssembly();
   #install: Snapshot | null = null;
   #isInstalling = false;
-  /** Since it last stood for election, one whose log is behind has asked for its vote. */
+  /** Since it last stood for election or heard a leader, one whose log is behind has asked for its vote. */
   #hasRefusedLog = false;
 
   constructor(init: CoreInit) {
@@ -710,6 +710,7 @@ export class RaftCore {
       throw new RaftInvariantError(`Nodes ${this.id} and ${message.from} both lead in term ${this.#term}.`);
     }
     if (this.#role !== "follower" || this.#leader !== message.from) this.#becomeFollower(message.term, message.from);
+    this.#hasRefusedLog = false;
     this.#leaderHeardUs = this.#nowUs;
     this.#bind();
     this.#electionDeadlineUs = this.#nowUs + this.#electionTimeoutUs;
