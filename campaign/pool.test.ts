@@ -3,17 +3,19 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
+import { tierFlags } from "../runtime/spawn.ts";
 import { Pool } from "./pool.ts";
 import type { Job } from "./protocol.ts";
 
-/** A runner that answers its jobs in turn with its process; seed "crash" ends it. */
+/** A runner that answers its jobs in turn with its process; seed "crash" ends it, seed "flags" asks for those of its engine. */
 const RUNNER = `
 let turn = Promise.resolve();
 process.send({ type: "ready" });
 process.on("message", ({ job }) => {
   turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(() => {
     if (job.input.seed === "crash") process.exit(1);
-    process.send({ type: "done", id: job.id, summary: { digest: String(process.pid) }, wallMs: 0, cpuMs: 0, details: null });
+    const digest = job.input.seed === "flags" ? process.execArgv.join(" ") : String(process.pid);
+    process.send({ type: "done", id: job.id, summary: { digest }, wallMs: 0, cpuMs: 0, details: null });
   });
 });
 `;
@@ -102,4 +104,21 @@ test("each runner begins with a system of its own, and takes what is left of any
   // The three that each has in hand before a result has come.
   expect([new Set(at(0, 1, 4)).size, new Set(at(2, 3, 6)).size, new Set(at(0, 2)).size]).toEqual([1, 1, 2]);
   expect(new Set(await run(seeds, 2, ["a"])).size).toBe(2);
+});
+
+test.each([false, true])("a runner gets the flags of the engine for isLongLived: %s", async (isLongLived) => {
+  let flags = "";
+  const pool = new Pool({
+    workers: 1,
+    runMsMax: 30_000,
+    residentMbMax: 900,
+    entry,
+    isLongLived,
+    onResult: (_job, result) => {
+      if (result.type === "done") flags = String(result.summary.digest);
+    },
+  });
+  await pool.run([jobOf(0, "flags")]);
+  pool.close();
+  expect(flags.split(" ")).toEqual(expect.arrayContaining([...tierFlags(process.versions.node, isLongLived)]));
 });

@@ -1,6 +1,9 @@
 /** How monitors are fed in a run, when they stop it, and what becomes of what they found. */
 import { expect, test } from "vitest";
 import type { Monitor } from "../checkers/monitor.ts";
+import { withNodeEngine } from "../runtime/engine.ts";
+import { Control } from "../sim/control.ts";
+import type { Program } from "../sim/host.ts";
 import { run } from "./execute.ts";
 import { watchMonitors } from "./monitors.ts";
 import { type Scenario, scenario } from "./scenario.ts";
@@ -75,6 +78,34 @@ test("a monitor hears of a harmed disk ahead of the boot that follows, and of th
   };
   await run(counting(monitor, true), { seed: "1" });
   expect(heard).toEqual(["boot 1 counts", "n1 is down", "n1 is forgiven", "n1 is up", "boot 2 counts", "the end"]);
+});
+
+test("a monitor hears of harm to a running host ahead of the next record of that host", async () => {
+  const heard: string[] = [];
+  const monitor: Monitor<Records> = {
+    name: "order",
+    violations: [],
+    listens: { tick: (_tick, { host }) => void heard.push(`${host} counts`) },
+    forgive: (host) => void heard.push(`${host} is forgiven`),
+  };
+  await withNodeEngine({ isCheckingClaims: false }, async (engine) => {
+    const control = new Control({ seed: "1", engine });
+    const nodes = ["n1", "n2"];
+    const program: Program = async (host) => {
+      await (await host.disk.open("/kept", { create: true })).writeAndSync(0, new Uint8Array(1));
+      await host.disk.syncDir("/");
+      await host.timers.sleep(host.name === "n1" ? 1_000_000 : 2_000_000);
+      host.observe("tick", () => 1);
+    };
+    for (const name of nodes) control.addHost({ name, program });
+    for (const name of nodes) control.boot(name, true);
+    watchMonitors(control, nodes, { hasMonitors: true, onViolation: () => {} }, [monitor]);
+    await control.run(500_000);
+    const fault = { index: 0, kind: "disk-rot", effects: 0 };
+    control.host("n2").disk.setFault({ kind: "disk-rot", sectors: 1, bits: 1, fault });
+    await control.run(3_000_000);
+  });
+  expect(heard).toEqual(["n1 counts", "n2 is forgiven", "n2 counts"]);
 });
 
 test("a monitor that had nothing to judge makes the run unknown, and without monitors nobody is asked", async () => {

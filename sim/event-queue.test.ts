@@ -4,7 +4,7 @@ import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 
 type Naive = { id: number; timeUs: number; tie: number; sequence: number; name: number };
 
-const order = (tieKey: number): number => (tieKey * 7) % 5;
+const order = (tieKey: number, timeUs: number): number => (tieKey * 7 + timeUs) % 5;
 
 function emptyEvent(): QueuedEvent<number, null> {
   return { id: 0, timeUs: 0, tieKey: 0, sequence: 0, isSync: false, kind: 0, owner: null, a: null, b: null };
@@ -17,7 +17,7 @@ const commands = fc.array(
     fc.record({ do: fc.constant("cancel" as const), which: fc.nat(40) }),
     fc.record({ do: fc.constant("move" as const), which: fc.nat(40), timeUs: fc.nat(20) }),
   ),
-  { maxLength: 120 },
+  { maxLength: 120, size: "max" },
 );
 
 test("agrees with a sorted list under pushes, pops, cancellations and moves", () => {
@@ -29,7 +29,7 @@ test("agrees with a sorted list under pushes, pops, cancellations and moves", ()
       const event = emptyEvent();
       let sequence = 0;
       const before = (x: Naive, y: Naive): number =>
-        x.timeUs - y.timeUs || (x.tie === y.tie ? 0 : order(x.tie) - order(y.tie)) || x.sequence - y.sequence;
+        x.timeUs - y.timeUs || order(x.tie, x.timeUs) - order(y.tie, y.timeUs) || x.sequence - y.sequence;
       for (const command of list) {
         if (command.do === "push") {
           const id = queue.push(command.timeUs, command.tie, sequence, null, null, null, true);
@@ -61,7 +61,7 @@ test("agrees with a sorted list under pushes, pops, cancellations and moves", ()
         expect(event.kind).toBe(expected.name);
       }
     }),
-    { numRuns: 500 },
+    { numRuns: 200 },
   );
 });
 
@@ -73,4 +73,28 @@ test("the id of an event that has run cancels nothing, even when its slot is use
   queue.push(2, 0, "second", null, null, null, true);
   expect(queue.cancel(first)).toBe(false);
   expect(queue.size).toBe(1);
+});
+
+function drain(queue: EventQueue<number, null>): readonly number[] {
+  const event = emptyEvent();
+  const kinds: number[] = [];
+  while (queue.pop(event)) kinds.push(event.kind);
+  return kinds;
+}
+
+test("events that are put off to one time run in the order in which they were put off, behind those that were there", () => {
+  const queue = new EventQueue<number, null>(order);
+  for (const timeUs of [2, 1, 9]) queue.push(timeUs, 0, timeUs, null, null, null, true);
+  queue.postponeNext(9);
+  queue.postponeNext(9);
+  expect(drain(queue)).toEqual([9, 1, 2]);
+});
+
+test("after a change of the tie order, events keep their times and ties go by the new order", () => {
+  const queue = new EventQueue<number, null>((tieKey) => tieKey);
+  // Tens are the time, units the key.
+  for (const n of [31, 22, 33, 11, 21, 32, 12, 23, 13])
+    queue.push(Math.floor(n / 10), n % 10, n, null, null, null, true);
+  queue.rebuild((tieKey) => -tieKey);
+  expect(drain(queue)).toEqual([13, 12, 11, 23, 22, 21, 33, 32, 31]);
 });

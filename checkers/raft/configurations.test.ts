@@ -81,6 +81,13 @@ test("rejects a commit that a learner was counted for", () => {
   expect(script.properties).toEqual(["raft.commit-quorum"]);
 });
 
+test("rejects a commit that a voter was counted for which has never run", () => {
+  const script = new Group(3);
+  for (const node of [1, 2]) script.append(node, 2, entryOf(group([1, 2, 3, 4])));
+  script.say(1, { commit: 2 });
+  expect(script.properties).toEqual(["raft.commit-quorum"]);
+});
+
 test("rejects a second change before the first is committed", () => {
   const script = new Group(5);
   script.append(1, 2, entryOf(group([1, 2, 3, 4])));

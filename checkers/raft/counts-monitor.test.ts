@@ -42,3 +42,22 @@ test("rejects a round that is above what was answered", () => {
     { message: "n1 did count-round 5 of node 2 in term 1; that node had said 4 at most to it in this term." },
   ]);
 });
+
+test("rejects what was said as something else, in whichever term", () => {
+  for (const term of [1, 2, 3, 4, 5]) {
+    const said = [[2, term, "send-vote", 1, 5] as const, [2, term, "answer-round", 1, 5] as const];
+    expect(monitorOf(...said, [1, 3, "receive-ack", 2, 5]).violations).toHaveLength(1);
+  }
+});
+
+test("tells all pairs of members apart, up to the largest id", () => {
+  expect(monitorOf([2, 1, "send-vote", 1], [2, 1, "count-vote", 1]).violations).toHaveLength(1);
+  expect(monitorOf([1, 1, "send-vote", 257], [1, 1, "count-vote", 2]).violations).toHaveLength(1);
+  expect(monitorOf([1, 1, "send-vote", 65_535], [65_535, 1, "count-vote", 1]).violations).toEqual([]);
+});
+
+test("accepts an acknowledgement that a lower one has followed", () => {
+  expect(monitorOf([2, 1, "send-ack", 1, 7], [2, 1, "send-ack", 1, 3], [1, 1, "receive-ack", 2, 7]).violations).toEqual(
+    [],
+  );
+});

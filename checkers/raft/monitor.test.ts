@@ -257,6 +257,15 @@ test("rejects an entry that a leader commits without a durable quorum", () => {
   expect(script.properties).toEqual(["raft.commit-quorum"]);
 });
 
+test("rejects a commit that a node with another entry in that place was counted for", () => {
+  const script = new Script();
+  script.append(2, 1, [1, 11]);
+  script.elect(1, 2, [1, 3]);
+  script.append(1, 1, [2, 12]);
+  script.say(1, { commit: 1 });
+  expect(script.properties).toEqual(["raft.commit-quorum"]);
+});
+
 test("rejects a leader that commits an entry of an earlier term by counting, and accepts it together with a later one", () => {
   const commitAt = (commit: number): readonly string[] => {
     const script = new Script();

@@ -54,6 +54,24 @@ describe("the disk of a host", () => {
     expect(points).toEqual(["open", "open-done", "write", "write-done", "close", "close-done"]);
   });
 
+  it("rejects a writeAndSync whose sync fails", async () => {
+    const rig = new DiskRig();
+    rig.disk.setFault({ kind: "disk-eio", perMillion: 1_000_000, operations: ["sync"], fault: rig.fault("disk-eio") });
+    const saved = rig.run(async (disk) => (await disk.open("/f", { create: true })).writeAndSync(0, bytesOf("x")));
+    await expect(saved).rejects.toMatchObject({ code: "EIO" });
+  });
+
+  it("puts the sync of a writeAndSync behind what was submitted during its write", async () => {
+    const rig = new DiskRig();
+    const points: string[] = [];
+    rig.world.onPoint = (_on, name) => void (name.endsWith("-done") && points.push(name));
+    await rig.run(async (disk) => {
+      const file = await disk.open("/f", { create: true });
+      await Promise.all([file.writeAndSync(0, bytesOf("x")), file.size()]);
+    });
+    expect(points).toEqual(["open-done", "write-done", "size-done", "sync-done"]);
+  });
+
   it("serves operations in order, each after its own latency", async () => {
     const write = { minUs: 7, maxUs: 7, tailPerMillion: 0, tailMaxUs: 7 };
     const rig = new DiskRig({ write, metadata: { ...write, minUs: 3, maxUs: 3 }, bytesPerUs: 10 });

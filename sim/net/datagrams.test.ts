@@ -180,6 +180,40 @@ describe("datagrams", () => {
     expect(tested).toBe(true);
   });
 
+  it("of one link each reach their own port", async () => {
+    const net = makeNetWorld({ net: { link: SLOW } });
+    const opened = collect(net, "n1", []);
+    const host = net.boot("n2");
+    const got: string[] = [];
+    net.on("n2", () => {
+      for (const port of [1, 2])
+        host.open({ port, codec: CODEC, onMessage: ({ n }) => void got.push(`${n} at ${port}`) });
+    });
+    await net.runTo(0);
+    const socket = await opened;
+    net.on("n1", () => {
+      for (const [n, port] of [1, 2, 9, 1].entries()) socket.send({ host: "n2", port }, { n });
+    });
+    await net.runTo(20_000);
+    expect(got.sort()).toEqual(["0 at 1", "1 at 2", "3 at 1"]);
+  });
+
+  it("go by the socket that has the port now, not by the one that the link used before", async () => {
+    const { net, socket } = await pair({ net: { link: SLOW } });
+    net.on("n1", () => socket.send(TO, { n: 1 }));
+    await net.runTo(20_000);
+    net.end("n2", "kill");
+    const host = net.boot("n2");
+    const got: number[] = [];
+    net.on("n2", () => void host.open({ port: 1, codec: CODEC, onMessage: ({ n }) => void got.push(n) }));
+    await net.runTo(30_000);
+    const before = net.world.eventCount;
+    net.on("n1", () => socket.send(TO, { n: 2 }));
+    await net.runTo(50_000);
+    // One event sends and one delivers: a third would move the digest.
+    expect({ got, events: net.world.eventCount - before }).toEqual({ got: [2], events: 2 });
+  });
+
   it("damaged ones are dropped when decode throws, and the sender's object stays as it was", async () => {
     const strict: Codec<Note> = {
       ...CODEC,

@@ -677,6 +677,51 @@ describe("recovery of many small writes", () => {
     expect(mark.mock.calls.filter(([name]) => name === "net.retransmit").length).toBe(0);
   });
 
+  /** How many segments are sent again at each instant, meanwhile and for a second after. */
+  async function resent({ net }: Pair, meanwhile?: () => Promise<void>): Promise<readonly number[]> {
+    const counts = new Map<number, number>();
+    net.world.onPoint = (_on, name) => {
+      if (name === "net.retransmit") counts.set(net.world.nowUs, (counts.get(net.world.nowUs) ?? 0) + 1);
+    };
+    await meanwhile?.();
+    await net.runTo(net.world.nowUs + 1_000_000);
+    return [...counts.values()];
+  }
+
+  async function lose(ends: Pair, writes: number): Promise<void> {
+    const heal = ends.net.network.addRule({ ...BOTH, props: { block: true }, fault: null });
+    await stream(ends, writes * 5_000);
+    heal();
+  }
+
+  it("doubles what it sends again with each round trip, from one in every recovery", async () => {
+    const ends = await pair(FAR);
+    for (let outage = 0; outage < 2; outage++) {
+      await lose(ends, 20);
+      expect(await resent(ends)).toEqual([1, 2, 4, 8, 5]);
+    }
+  });
+
+  it("does not send again what was written after the recovery began", async () => {
+    const ends = await pair(FAR);
+    await lose(ends, 20);
+    const counts = await resent(ends, async () => {
+      await ends.net.runTo(ends.net.world.nowUs + 110_000);
+      await stream(ends, 100_000);
+    });
+    expect(counts).toEqual([1, 2, 4, 8, 5]);
+  });
+
+  it("mends one lost segment without a timeout, also when it is the first after such a repair", async () => {
+    const ends = await pair(FAR);
+    for (const repairs of [1, 2]) {
+      await lose(ends, 1);
+      await stream(ends, 15_000);
+      await ends.net.runTo(ends.net.world.nowUs + 100_000);
+      expect(ends.server.bytes).toHaveLength(4 * repairs);
+    }
+  });
+
   it("recovers faster than a segment per round trip", async () => {
     const ends = await pair(FAR);
     const heal = ends.net.network.addRule({ ...BOTH, props: { block: true }, fault: null });
