@@ -297,8 +297,8 @@ export type File = {
   write(offset: number, bytes: Uint8Array): Promise<void>;
   /**
    * `write`, and if that succeeds `sync`, as two linked requests of io_uring: the program is woken once. They remain two
-   * operations, and a crash may come between them, as does what is submitted meanwhile: await it before `close`. Rejects
-   * as either does.
+   * operations, and a crash may come between them. So may an operation that is submitted during the write: await this one
+   * before `close`. Rejects as either does.
    */
   writeAndSync(offset: number, bytes: Uint8Array): Promise<void>;
   /** Writes at the end of the file as it is when the write runs; returns the offset where the bytes begin. */
