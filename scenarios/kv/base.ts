@@ -5,7 +5,6 @@ import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts
 import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
 import { type KvMember, kvServer } from "../../systems/kv/server.ts";
-import type { RaftOptions } from "../../systems/raft/options.ts";
 import { durableWrites, linearizable } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "./watch.ts";
 import { membershipSpecification } from "./membership-specification.ts";
@@ -14,7 +13,7 @@ import { raftOptions } from "./raft-options.ts";
 import { KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
-import { RAFT_SPECIFICATION } from "./raft-specification.ts";
+import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "./raft-specification.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 
 const RAFT_PORT = 7000;
@@ -37,8 +36,8 @@ export type KvVariant = {
   readonly watch?: KvScenario["watch"];
   readonly operations?: KvScenario["operations"];
   readonly operationsMin?: number;
-  /** Raft by other rules than those of the specification. */
-  readonly raft?: Partial<RaftOptions>;
+  /** Leaders read by a lease. Only for a group that stays as it is: no specification has both. */
+  readonly hasLeaseReads?: boolean;
   /** Members come and go: this many nodes form the group, the others wait for the operator of `operate`. */
   readonly founders?: number;
   /** Runs on the host of each client, next to the operator who hands over the lead. */
@@ -57,7 +56,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     node: (_name, context) =>
       kvServer({
         members: membersOf(context),
-        settings: serverSettings(context.settings, variant.raft),
+        settings: serverSettings(context.settings, variant.hasLeaseReads),
         ...(variant.founders === undefined ? {} : { founders: variant.founders }),
       }),
     client: (host, context) => {
@@ -94,14 +93,15 @@ export function kvScenario(variant: KvVariant): Scenario {
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
     checks: [linearizable("kv"), durableWrites(), ...(variant.checks ?? [])],
-    ...(variant.raft === undefined ? { specification: specificationOf(variant.founders) } : {}),
+    specification: specificationOf(variant),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: { operationsMin: variant.operationsMin ?? 40 },
   });
 }
 
-function specificationOf(founders: number | undefined): Specification {
-  return founders === undefined ? RAFT_SPECIFICATION : membershipSpecification(founders);
+function specificationOf({ founders, hasLeaseReads = false }: KvVariant): Specification {
+  if (founders !== undefined) return membershipSpecification(founders);
+  return hasLeaseReads ? LEASE_SPECIFICATION : RAFT_SPECIFICATION;
 }
 
 function membersOf({ nodes }: KvContext): KvMember[] {
@@ -121,13 +121,13 @@ function clientOptions(context: KvContext): KvClientOptions {
   };
 }
 
-function serverSettings(settings: KvContext["settings"], raft: Partial<RaftOptions> = {}): KvServerSettings {
+function serverSettings(settings: KvContext["settings"], hasLeaseReads = false): KvServerSettings {
   return {
     ...KV_SERVER_DEFAULTS,
     sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED : 1)),
     sessionsMax: settings.sessions === "few" ? Math.max(1, settings.clients - 1) : KV_SERVER_DEFAULTS.sessionsMax,
     hasFollowerReads: settings.hasFollowerReads,
-    raft: { ...raftOptions(settings), ...raft },
+    raft: { ...raftOptions(settings), hasLeaseReads },
   };
 }
 

@@ -15,8 +15,6 @@ const DELAY_US = 260_000;
 const STEADY_US = 600_000;
 const FOR_US = 1_500_000;
 
-const RAFT = { hasLeaseReads: true };
-
 export const kvLateAnswers: Scenario = kvScenario({
   ...listed("kv-late-answers"),
   kinds: ["delay", "partition"],
@@ -43,7 +41,7 @@ export const kvLateAnswers: Scenario = kvScenario({
       },
     ],
   }),
-  raft: RAFT,
+  hasLeaseReads: true,
 });
 
 export const kvLeaseReads: Scenario = kvScenario({
@@ -51,6 +49,6 @@ export const kvLeaseReads: Scenario = kvScenario({
   // Beyond the declared drift no lease holds.
   kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
   settings: { hasCheckQuorum: { kind: "choice", of: [true], about: "voters wait for a leader that they hear" } },
-  raft: RAFT,
+  hasLeaseReads: true,
   intensityPerMille: 1500,
 });

@@ -49,6 +49,7 @@ const STEPS: { readonly [name in StepName]: StepMapping } = {
   "ask-read": action("AskRead"),
   "begin-read": action("BeginRead"),
   "confirm-read": action("ConfirmRead"),
+  "lease-read": action("LeaseRead"),
   "serve-read": action("ServeRead"),
   "drop-read": action("DropRead"),
   write: action("WriteBatch"),
@@ -60,11 +61,15 @@ const STEPS: { readonly [name in StepName]: StepMapping } = {
   install: action("Install"),
 };
 
-/** As the mapping of a group that stays as it is; others add to it. */
+const { "lease-read": LEASE_READ, ...STEPS_WITHOUT_LEASE } = STEPS;
+
+/** As the mapping of a group that stays as it is, and does not read by a lease; others add to it. */
 export const RAFT_MAPPING: TraceMapping = {
   events: {
     start: { kind: "skip" },
-    ...Object.fromEntries(Object.entries(STEPS).map(([name, step]) => [name, { kind: "action", action: step.action }])),
+    ...Object.fromEntries(
+      Object.entries(STEPS_WITHOUT_LEASE).map(([name, step]) => [name, { kind: "action", action: step.action }]),
+    ),
   },
   unobserved: "unchanged",
   ghosts: [
@@ -105,6 +110,15 @@ export const RAFT_SPECIFICATION: Specification = {
   config: ({ nodes }) => raftConfig("TraceSpec", nodes.length),
   mapping: RAFT_MAPPING,
   observe: observeRaft,
+};
+
+/** For a group with `hasLeaseReads`. */
+export const LEASE_SPECIFICATION: Specification = {
+  ...RAFT_SPECIFICATION,
+  mapping: {
+    ...RAFT_MAPPING,
+    events: { ...RAFT_MAPPING.events, "lease-read": { kind: "action", action: LEASE_READ.action } },
+  },
 };
 
 function observeRaft(control: Control, context: ScenarioContext, tell: (observation: Observation) => void): void {

@@ -407,7 +407,7 @@ export class Leadership {
     }
     if (this.#lease.isHeld(nowUs)) {
       this.#context.mark("raft.lease-read");
-      this.#answerRead({ ...read, index: this.#context.commit(), round: this.#confirmedRound });
+      this.#answerRead("lease-read", read, this.#context.commit());
       return;
     }
     // The round has to begin after the request: one that is already out may have been answered before.
@@ -442,21 +442,20 @@ export class Leadership {
     if (this.#pendingReads.length === 0) return;
     const waiting: PendingRead[] = [];
     for (const read of this.#pendingReads) {
-      if (read.round <= confirmed) this.#answerRead(read);
+      if (read.round <= confirmed) this.#answerRead("confirm-read", read, read.index);
       else waiting.push(read);
     }
     this.#pendingReads = waiting;
     if (waiting.length > 0 && confirmed === this.#round) this.#broadcastHeartbeat(nowUs);
   }
 
-  #answerRead(read: PendingRead): void {
+  #answerRead(step: "confirm-read" | "lease-read", { from: to, context }: DeferredRead, index: number): void {
     const { id, term } = this.#context;
-    this.#context.step("confirm-read", read.from, read.context, read.index);
-    if (read.from === id) {
-      this.#context.readConfirmed(read.context, read.index);
+    this.#context.step(step, to, context, index);
+    if (to === id) {
+      this.#context.readConfirmed(context, index);
       return;
     }
-    const { from: to, context, index } = read;
     this.#context.send({ kind: "read-index-reply", from: id, to, term, context, isConfirmed: true, index });
   }
 

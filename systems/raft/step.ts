@@ -42,6 +42,7 @@ export const STEP_ARGUMENTS = {
   "ask-read": ["context"],
   "begin-read": ["from", "context"],
   "confirm-read": ["from", "context", "index"],
+  "lease-read": ["from", "context", "index"],
   "serve-read": ["context", "index"],
   "drop-read": ["context"],
   write: ["term", "vote", "commit", "lastIndex", "lastTerm"],

@@ -1,12 +1,12 @@
 ------------------------------ MODULE RaftTrace ------------------------------
 (***************************************************************************)
 (* What simulated runs of systems/raft are validated against: Raft with    *)
-(* its extensions. scenarios/raft-specification.ts maps a run to it.       *)
+(* its extensions. scenarios/kv/raft-specification.ts maps a run to it.    *)
 (*                                                                         *)
 (* Here a few steps are named that change no variable, such as sending: a  *)
 (* recorded run can be asked whether it kept to their guards.              *)
 (***************************************************************************)
-EXTENDS RaftRepair, RaftPreVote
+EXTENDS RaftRepair, RaftPreVote, RaftLease
 
 CountVote(i, j) == role[i] = "candidate" /\ j \in ballots[i] /\ UNCHANGED vars
 
@@ -32,6 +32,9 @@ WriteBatch(i, t, v, c, lastIndex, lastTerm) ==
 
 -----------------------------------------------------------------------------
 TraceInit == SnapshotInit /\ polls = [i \in Node |-> NoPoll]
-TraceNext == (RepairNext /\ UNCHANGED polls) \/ (PreVoteNext /\ UNCHANGED draft)
+TraceNext ==
+  \/ RepairNext /\ UNCHANGED polls
+  \/ PreVoteNext /\ UNCHANGED draft
+  \/ LeaseNext /\ UNCHANGED <<draft, polls>>
 TraceSpec == TraceInit /\ [][TraceNext]_<<vars, draft, polls>>
 =============================================================================
