@@ -43,6 +43,9 @@ LedInit ==
   /\ chosen = <<>> /\ served = [read |-> <<>>, result |-> "none"]
 LedSymmetry == Permutations(Node \ {First})
 
+\* Takes the place of IsQuorum. Of two nodes, the second stands for a majority: it can depose First unheard.
+HasOthers(i, nodes) == Node \ {First} \subseteq nodes
+
 Store == INSTANCE LinearizableKv WITH
   order <- chosen,
   writing <- Entries,

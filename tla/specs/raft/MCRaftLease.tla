@@ -5,9 +5,6 @@ EXTENDS MCRaft, RaftLease
 \* Takes the place of BeginRead: every read is by a lease, and no round is needed.
 NoRound(i, from, x) == FALSE
 
-\* Takes the place of IsQuorum. Of two nodes, the second stands for a majority: it can depose First unheard.
-HasOthers(i, nodes) == Node \ {First} \subseteq nodes
-
 \* Only First asks, and has one answer at a time. It stands for no second term.
 LeaseBounds ==
   /\ Bounds
