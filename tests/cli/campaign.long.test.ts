@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
 import { readLines } from "../../campaign/store.ts";
+import { tierFlags } from "../../runtime/spawn.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 type Report = {
@@ -122,4 +123,15 @@ test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR"
   expect(plain.stdout + plain.stderr).not.toContain(control);
   expect(silenced.stdout + silenced.stderr).not.toContain(control);
   expect(forced.stdout).toContain(control);
+});
+
+test.runIf(tierFlags(process.versions.node).length > 0).each([
+  [99, false],
+  [100, true],
+])("with %i runs ahead, a runner is tuned for a long life: %s", async (seeds, isLongLived) => {
+  const file = path.join(temporaryFolder(), "flags");
+  const scenarios = path.join(import.meta.dirname, "flags.scenarios.ts");
+  const words = ["campaign", scenarios, "--seeds", `1..${seeds}`, "--workers", "1", "--bail", "--no-shrink"];
+  await seedbed(words, { env: { FLAGS_FILE: file } });
+  expect(fs.readFileSync(file, "utf8").includes(tierFlags(process.versions.node, true).join(" "))).toBe(isLongLived);
 });
