@@ -20,6 +20,7 @@ import { witnessRaft5 } from "./raft-5.fixture.ts";
 import { witnessRaft6, witnessRaft7 } from "./raft-transfers.fixture.ts";
 import { witnessRaft8 } from "./raft-8.fixture.ts";
 import { witnessRaft9 } from "./raft-9.fixture.ts";
+import { witnessRaft15 } from "./raft-15.fixture.ts";
 import {
   witnessPub08,
   witnessRaft10,
@@ -60,4 +61,5 @@ export const RAFT_CASES: { readonly [id: string]: Case } = {
   "RAFT-12": { witness: witnessRaft12, breaks: ["raft.commit-quorum"] },
   "RAFT-13": { witness: witnessRaft13, breaks: ["raft.durable-state"] },
   "RAFT-14": { witness: witnessRaft14, breaks: ["group-settles"] },
+  "RAFT-15": { witness: witnessRaft15, breaks: ["stale-read"] },
 };

@@ -329,4 +329,15 @@ export const RAFT_BUGS: readonly Bug[] = [
     checks: ["group-settles"],
     difficulty: "medium",
   },
+  {
+    id: "RAFT-15",
+    title: "A voter's promise ends with its term",
+    source: "this store, until a review found it; Raft thesis, section 6.4.1",
+    mechanism:
+      "A voter that is bound to a leader ignores requests of a later term. Once another message has brought it into that term, it votes: the next leader writes while the lease of the last one lasts.",
+    invariant: "no read misses a write that was acknowledged before it",
+    scenario: "kv-lease-reads",
+    checks: ["raft.keeps-promises", "linearizable"],
+    difficulty: "medium",
+  },
 ];

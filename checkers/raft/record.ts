@@ -8,6 +8,8 @@ export type RaftRecords = {
   readonly "raft.state": RaftStateRecord;
   readonly "raft.ack": RaftAckRecord;
   readonly "raft.step": RaftStepRecord;
+  /** The leader of `term` asks another member to take over. */
+  readonly "raft.handed-over": { readonly term: number };
 };
 
 /** Who belongs to the group, by the numbers of the members. */

@@ -2,10 +2,16 @@
  * Leaders answer reads by a lease, without asking anybody, while clocks drift as much as they may. Directed: what followers
  * answer is late, and then they hear the leader no more. They elect another while their answers still reach the old one.
  */
+import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
-import type { Scenario } from "../../run/scenario.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
 import { listed } from "../titles.ts";
 import { kvScenario } from "./base.ts";
+import { raftOptions } from "./raft-options.ts";
+import type { KvContext } from "./settings.ts";
+import { watchRaft } from "./watch.ts";
 
 const LATE_US = 1_000_000;
 const ELECTION_TIMEOUT_US = 150_000;
@@ -42,6 +48,7 @@ export const kvLateAnswers: Scenario = kvScenario({
     ],
   }),
   hasLeaseReads: true,
+  watch: watchPromises,
 });
 
 export const kvLeaseReads: Scenario = kvScenario({
@@ -50,5 +57,16 @@ export const kvLeaseReads: Scenario = kvScenario({
   kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
   settings: { hasCheckQuorum: { kind: "choice", of: [true], about: "voters wait for a leader that they hear" } },
   hasLeaseReads: true,
+  watch: watchPromises,
   intensityPerMille: 1500,
 });
+
+function watchPromises(control: Control, context: KvContext, options: WatchOptions): Watch {
+  const watch = watchRaft(control, context, options);
+  if (!options.hasMonitors) return watch;
+  const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
+  // A clock rounds to microseconds.
+  const promiseUs = Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1;
+  const { monitors } = watchMonitors(control, context.nodes, options, [new RaftPromisesMonitor(promiseUs)]);
+  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+}

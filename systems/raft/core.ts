@@ -637,7 +637,9 @@ export class RaftCore {
     const isVoteFree = this.#vote === message.from || (this.#vote === 0 && this.#leader === 0);
     // The election restriction: a voter never helps a log that may lack a committed entry (paper, section 5.4.1).
     const isUpToDate = this.#log.isCoveredBy(message.lastTerm, message.lastIndex);
-    const isGranted = isVoteFree && isUpToDate;
+    // A promise outlasts its term: any message may have brought this node into that of the candidate.
+    const isBound = !message.isTransfer && this.#nowUs < this.#boundUntilUs;
+    const isGranted = isVoteFree && isUpToDate && !isBound;
     if (isGranted) {
       if (this.#role === "pre-candidate") this.#becomeFollower(this.#term, 0);
       if (this.#vote !== message.from) this.#outbox.changed();

@@ -5,8 +5,8 @@
  * makes it durable, records that it is, and only then lets go the messages that rest on it. A disk that fails stops the
  * node (the next boot recovers); a disk that cannot be trusted keeps it out of the group forever.
  *
- * Observations: for monitors "raft.state", "raft.ack" (checkers/raft/record.ts) and "raft.refused" {host, reason}; for
- * validation against the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
+ * Observations: for monitors "raft.state", "raft.ack", "raft.handed-over" (checkers/raft/record.ts) and "raft.refused"
+ * {host, reason}; for validation against the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
  */
 import type { RaftAckRecord, RaftLogChange, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
@@ -272,7 +272,13 @@ export class RaftNode {
   #send(message: Message): void {
     if (this.#acks.hasSubscribers && message.kind === "append-reply" && message.isSuccess)
       this.#acks.publish(ackOf(message, this.#host.name));
+    if (message.kind === "timeout-now") this.#observeHandOver(message.term);
     this.#transport.send(message);
+  }
+
+  /** Apart from #send, which would otherwise make a context for this closure at every message. */
+  #observeHandOver(term: number): void {
+    this.#host.observe("raft.handed-over", () => ({ term }));
   }
 
   #tell(change: RaftLogChange | null): void {

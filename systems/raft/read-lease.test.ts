@@ -1,7 +1,7 @@
 /** Reads by a lease (thesis, section 6.4.1): what voters promise, and for how long a leader counts on it. */
 import { expect, test } from "vitest";
 import { TestCluster } from "./cluster.fixture.ts";
-import type { Message } from "./message.ts";
+import type { Message, NodeId } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 import { beat, elect, outside } from "./verbs.fixture.ts";
 
@@ -80,4 +80,30 @@ test("a voter that has booted votes for nobody until its promise would have ende
   expect(grantsVote(cluster)).toBe(false);
   cluster.nowUs += 1;
   expect(grantsVote(cluster)).toBe(true);
+});
+
+test("a voter that has learned of a later term keeps its promise in that term", () => {
+  const cluster = leasedCluster();
+  const held: Message[] = [];
+  const hold = (message: Message): boolean => held.push(message) > 0;
+  const release = (kind: Message["kind"], to: NodeId): void =>
+    cluster.deliver(held.find((message) => message.kind === kind && message.to === to)!);
+  // Node 1 is not heard for a while. Node 2 polls, and backs node 3, which stands; the requests of both are slow.
+  cluster.timeOut(2);
+  cluster.settle(hold);
+  cluster.timeOut(3);
+  cluster.settle((message) => outside(2, 3)(message) || (message.kind === "vote" && hold(message)));
+  expect(cluster.core(3).role).toBe("candidate");
+  // Node 2 hears node 1 again, and answers. Then the refusal of its poll tells it of term 2.
+  beat(cluster, 1, outside(1, 2));
+  release("pre-vote", 3);
+  cluster.settle(outside(2, 3));
+  expect(cluster.core(2).term).toBe(2);
+  release("vote", 2);
+  cluster.settle(outside(2, 3));
+  cluster.propose(cluster.node(3));
+  cluster.settle(outside(2, 3));
+  expect(readsAtOnce(cluster)).toBe(true);
+  expect(cluster.staleReads).toEqual([]);
+  expect(cluster.core(3).role).toBe("candidate");
 });

@@ -1,8 +1,7 @@
 ------------------------------ MODULE RaftSpec ------------------------------
 (***************************************************************************)
 (* The behaviours of Raft, and what is claimed of them: the properties of  *)
-(* the paper's figure 3. RaftStore.tla adds that it is a linearizable      *)
-(* store.                                                                  *)
+(* the paper's figure 3. MCRaft.tla adds that it is a linearizable store.  *)
 (***************************************************************************)
 EXTENDS Raft
 
