@@ -31,6 +31,7 @@ const config: ViteUserConfig = defineConfig({
   test: {
     pool: "forks",
     maxWorkers: "100%",
+    globalSetup: ["tests/public-data.ts"],
     projects: [
       {
         extends: true,
