@@ -1,7 +1,7 @@
 /** Adds repros to the corpus of the working folder, one a line. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { corpusName, demandNoBug } from "./corpus.ts";
+import { corpusFileIn, demandNoBug } from "./corpus.ts";
 import { readTextFile } from "./document.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { hashJson, parseRepro, readRepro } from "./repro.ts";
@@ -23,7 +23,7 @@ export function addToCorpus(files: readonly string[]): AddedRepro[] {
   }
   const corpora = new Map<string, Corpus>();
   const added = repros.map(({ repro }) => {
-    const target = path.join("corpus", corpusName(repro.scenario));
+    const target = path.join("corpus", corpusFileIn("corpus", repro.scenario));
     const corpus = corpora.get(target) ?? readCorpus(target);
     corpora.set(target, corpus);
     const hash = hashJson(repro.input);

@@ -8,6 +8,7 @@ import type { Cataloged } from "./catalog.ts";
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { readTextFile } from "./document.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { extensionOf } from "../runtime/text-file.ts";
 import { hashJson, soleOf, parseRepro, type Repro } from "./repro.ts";
 import type { RunInput } from "../run/result.ts";
 
@@ -23,9 +24,21 @@ export function corpusRuns(selected: readonly Cataloged[], options: CorpusOption
   const { folder = path.join(process.cwd(), "corpus"), notice = () => {} } = options;
   const files = filesIn(folder);
   noticeStrangers(files, folder, selected, notice);
-  return selected
-    .filter(({ scenario }) => files.includes(`${scenario.name}.jsonl`))
-    .flatMap((entry) => runsOf(entry, path.join(folder, `${entry.scenario.name}.jsonl`), notice));
+  return selected.flatMap((entry) => {
+    const file = corpusFileAmong(files, entry.scenario.name);
+    return file === undefined ? [] : runsOf(entry, path.join(folder, file), notice);
+  });
+}
+
+/** The name of the scenario's corpus in a folder: the existing file, or else the name for a new one. */
+export function corpusFileIn(folder: string, scenario: string): string {
+  return corpusFileAmong(filesIn(folder), scenario) ?? corpusName(scenario);
+}
+
+/** The extension may be in any letter case; of several such files the one in lower case counts. */
+function corpusFileAmong(files: readonly string[], scenario: string): string | undefined {
+  if (files.includes(corpusName(scenario))) return corpusName(scenario);
+  return files.find((file) => path.parse(file).name === scenario && extensionOf(file) === ".jsonl");
 }
 
 function runsOf(entry: Cataloged, file: string, notice: (message: string) => void): PlannedRun[] {
@@ -102,7 +115,7 @@ function noticeStrangers(
     const match = /^(.*)\.(jsonl?|ndjson)$/i.exec(file);
     if (match === null) continue;
     const name = known.has(match[1]!) ? match[1]! : match[1]!.toLowerCase();
-    if (known.has(match[1]!) && match[2] === "jsonl") continue;
+    if (known.has(match[1]!) && file === corpusFileAmong(files, match[1]!)) continue;
     const meant = known.has(name) ? name : meantBy(name, selected);
     if (meant === null) continue;
     const shown = path.join(path.relative(process.cwd(), folder), file);

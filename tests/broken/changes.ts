@@ -173,3 +173,9 @@ function indented(text: string): string {
     return text;
   }
 }
+
+/** The text that an editor shows for the bytes of a readable file. */
+export function textOf(bytes: Buffer): string {
+  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf16le" : "utf8");
+  return text.replace(/^\uFEFF+/, "").replace(/\r\n?/g, "\n");
+}

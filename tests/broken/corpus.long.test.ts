@@ -12,7 +12,7 @@ import { execute } from "../../run/execute.ts";
 import { makeRepro, Provenance, type Repro } from "../../campaign/repro.ts";
 import { corpusAddCommand } from "../../cli/commands/corpus.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
-import { changedJson, damage, damaged, jsonChange } from "./changes.ts";
+import { changedJson, damage, damaged, textOf, jsonChange } from "./changes.ts";
 import { everyCase, expectRefusal, filesBelow, SCENARIO, told } from "./project.ts";
 
 const CASES = Number(process.env["BROKEN_CASES"] ?? 100);
@@ -92,10 +92,10 @@ async function expectAddLosesNothing(): Promise<void> {
     expect(after).toEqual(files);
     return;
   }
-  // A byte order mark is not a part of the text.
-  const bare = (text: string): string => text.replace(/^(\u00ef\u00bb\u00bf)+/, "");
+  const target = fs.existsSync(FILE) ? FILE : "corpus/own.JSONL";
+  const bare = (bytes: string): string => textOf(Buffer.from(bytes, "latin1"));
   for (const [file, text] of Object.entries(files)) expect(bare(after[file]!).startsWith(bare(text))).toBe(true);
-  expect(JSON.parse(fs.readFileSync(FILE, "utf8").trimEnd().split("\n").at(-1)!)).toEqual(repros[2]);
+  expect(JSON.parse(fs.readFileSync(target, "utf8").trimEnd().split("\n").at(-1)!)).toEqual(repros[2]);
 }
 
 type Answer = "refused" | "told" | "executed";
@@ -115,21 +115,20 @@ async function answerTo({ name, bytes }: CorpusFile): Promise<Answer> {
     expectRefusal(answer, `corpus/${name}`);
     return "refused";
   }
-  const isRead = name === "own.jsonl";
+  const isRead = name === "own.jsonl" || name === "own.JSONL";
   const isForeign = name === "kv.jsonl" || name === "README.md";
   if (!isRead) {
     expect(runs).toEqual([]);
     expect(notices.filter((notice) => notice.startsWith(`corpus/${name} is not read`))).toHaveLength(isForeign ? 0 : 1);
     return "told";
   }
-  const lines = bytes
-    .toString("utf8")
+  const lines = textOf(bytes)
     .replace(/\uFEFF/g, "")
     .split("\n")
     .filter((text) => text.trim() !== "");
   // Every line is a run, or is told to be the same as one before.
   expect(runs.length + notices.filter((notice) => /line \d+ is the same/.test(notice)).length).toBe(lines.length);
-  if (runs.length === 0) expect(notices).toEqual(["corpus/own.jsonl holds no repro."]);
+  if (runs.length === 0) expect(notices).toEqual([`corpus/${name} holds no repro.`]);
   for (const { input } of runs) {
     const { result } = await execute(entry.scenario, input);
     const judged = result.properties.find(({ verdict }) => verdict !== "valid");
@@ -181,7 +180,7 @@ test.each<[what: string, text: () => string | Buffer, place: RegExp]>([
 
 test("a folder with the name of a corpus is refused, and so is a file in the place of the folder", async () => {
   fs.mkdirSync(FILE);
-  expectRefusal(await refusal(), FILE, /EISDIR/);
+  expectRefusal(await refusal(), FILE, /is a folder/);
   fs.rmSync("corpus", { recursive: true });
   fs.writeFileSync("corpus", "");
   expectRefusal(await refusal(), /^corpus cannot be read \(ENOTDIR\)/);

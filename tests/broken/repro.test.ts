@@ -13,7 +13,7 @@ import { editedParts, makeRepro, Provenance, type Repro } from "../../campaign/r
 import type { RunResult } from "../../run/result.ts";
 import { replayCommand } from "../../cli/commands/replay.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
-import { changedJson, damage, damaged, jsonChange } from "./changes.ts";
+import { changedJson, damage, damaged, textOf, jsonChange } from "./changes.ts";
 import { everyCase, expectRefusal, SCENARIO, type CommandResult, told } from "./project.ts";
 
 const CASES = Number(process.env["BROKEN_CASES"] ?? 100);
@@ -101,7 +101,7 @@ async function answerTo(bytes: Buffer): Promise<"refused" | "executed"> {
   if (document.verdict === "held")
     expect(document.operations.ok > 0 && document.properties.some(({ verdict }) => verdict === "valid")).toBe(true);
   else expect(document.properties.find(({ verdict }) => verdict !== "valid")!.reason).not.toBe("");
-  expectShown(JSON.parse(bytes.toString("utf8").replace(/^\uFEFF/, "")) as Repro, document);
+  expectShown(JSON.parse(textOf(bytes)) as Repro, document);
   const { input, digest, verdict } = document;
   fs.writeFileSync(FILE, JSON.stringify({ ...sound, input, digest, recorded: undefined }));
   const again = JSON.parse((await replay()).out) as Document;
@@ -109,8 +109,8 @@ async function answerTo(bytes: Buffer): Promise<"refused" | "executed"> {
   return "executed";
 }
 
-test("the sound one comes back", async () => {
-  fs.writeFileSync(FILE, JSON.stringify(sound));
+test.each(["indented", "mark", "wide", "carriage"] as const)("a sound repro reproduces (%s)", async (how) => {
+  fs.writeFileSync(FILE, damaged(JSON.stringify(sound, null, 1), { how }));
   const { code, out } = await replay();
   expect(code).toBe(1);
   expect(JSON.parse(out)).toMatchObject({ digest: sound.digest, warnings: [] });
@@ -170,7 +170,11 @@ test.each<[what: string, bytes: () => Buffer, told: RegExp]>([
     () => damaged(JSON.stringify(sound), { how: "latin", at: 0, by: 1 }),
     /line 1: expected text in UTF-8/,
   ],
-  ["text in UTF-16", () => damaged(JSON.stringify(sound), { how: "wide" }), /expected text in UTF-8, found UTF-16/],
+  [
+    "UTF-16 without a byte order mark",
+    () => Buffer.from(JSON.stringify(sound), "utf16le"),
+    /without a byte order mark/,
+  ],
   ["nothing", () => Buffer.alloc(0), /is not valid JSON: it is empty/],
   [
     "a value of 600 levels",
