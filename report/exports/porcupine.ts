@@ -14,7 +14,11 @@ type Element = {
   readonly ClientId: number;
   readonly Start: number;
   readonly End: number;
+  /** Virtual microseconds, which the page shows in tooltips. */
+  readonly OriginalStart: string;
+  readonly OriginalEnd: string;
   readonly Description: string;
+  readonly Metadata: string;
 };
 type Partition = {
   readonly History: readonly Element[];
@@ -41,7 +45,10 @@ export function toPorcupine({ history, verdicts, faultWindows, result }: RunOutc
         ClientId: operation.process,
         Start: ranks.get(operation.callUs)!,
         End: endOf(operation),
+        OriginalStart: String(operation.callUs),
+        OriginalEnd: String(operation.isPending ? result.virtualUs : operation.returnUs),
         Description: describe(operation),
+        Metadata: "",
       })),
       PartialLinearizations:
         steps.length === 0
