@@ -39,8 +39,9 @@ export function writeGithub(
       );
     },
   };
-  const print = isBesideJson ? terminal.err : terminal.out;
-  for (const line of githubAnnotations(report, wish)) print(`${line}\n`);
+  // The terminal would escape these, the only workflow commands that Seedbed prints.
+  const stream = isBesideJson ? process.stderr : process.stdout;
+  for (const line of githubAnnotations(report, wish)) stream.write(`${line}\n`);
   const file = env["GITHUB_STEP_SUMMARY"];
   if (file === undefined || file === "") return;
   try {

@@ -12,9 +12,10 @@ import type { RunOptions } from "../run/phases.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import { SettingError } from "../run/settings.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { MIB } from "../runtime/text-file.ts";
 import { pairs, strategyOf } from "./arguments.ts";
 import { interruptible } from "./interruptible.ts";
-import { shellWord } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
 
 /** The flags that say what is run. */
@@ -33,9 +34,12 @@ export type InputArguments = InputFlags & {
   readonly color?: boolean | undefined;
 };
 
-/** A file of JSON that a flag names. Throws UsageError. */
+/** A plan with the most faults that are allowed takes about a fifth of this. */
+const PLAN_BYTES_MAX = 16 * MIB;
+
+/** The plan that a flag names. Throws UsageError. */
 export function readJson(file: string): unknown {
-  return parseJson(readTextFile(file), file, "Is the file cut off?");
+  return parseJson(readTextFile(file, PLAN_BYTES_MAX), file);
 }
 
 export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunInput {
@@ -47,15 +51,15 @@ export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunI
 
 /** The command line that runs the same input again: `command` is "replay" or "tla validate". */
 export function commandFor(command: string, target: string, seed: string, args: InputFlags): string {
-  const words = [target, "--seed", seed, ...args.set.flatMap((pair) => ["--set", pair])];
-  if (args.plan !== undefined) words.push("--plan", args.plan);
-  if (args.strategy !== undefined) words.push("--strategy", args.strategy);
-  return `${toolCommand()} ${command} ${words.map(shellWord).join(" ")}`;
+  const words = [shellPath(target), shellFlag("--seed", seed), ...args.set.map((pair) => shellFlag("--set", pair))];
+  if (args.plan !== undefined) words.push(shellFlag("--plan", args.plan));
+  if (args.strategy !== undefined) words.push(shellFlag("--strategy", args.strategy));
+  return `${toolCommand()} ${command} ${words.join(" ")}`;
 }
 
 /** A path of a file that is not a scenario file; a name of a scenario has no such ending. */
 export function isReproFile(target: string): boolean {
-  return /\.jsonl?$/.test(target) || (fs.existsSync(target) && !/\.[cm]?[jt]s$/.test(target));
+  return /\.jsonl?$/i.test(target) || (fs.existsSync(target) && !/\.[cm]?[jt]s$/i.test(target));
 }
 
 export async function oneScenario(argument: string): Promise<Cataloged> {
@@ -79,7 +83,9 @@ export async function timed(
   } catch (error) {
     if (error instanceof SettingError) throw new UsageError(`--set: ${error.message}`);
     if (error instanceof PlanError)
-      throw new UsageError(planFile === undefined ? error.message : error.message.replace(/^plan\.json/, planFile));
+      throw new UsageError(
+        planFile === undefined ? error.message : error.message.replace(/^plan\.json/, () => planFile),
+      );
     throw error;
   }
 }

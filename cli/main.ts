@@ -6,9 +6,14 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { EXIT, UsageError } from "../runtime/errors.ts";
+import { printable } from "../runtime/printable.ts";
 import { toolVersion } from "../runtime/version.ts";
 
 let isOutputLost = false;
+
+function printError(text: string): void {
+  process.stderr.write(printable(text));
+}
 
 /**
  * A reader that has seen enough (`seedbed list | head`) closes the pipe: the command goes on quietly to the exit code
@@ -19,7 +24,7 @@ function watchOutput(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE" || error.code === "ERR_STREAM_DESTROYED" || isOutputLost) return;
     isOutputLost = true;
-    process.stderr.write(`seedbed: stdout cannot be written: ${error.code ?? error.message}. Its output is lost.\n`);
+    printError(`seedbed: stdout cannot be written: ${error.code ?? error.message}. Its output is lost.\n`);
   });
   // Progress that nobody can read changes no result.
   process.stderr.on("error", () => {});
@@ -59,7 +64,7 @@ function watchStrays(): void {
     else {
       const message = error instanceof Error ? error.message : String(error);
       const place = frames[0] === undefined ? "" : ` (${frames[0].trim()})`;
-      process.stderr.write(
+      printError(
         `seedbed: ${message}${place}: thrown outside of any run. A scenario file must not start anything at its top level.\n`,
       );
       process.exitCode = EXIT.usage;
@@ -72,24 +77,24 @@ function watchStrays(): void {
 /** Writes what went wrong to stderr and sets the exit code. */
 function tell(error: unknown): void {
   if (error instanceof UsageError) {
-    process.stderr.write(`seedbed: ${error.message}\n`);
+    printError(`seedbed: ${error.message}\n`);
     process.exitCode = EXIT.usage;
     return;
   }
   process.exitCode = EXIT.internal;
   if (error instanceof Error && error.name === "StoreError") {
-    process.stderr.write(`seedbed: ${error.message}\n`);
+    printError(`seedbed: ${error.message}\n`);
     return;
   }
   const { code, path: file } = (error ?? {}) as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT" || code === "EIO") {
     const where = file === undefined ? "" : ` (${file})`;
-    process.stderr.write(
+    printError(
       `seedbed: the results could not be written: ${code}${where}. What was written before is kept; free some space, then go on with --resume.\n`,
     );
     return;
   }
-  process.stderr.write(
+  printError(
     `seedbed: this is a bug in the tool.\n${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
   );
 }
@@ -103,6 +108,7 @@ try {
   // Scripts ask for it often, and it needs no parser.
   if (words.length === 1 && words[0] === "--version") process.stdout.write(`${toolVersion()}\n`);
   else {
+    if (!words.includes("--help")) (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");
     process.exitCode = await main(words);
   }

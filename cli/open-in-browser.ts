@@ -1,14 +1,17 @@
 /** Opens a file with the program that the user's desktop has for it. */
 import { spawn } from "node:child_process";
+import * as path from "node:path";
+import { printable } from "../runtime/printable.ts";
 
 const OPENERS: { readonly [platform: string]: readonly [string, ...string[]] } = {
   darwin: ["open"],
-  win32: ["cmd", "/c", "start", ""],
+  // Not `cmd /c start`, which would interpret "&" and "%" in the name of the file.
+  win32: ["explorer.exe"],
 };
 
 export function openInBrowser(file: string): void {
   const [command, ...words] = OPENERS[process.platform] ?? ["xdg-open"];
-  const opener = spawn(command, [...words, file], { detached: true, stdio: "ignore" });
-  opener.on("error", () => process.stderr.write(`${command} is missing: open ${file} yourself.\n`));
+  const opener = spawn(command, [...words, path.resolve(file)], { detached: true, stdio: "ignore" });
+  opener.on("error", () => process.stderr.write(printable(`${command} is missing: open ${file} yourself.\n`)));
   opener.unref();
 }

@@ -1,7 +1,10 @@
-/** The terminal of a command: where text goes, and whether it may be coloured or redrawn. */
+/** The terminal of a command. All text passes through `printable`, so no caller has to escape what it prints. */
 import * as path from "node:path";
 import type { Terminal } from "../report/reporters.ts";
 import { makeStyle } from "../report/style.ts";
+import { escapeCommands, printable } from "../runtime/printable.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { markedStyle, restoreMarked } from "./marked-style.ts";
 import { toolCommand } from "./tool-command.ts";
 
 export type Looks = {
@@ -17,25 +20,27 @@ export function makeTerminal(looks: Looks): Terminal {
   const strategy = looks.strategy === undefined ? "" : ` --strategy ${looks.strategy}`;
   const isCi = env["CI"] !== undefined && env["CI"] !== "" && env["CI"] !== "false";
   return {
-    out: (text) => void stdout.write(text),
-    err: (text) => void stderr.write(text),
+    out: (text) => void stdout.write(restoreMarked(printable(text))),
+    err: (text) => void stderr.write(restoreMarked(printable(text))),
+    status: (text) => void stderr.write(`\r\u001b[K${restoreMarked(printable(text))}`),
     // Failures go to stderr and results to stdout: colour only where both can show it, so that a pipe stays plain.
-    style: makeStyle(looks.color, stdout.isTTY === true && stderr.isTTY === true, env),
+    style: markedStyle(makeStyle(looks.color, stdout.isTTY === true && stderr.isTTY === true, env)),
     isLive: stderr.isTTY === true && !isCi && env["TERM"] !== "dumb",
     isQuiet: looks.quiet ?? false,
     isVerbose: looks.verbose ?? false,
     command: (words) => `${toolCommand()} ${words}`,
     replayCommand: (repro, scenario, seed) =>
-      `${toolCommand()} replay ${repro === null ? `${scenario} --seed ${shellWord(seed)}${strategy}` : shellWord(shortPath(repro))}`,
+      `${toolCommand()} replay ${repro === null ? `${shellPath(scenario)} ${shellFlag("--seed", seed)}${strategy}` : shellPath(shortPath(repro))}`,
   };
+}
+
+/** Prints an exported document. Unlike `Terminal.out` it keeps every value, passwords included. */
+export function printData(text: string): void {
+  process.stdout.write(escapeCommands(text));
 }
 
 /** Relative where that is shorter: the command is to be pasted in the same folder. */
 function shortPath(file: string): string {
   const relative = path.relative(process.cwd(), file);
   return relative.length < file.length ? relative : file;
-}
-
-export function shellWord(text: string): string {
-  return /^[\w./:@%+=,-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`;
 }

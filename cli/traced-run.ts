@@ -8,7 +8,8 @@ import type { ExplainableRun } from "./explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
 import { openRepro, recordedOptions } from "./open-repro.ts";
-import { makeTerminal, shellWord } from "./terminal.ts";
+import { shellPath } from "../runtime/shell.ts";
+import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
 
 export type TracedArguments = InputFlags & {
@@ -61,7 +62,7 @@ async function ofRepro(command: string, args: TracedArguments, { through, ...mor
     const { digest } = outcome.result;
     if (digest !== repro.digest) terminal.err(`This is digest ${digest}; recorded was ${repro.digest}.\n`);
     const as = { scenario: entry.ref, ...recorded };
-    const replay = `${toolCommand()} replay ${shellWord(target)}`;
+    const replay = `${toolCommand()} replay ${shellPath(target)}`;
     return { outcome, replay, run, scenario: entry.scenario, as, runnerEntry: opened.runnerEntry };
   } catch (error) {
     throw asUsageError(error, reproPlaces(target));

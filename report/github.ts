@@ -8,6 +8,7 @@
 import type { FailureReport } from "../campaign/aggregate.ts";
 import type { CampaignReport } from "../campaign/campaign-report.ts";
 import type { ScenarioPlace } from "../campaign/scenario-place.ts";
+import { printable } from "../runtime/printable.ts";
 import { failureKinds } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
 import { countsLine, notRunLines, unreachedLines } from "./summary.ts";
@@ -57,7 +58,7 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
   );
   const head = [
     `## Seedbed: ${report.determinism.differed > 0 ? "nondeterminism" : report.verdict}`,
-    countsLine(report),
+    plainMarkdown(countsLine(report)),
     ["| scenario | runs | failed | unknown | events |", "| --- | --: | --: | --: | --: |", ...rows.map(tableRow)].join(
       "\n",
     ),
@@ -123,7 +124,7 @@ function annotations(level: "error" | "warning", findings: readonly Finding[]): 
 
 function annotation(level: string, { title, lines, place }: Finding): string {
   const at = place === null ? "" : `file=${property(place.file)},line=${place.line},`;
-  return `::${level} ${at}title=${property(title)}::${data(cut(lines))}`;
+  return `::${level} ${at}title=${property(title)}::${data(cut(lines.map(printable)))}`;
 }
 
 /** The last line, which replays the failure, stays; lines before it go. */
@@ -140,7 +141,7 @@ function data(text: string): string {
 
 /** In a property a colon or a comma would end it. */
 function property(text: string): string {
-  return data(text).replace(/:/g, "%3A").replace(/,/g, "%2C");
+  return data(printable(text)).replace(/:/g, "%3A").replace(/,/g, "%2C");
 }
 
 function tableRow(cells: string): string {
@@ -149,12 +150,14 @@ function tableRow(cells: string): string {
 
 /** Text of the code under test is text, whatever it holds. */
 function plainMarkdown(text: string): string {
-  return text.replace(/\s+/g, " ").replace(/[\\`*_<>[\]#|&]/g, "\\$&");
+  return printable(text)
+    .replace(/\s+/g, " ")
+    .replace(/[\\`*_<>[\]#|&]/g, "\\$&");
 }
 
 /** The fence is longer than any in the text. */
 function fenced(lines: readonly string[]): string {
-  const text = lines.join("\n");
+  const text = printable(lines.join("\n"));
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
   const fence = "`".repeat(longest + 1);
   return `${fence}text\n${text}\n${fence}`;

@@ -42,7 +42,7 @@ test("the numbers of JUnit are those of its cases, with corpus, unknown and miss
   expect(xml).toContain('name="2 runs held" time="3.000"');
   expect(xml).toContain('name="1 run held"');
   expect(xml).toContain('name="5 runs not run"');
-  expect(xml).toContain("a &quot;&lt;&amp;&gt;&quot; \ufffd b");
+  expect(xml).toContain("a &quot;&lt;&amp;&gt;&quot; \\u0001 b");
 });
 
 test("each unknown run is an error under its seed", () => {

@@ -6,6 +6,7 @@
 import * as path from "node:path";
 import type { FailureReport, ScenarioReport } from "../campaign/aggregate.ts";
 import type { CampaignReport } from "../campaign/campaign-report.ts";
+import { printable } from "../runtime/printable.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
 
@@ -38,15 +39,15 @@ function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undef
     ...unknownRuns.map((found) => runCase(name, "error", found)),
   ];
   const plain = (title: string, inner: string, ms: number): string =>
-    `    <testcase classname="${escapeXml(name)}" name="${escapeXml(title)}" time="${seconds(ms)}"${inner === "" ? "/>" : `>${inner}</testcase>`}\n`;
+    `    <testcase classname="${escapeAttribute(name)}" name="${escapeAttribute(title)}" time="${seconds(ms)}"${inner === "" ? "/>" : `>${inner}</testcase>`}\n`;
   const troubleMs = [...scenario.failures, ...unknownRuns].reduce((sum, found) => sum + found.wallMs, 0);
   if (held > 0) cases.push(plain(`${held} ${held === 1 ? "run" : "runs"} held`, "", Math.max(0, wallMs - troubleMs)));
   if (notRun > 0) {
-    const message = escapeXml(`the campaign was stopped before: ${stopped ?? "error"}`);
+    const message = escapeAttribute(`the campaign was stopped before: ${stopped ?? "error"}`);
     cases.push(plain(`${notRun} ${notRun === 1 ? "run" : "runs"} not run`, `<skipped message="${message}"/>`, 0));
   }
   return (
-    `  <testsuite name="${escapeXml(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +
+    `  <testsuite name="${escapeAttribute(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +
     `    <properties><property name="runs" value="${runs}"/><property name="corpusRuns" value="${corpusRuns}"/></properties>\n` +
     `${cases.join("")}  </testsuite>\n`
   );
@@ -55,8 +56,8 @@ function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undef
 function runCase(scenario: string, tag: "failure" | "error", found: FailureReport): string {
   const corpus = found.isCorpus === true ? " of the corpus" : "";
   return (
-    `    <testcase classname="${escapeXml(scenario)}" name="${escapeXml(`seed ${found.seed}${corpus}`)}" time="${seconds(found.wallMs)}">\n` +
-    `      <${tag} message="${escapeXml(found.property)}">${escapeXml(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
+    `    <testcase classname="${escapeAttribute(scenario)}" name="${escapeAttribute(`seed ${found.seed}${corpus}`)}" time="${seconds(found.wallMs)}">\n` +
+    `      <${tag} message="${escapeAttribute(found.property)}">${escapeText(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
   );
 }
 
@@ -69,15 +70,17 @@ function seconds(ms: number): string {
   return (ms / 1000).toFixed(3);
 }
 
-/**
- * Characters that XML 1.0 does not allow at all are replaced; line breaks and tabs would become blanks in an attribute.
- */
-function escapeXml(text: string): string {
-  return text
-    .replace(/[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD]/g, "\uFFFD")
+/** CI servers show this text in logs and pages. The first replacement is for what XML 1.0 does not allow at all. */
+function escapeText(text: string): string {
+  return printable(text)
+    .replace(/[^\t\n\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu, "\uFFFD")
     .replace(/&/g, "&amp;")
     .replace(/</g, "&lt;")
     .replace(/>/g, "&gt;")
-    .replace(/"/g, "&quot;")
-    .replace(/\r/g, "&#13;");
+    .replace(/"/g, "&quot;");
+}
+
+/** A parser would turn a literal tab or line feed in an attribute into a space. */
+function escapeAttribute(text: string): string {
+  return escapeText(text).replace(/\t/g, "&#9;").replace(/\n/g, "&#10;");
 }

@@ -12,6 +12,8 @@ export type ReporterName = (typeof REPORTERS)[number];
 export type Terminal = {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
+  /** Replaces the current line of stderr; an empty text clears it. Only where `isLive`. */
+  readonly status: (text: string) => void;
   readonly style: ChalkInstance;
   /** stderr is a terminal that a status line may be redrawn on. */
   readonly isLive: boolean;
@@ -62,7 +64,7 @@ export function progressReporter(terminal: Terminal): Reporter {
   let failed = 0;
   let isDrawn = false;
   const clear = (): void => {
-    if (isDrawn) terminal.err("\r\u001b[K");
+    if (isDrawn) terminal.status("");
     isDrawn = false;
   };
   const draw = (done: number, total: number): void => {
@@ -74,7 +76,7 @@ export function progressReporter(terminal: Terminal): Reporter {
     const left = leftSeconds >= DAY_SECONDS ? "" : `, about ${Math.ceil(leftSeconds)} s left`;
     const runs = Number.isFinite(total) ? `${grouped(done)}/${counted(total, "run")}` : counted(done, "run");
     const text = `${runs}, ${failed} failed, ${compact(perSecond)} events/s${left}`;
-    if (terminal.isLive) terminal.err(`\r\u001b[K${text}`);
+    if (terminal.isLive) terminal.status(text);
     else terminal.err(`${text}\n`);
     isDrawn = terminal.isLive;
   };

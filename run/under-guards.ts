@@ -5,6 +5,7 @@
  *
  * They are synchronous and run outside of any event: a timer in one of them is an error that says so.
  */
+import { printable } from "../runtime/printable.ts";
 import { GuardError, runAs } from "../runtime/guards.ts";
 import type { Scenario } from "./scenario.ts";
 import { EPOCH_US } from "../sim/control.ts";
@@ -60,7 +61,7 @@ function globalsOf(who: string, seed: string, stream: string): HostGlobals {
     },
     // There is no run yet, or none any more, that the line could be part of: it goes to the terminal, where results are
     // not.
-    print: (_stream, text) => void runAs(null, () => process.stderr.write(text)),
+    print: (_stream, text) => void runAs(null, () => process.stderr.write(printable(text))),
     uncaught: (error) => {
       throw error;
     },

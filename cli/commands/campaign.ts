@@ -20,7 +20,8 @@ import { withQueue } from "../queue.ts";
 import { openStore, writeEmptyReport, writeReport } from "../campaign-store.ts";
 import { writeGithub } from "../github-report.ts";
 import { shrinkAfterwards, shrinkLimits } from "../shrink-failures.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 
 export async function campaignCommand(args: CampaignArguments): Promise<number> {
   return (await campaignWithShrinking(args)).exitCode;
@@ -61,7 +62,7 @@ export async function campaignWithShrinking(
       return { exitCode: EXIT.nothingMatched, shrunk: [] };
     }
     if (prepared.base !== null && !args.json && !args.quiet)
-      terminal.err(`base ${prepared.base}: --base ${prepared.base} repeats these seeds\n`);
+      terminal.err(`base ${prepared.base}: ${shellFlag("--base", prepared.base)} repeats these seeds\n`);
     let isLinked = args.out !== undefined || args.resume !== undefined;
     const link = (): void => {
       if (isLinked) return;
@@ -127,6 +128,6 @@ export async function campaignWithShrinking(
 
 async function writeHtml(folder: string, report: CampaignReport, { err, command }: Terminal): Promise<void> {
   const { writePages } = await import("../../report/html/stored-pages.ts");
-  const file = await writePages(folder, report, (repro) => command(`replay ${shellWord(repro)}`));
+  const file = await writePages(folder, report, (repro) => command(`replay ${shellPath(repro)}`));
   err(`report: ${path.relative(process.cwd(), file)}\n`);
 }

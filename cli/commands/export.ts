@@ -4,7 +4,7 @@ import { EXPORTS } from "../../report/exports/formats.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { hasSpecification } from "../../run/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
-import { makeTerminal } from "../terminal.ts";
+import { printData } from "../terminal.ts";
 import { type TracedArguments, tracedRun } from "../traced-run.ts";
 import { writeOut } from "../write-out.ts";
 
@@ -24,7 +24,7 @@ export async function exportCommand(args: ExportArguments): Promise<number> {
   if (!names.includes(format))
     throw new UsageError(`--format ${format}: there is no such format. ${suggestion(format, names, "Formats")}`);
   const text = format === ITF ? await itfOf(args) : EXPORTS[format]!((await tracedRun("export", args)).outcome);
-  if (out === undefined) makeTerminal(args).out(text);
+  if (out === undefined) printData(text);
   else writeOut(out, text);
   return 0;
 }

@@ -4,7 +4,8 @@ import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store.ts";
 import { COMPILER_SETTINGS, STARTER } from "../starter.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 
 export type InitArguments = { readonly folder: string; readonly color?: boolean | undefined };
 
@@ -36,7 +37,7 @@ export function initCommand(args: InitArguments): number {
       `${folder} cannot be written (${(error as NodeJS.ErrnoException).code}). Choose another folder.`,
     );
   }
-  const go = folder === process.cwd() ? "" : `cd ${shellWord(args.folder)} && `;
+  const go = folder === process.cwd() ? "" : `cd ${shellPath(args.folder)} && `;
   terminal.out(`\nNext: ${go}npx seedbed campaign register.scenario.ts --seeds 50\n`);
   return EXIT.held;
 }

@@ -13,7 +13,8 @@ import { isReproFile, millisecondsSince } from "../input.ts";
 import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 import { toolCommand } from "../tool-command.ts";
 
 export type ReplayArguments = Omit<SeedArguments, "scenario"> & {
@@ -85,8 +86,8 @@ function conclude(
     const warnings = [...notices, ...differences, ...digest, ...changed, ...warningsOf(result)];
     terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
   } else {
-    const at = args.scenario === undefined ? "" : ` --scenario ${shellWord(args.scenario)}`;
-    const replay = `${toolCommand()} replay ${shellWord(args.target)}${at}`;
+    const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;
+    const replay = `${toolCommand()} replay ${shellPath(args.target)}${at}`;
     printReplay(terminal, { outcome, recordedDigest: repro.digest, changed, notices, replay });
   }
   if (isSame || differences.length > 0) return exitOfVerdict(result.verdict);

@@ -13,7 +13,8 @@ import { workerCount } from "../arguments.ts";
 import { type ExplainableRun, explainRun, failingIn } from "../explain-run.ts";
 import { isReproFile } from "../input.ts";
 import { openInBrowser } from "../open-in-browser.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";
 import { writeOut } from "../write-out.ts";
 
@@ -73,7 +74,7 @@ async function campaignReport(args: ReportArguments): Promise<number> {
   if (stray) throw new UsageError(`report of the campaign in ${target} takes --open and --json alone.`);
   const report = readReport(target);
   const terminal = makeTerminal(args);
-  const file = await writePages(target, report, (repro) => terminal.command(`replay ${shellWord(repro)}`));
+  const file = await writePages(target, report, (repro) => terminal.command(`replay ${shellPath(repro)}`));
   terminal.out(args.json ? `${JSON.stringify({ verdict: report.verdict, file })}\n` : `${file}\n`);
   if (open) openInBrowser(file);
   return EXIT.held;

@@ -18,7 +18,8 @@ import { workerCount } from "../arguments.ts";
 import { isReproFile } from "../input.ts";
 import { type OpenedRepro, openRepro } from "../open-repro.ts";
 import { attemptsOf, budgetOf } from "../shrink-failures.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 import { toolCommand } from "../tool-command.ts";
 
 export type ShrinkArguments = {
@@ -59,7 +60,7 @@ export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
       const shrunk = await shrink(laboratory, as, found.failing, found.signatures, limits);
       const file = args.out ?? path.join(path.dirname(target), "shrunk.json");
       const document = write(file, opened, shrunk);
-      const replay = `${toolCommand()} replay ${shellWord(file)}`;
+      const replay = `${toolCommand()} replay ${shellPath(file)}`;
       if (args.json) terminal.out(`${JSON.stringify({ ...document, written: file }, null, 2)}\n`);
       else printShrunk(terminal, shrunk, replay);
     } else

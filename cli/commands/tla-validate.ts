@@ -11,7 +11,8 @@ import { specificationFolder } from "../../run/validation.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { commandFor, type InputArguments, inputOf, isReproFile, oneScenario, timed } from "../input.ts";
 import { openRepro } from "../open-repro.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 import { toolCommand } from "../tool-command.ts";
 
 export type TlaValidateArguments = InputArguments & { readonly target: string };
@@ -49,7 +50,7 @@ async function chosenRun(args: TlaValidateArguments): Promise<Chosen> {
       throw new UsageError("tla validate of a repro takes no --seed, --set or --plan: the file holds them.");
     const { repro, entry } = await openRepro(target, undefined, () => {});
     demandInput(entry.scenario, repro.input, reproPlaces(target));
-    return { entry, input: repro.input, replay: `${toolCommand()} tla validate ${shellWord(target)}` };
+    return { entry, input: repro.input, replay: `${toolCommand()} tla validate ${shellPath(target)}` };
   }
   if (args.seed === undefined)
     throw new UsageError(`tla validate ${target}: give the seed with --seed, or the path of a repro.json.`);

@@ -12,7 +12,8 @@ import { progressReporter, type Reporter, type Terminal } from "../../report/rep
 import { counted } from "../../report/style.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { pairs, wholeNumber } from "../arguments.ts";
-import { makeTerminal, shellWord } from "../terminal.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { makeTerminal } from "../terminal.ts";
 import { type Asked, clientText, scenarioText } from "../try/files.ts";
 import { foundLines, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
 import { lookAt } from "../try/look.ts";
@@ -49,7 +50,7 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)]);
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(shrunk, args, terminal);
-  const go = terminal.command(`campaign ${shellWord(scenario)} --seeds 200`);
+  const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   terminal.out(`\ngo on: edit ${scenario}, then\n  ${go}\n`);
   return exitCode;
 }
@@ -152,9 +153,9 @@ async function explainFirst(shrunk: readonly ShrunkFailure[], args: TryArguments
   terminal.err("explaining the first failure …\n");
   terminal.out("\n");
   await explainCommand({ target, workers: args.workers, json: false, color: args.color });
-  terminal.out(`see it: ${terminal.command(`show ${shellWord(target)}`)}\n`);
+  terminal.out(`see it: ${terminal.command(`show ${shellPath(target)}`)}\n`);
   for (const { file, signature } of others) {
-    const command = terminal.command(`explain ${shellWord(path.relative(process.cwd(), file))}`);
+    const command = terminal.command(`explain ${shellPath(path.relative(process.cwd(), file))}`);
     terminal.out(`\nanother one: ${signature}\n  ${command}\n`);
   }
 }

@@ -1,4 +1,5 @@
 /** The lines of the dashboard for a terminal of any size, without a terminal: the tree, and what is selected in it. */
+import { printable } from "../../runtime/printable.ts";
 import { compact, counted, grouped } from "../style.ts";
 import type { CampaignRow, Task } from "./board.ts";
 
@@ -91,6 +92,6 @@ function perRun(value: number): string {
 
 /** Signatures hold text of the code under test, which must not steer the terminal. */
 function fitted(raw: string, width: number): string {
-  const text = raw.replace(/\p{Cc}/gu, " ");
+  const text = printable(raw.replace(/\p{Cc}/gu, " "));
   return text.length > width ? `${text.slice(0, Math.max(0, width - 1))}…` : text;
 }

@@ -4,6 +4,7 @@
  * goes up by one at each record of its host.
  */
 import type { RunOutcome } from "../../run/result.ts";
+import { escapeControls } from "../../runtime/printable.ts";
 import { formatTraceData } from "../../sim/trace.ts";
 import { causesOf } from "../trace/causes.ts";
 
@@ -26,7 +27,11 @@ export function toShiviz({ trace }: RunOutcome): string {
     latest.set(host, clock);
     clocks[i] = clock;
     const data = formatTraceData(record).slice(0, DATA_MAX);
-    lines.push(`${(timeUs / 1000).toFixed(3)} ms ${action} ${data}`.trimEnd());
+    lines.push(
+      escapeControls(`${(timeUs / 1000).toFixed(3)} ms ${action} ${data}`)
+        .replaceAll("\n", "\\n")
+        .trimEnd(),
+    );
     lines.push(`${host} ${JSON.stringify(Object.fromEntries(clock))}`);
   });
   return `${lines.join("\n")}\n`;

@@ -21,11 +21,12 @@ export function progressLine(terminal: Terminal): ProgressLine {
       const text =
         `depth ${depth}: ${grouped(total)} states generated (${rate}/s), ${grouped(distinct)} distinct, ` +
         `${grouped(queued)} left on the queue`;
-      terminal.err(terminal.isLive ? `\r\u001b[K${text}` : `${text}\n`);
+      if (terminal.isLive) terminal.status(text);
+      else terminal.err(`${text}\n`);
       isDrawn = terminal.isLive;
     },
     clear: (): void => {
-      if (isDrawn) terminal.err("\r\u001b[K");
+      if (isDrawn) terminal.status("");
       isDrawn = false;
     },
   };
