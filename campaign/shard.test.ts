@@ -62,7 +62,13 @@ test("a seed stays in its shard when others are added", () => {
       if (!isCorpus) expect(many[i]!.indexOf({ scenario: of.scenario.name, seed: input.seed })).toBeGreaterThan(0);
 });
 
-test("shards are numbered from 0", () => {
+test("shards are numbered from 0 or from 1", () => {
   expect(parseShard("3/4")).toEqual({ index: 3, count: 4 });
-  for (const text of ["4/4", "1", "-1/4", "0/0", "1/2/3", "a/b", "1 / 2"]) expect(parseShard(text)).toBeNull();
+  for (const count of [1, 2, 4, 7]) {
+    const from = (start: number): unknown[] =>
+      Array.from({ length: count }, (_, i) => parseShard(`${start + i}/${count}`)?.index).sort();
+    expect(from(0)).toEqual([...Array(count).keys()]);
+    expect(from(1)).toEqual(from(0));
+  }
+  for (const text of ["5/4", "1", "-1/4", "0/0", "1/2/3", "a/b", "1 / 2"]) expect(parseShard(text)).toBeNull();
 });

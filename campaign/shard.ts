@@ -26,9 +26,13 @@ export function formatShard({ index, count }: Shard): string {
   return `${index}/${count}`;
 }
 
-/** Null for a text that names none. */
+/**
+ * Null for a text that names none. `N/N` is `0/N`, so that counting from 1 (as vitest and Playwright do) and counting
+ * from 0 (as Kubernetes does) both cover every run exactly once.
+ */
 export function parseShard(text: string): Shard | null {
   const match = /^(\d{1,6})\/(\d{1,6})$/.exec(text);
-  const shard = match === null ? null : { index: Number(match[1]), count: Number(match[2]) };
-  return shard !== null && shard.index < shard.count ? shard : null;
+  if (match === null) return null;
+  const [index, count] = [Number(match[1]), Number(match[2])];
+  return count > 0 && index <= count ? { index: index % count, count } : null;
 }

@@ -129,7 +129,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
 export function shardOf(text: string): Shard {
   const shard = parseShard(text);
   if (shard !== null) return shard;
-  throw new UsageError(`--shard: expected 0/N to N-1/N, such as 0/4 for the first of four, found ${quoted(text)}.`);
+  throw new UsageError(`--shard: expected 1/N to N/N, or 0/N to N-1/N, such as 1/4; found ${quoted(text)}.`);
 }
 
 /** The runs of a hundred scenarios can still be counted exactly. */

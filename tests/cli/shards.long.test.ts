@@ -33,6 +33,11 @@ test("four shards that are merged equal the campaign in one piece; incomplete or
   };
   expect(await refused(parts.slice(1))).toContain("shard 0/4 is missing");
   expect(await refused([...parts, parts[2]!])).toContain("are both shard 2/4");
+  // Counted from 1, the last shard takes the place of shard 0.
+  await seedbed([...corpus, "--shard", "4/4", "--out", "part-4"], { cwd });
+  expect((await seedbed(["merge", ...parts.slice(1), "part-4", "--out", "from-one"], { cwd })).code).toBe(1);
+  expect(linesIn(at("from-one"))).toEqual(linesIn(at("whole")));
+  expect(await refused([...parts, "part-4"])).toContain("part-0 and part-4 are both shard 0/4");
   expect(await refused(["one"])).toContain("holds a whole campaign");
   await seedbed([...corpus, "--set", "nodes=3", "--shard", "0/4", "--out", "other"], { cwd });
   expect(await refused(["other", ...parts.slice(1)])).toContain('"set"');
