@@ -7,6 +7,7 @@ import type { DashboardArguments } from "./commands/dashboard.ts";
 import type { WorkArguments } from "./commands/work.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
+import { queueFlag } from "./queue-flag.ts";
 import { addRuns } from "./run-flags.ts";
 import { addTla } from "./tla-flags.ts";
 import { common, FLAG, list, STRATEGY, text, VALIDATE } from "./flags.ts";
@@ -84,9 +85,9 @@ function addCampaign(parser: Argv, finish: (code: number) => void): void {
           .option("nemesis", text("nemesis", "only these kinds of faults: partition,kill"))
           .option("plan", text("plan", "a plan for every run"))
           .option("strategy", STRATEGY)
-          .option("queue", text("queue", "redis://host: hand the runs to machines that call work"))
+          .option("queue", queueFlag("redis://host: hand the runs to machines that call work"))
           .option("until", text("until", "go on until runs show little that is new: new<0.001"))
-          .option("shard", text("shard", "only this part of the runs: 0/4 to 3/4; merge puts them together"))
+          .option("shard", text("shard", "only this part of the runs: 1/4 to 4/4, or 0/4 to 3/4; merge combines them"))
           .option("reporter", text("reporter", "progress, dot, json, junit, github, html"))
           .option("dashboard", { ...FLAG, describe: "show the dashboard while the campaign runs" })
           .option("out", text("out", "the folder for the results"))
@@ -192,7 +193,7 @@ function addOthers(parser: Argv, finish: (code: number) => void): void {
     "execute runs for a campaign --queue, until it is over",
     (command) =>
       command
-        .option("queue", { ...text("queue", "redis://host"), demandOption: true })
+        .option("queue", queueFlag("redis://host"))
         .option("workers", { ...text("workers", "processes, or a share of the cores: 4, 50%"), alias: "j" })
         .option("quiet", { ...FLAG, alias: "q", describe: "print nothing" }),
     async (args) => finish(await (await import("./commands/work.ts")).workCommand(args as WorkArguments)),

@@ -9,55 +9,21 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Job as QueuedJob, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";
 import { UsageError } from "../../runtime/errors.ts";
-import type { FromRunner, Job } from "../protocol.ts";
-import type { Sources } from "../../runtime/sources.ts";
+import { type Address, errorText, parseAddress } from "./address.ts";
+import { type Announcement, invalidData, readAnnouncement, readCampaignId } from "./messages.ts";
+import { isLoading, isReply, probe } from "./probe.ts";
 
-/** Runs that a worker takes at once. */
-export type Chunk = { readonly jobs: readonly Job[] };
-
-/** A run as it comes back: without its history and trace, which the coordinator records itself. */
-export type RemoteResult =
-  | Omit<Extract<FromRunner, { type: "done" }>, "details">
-  | Extract<FromRunner, { type: "error" }>
-  /** Too large for Redis: the coordinator executes the run itself. */
-  | { readonly type: "oversize"; readonly id: number }
-  | {
-      readonly type: "killed";
-      readonly id: number;
-      readonly reason: "killed: time" | "killed: memory" | "killed: crash";
-    };
-
-/** `isDeadly`: workers have died of the chunk, and it was not begun once more. */
-export type ChunkResult = {
-  readonly results: readonly RemoteResult[];
-  readonly isDeadly: boolean;
-  /** What workers had found that died before the end of the chunk. */
-  readonly earlier: Digests;
-};
-
-/** By the id of the job. */
-export type Digests = { readonly [id: number]: string | null };
-
-/** What workers know of the campaign before they take anything. */
-export type Announcement = {
-  readonly id: string;
-  /** Every result is in the store: workers may go. */
-  readonly isDone: boolean;
-  readonly version: string;
-  /** Hashes of the tool and of the user's files, which a worker must have as they are. */
-  readonly sources: Sources;
-  readonly files: readonly string[];
-  /** A run that takes longer is killed. */
-  readonly runMsMax: number;
-};
-
-export type ChunkQueue = Queue<Chunk, ChunkResult>;
-export type ChunkJob = QueuedJob<Chunk, ChunkResult>;
-export type ChunkWorker = Worker<Chunk, ChunkResult>;
+/** Data and results are `unknown` until messages.ts has validated them. */
+export type ChunkQueue = Queue<unknown, unknown>;
+export type ChunkJob = QueuedJob<unknown, unknown>;
+export type ChunkWorker = Worker<unknown, unknown>;
 
 export type Connection = {
   readonly redis: Redis;
   readonly bullmq: typeof import("bullmq");
+  readonly address: Address;
+  /** For every queue and worker of BullMQ. Its version check needs INFO. */
+  readonly queueOptions: { readonly connection: Redis; readonly skipVersionCheck: boolean };
 };
 
 /** One campaign at a time has this Redis (another one: `redis://host/1`). */
@@ -76,53 +42,66 @@ const RETRY_MS = 250;
 /** How long Redis is waited for at the end: it may be gone. */
 export const FAREWELL_MS = 3_000;
 
-/** Throws UsageError where packages are missing, nobody answers, or Redis may forget work when its memory is full. */
+/** For `reconnectOnError` of ioredis: reconnect, and send the command again. */
+const RESEND = 2;
+
+/** Throws UsageError for an invalid address, missing packages, and a server that is unreachable or unsuitable. */
 export async function connect(url: string, notice: (message: string) => void): Promise<Connection> {
+  const address = parseAddress(url);
   const { bullmq, Redis } = await packages();
-  const shown = url.replace(/\/\/.*@/, "//");
-  if (!/^rediss?:\/\//.test(url) || !URL.canParse(url))
-    throw new UsageError(`--queue: expected redis://host:port, found ${JSON.stringify(shown)}.`);
-  const endMs = performance.now() + RESTART_MS;
-  for (let attempt = 0; ; attempt++) {
-    const failure = await probe(
-      new Redis(url, { lazyConnect: true, commandTimeout: PROBE_MS, retryStrategy: () => null }),
-      shown,
-    );
-    if (failure === null) break;
-    // What Redis itself has refused (a password, a database) it will refuse again.
-    if (failure.name === "ReplyError" || performance.now() >= endMs)
-      throw new UsageError(`--queue: ${shown} cannot be reached: ${failure.message}`);
-    if (attempt === 0) notice(`${shown} does not answer; trying again for ${RESTART_MS / 1_000} s`);
-    await delay(RETRY_MS);
-  }
-  const redis = new Redis(url, { maxRetriesPerRequest: null });
+  const once = { lazyConnect: true, enableReadyCheck: false, commandTimeout: PROBE_MS, retryStrategy: () => null };
+  const hasInfo = await waitForServer(() => new Redis(address.url, once), address, notice);
+  if (!hasInfo) notice(`${address.shown} denies INFO, so its maxmemory-policy is unknown; it must be noeviction`);
+  let isWaitingForData = false;
+  const redis = new Redis(address.url, {
+    maxRetriesPerRequest: null,
+    enableReadyCheck: hasInfo,
+    // Without the ready check, commands reach a server that is still loading its data.
+    reconnectOnError: (error) => {
+      isWaitingForData = isLoading(error);
+      return isWaitingForData ? RESEND : false;
+    },
+  });
   // It connects again by itself, for as long as that takes.
   redis.on("error", () => {});
-  redis.on("ready", () => redis.once("reconnecting", () => notice(`${shown} is gone; waiting for it to come back`)));
-  return { redis, bullmq };
+  const onGone = (): void => {
+    if (!isWaitingForData) notice(`${address.shown} is gone; waiting for it to come back`);
+    isWaitingForData = false;
+  };
+  redis.on("ready", () => redis.once("reconnecting", onGone));
+  return { redis, bullmq, address, queueOptions: { connection: redis, skipVersionCheck: !hasInfo } };
 }
 
-/** Null: it answers. Throws UsageError where it may forget work. */
-async function probe(redis: Redis, shown: string): Promise<Error | null> {
-  // `connect` itself only says that the connection is closed, and nothing of a database that does not exist.
-  let failure: Error | null = null;
-  redis.on("error", (error) => {
-    failure = error;
-  });
-  let memory: string;
-  try {
-    await redis.connect();
-    memory = await redis.info("memory");
-  } catch (error) {
-    return failure ?? (error as Error);
-  } finally {
-    redis.disconnect();
+/** Returns whether the server allows INFO. */
+async function waitForServer(
+  newClient: () => Redis,
+  address: Address,
+  notice: (message: string) => void,
+): Promise<boolean> {
+  const endMs = performance.now() + RESTART_MS;
+  for (let attempt = 0; ; attempt++) {
+    const result = await probe(newClient(), address, [KEY, LAST]);
+    if ("hasInfo" in result) return result.hasInfo;
+    if (performance.now() >= endMs)
+      throw new UsageError(`--queue: ${address.shown} cannot be reached: ${errorText(result.failure, address)}`);
+    if (attempt === 0) notice(`${address.shown} does not answer; trying again for ${RESTART_MS / 1_000} s`);
+    await delay(RETRY_MS);
   }
-  const policy = /maxmemory_policy:(\S+)/.exec(memory)?.[1] ?? "noeviction";
-  if (policy === "noeviction") return failure;
-  throw new UsageError(
-    `--queue: ${shown} drops keys when its memory is full (maxmemory-policy ${policy}), and runs would be lost. Set it to noeviction.`,
-  );
+}
+
+/** Turns an error reply of Redis into a UsageError that ends with `next`. Other errors stay as they are. */
+export function explainReply(error: unknown, { address }: Connection, next: string = ""): unknown {
+  return isReply(error) ? new UsageError(`--queue: Redis refuses: ${errorText(error, address)}${next}`) : error;
+}
+
+/** BullMQ parses the fields of a job without catching errors. */
+export function explainJobError(error: unknown): unknown {
+  return error instanceof SyntaxError ? invalidData("a job", "not JSON") : error;
+}
+
+/** A reply that a retry will not change: access is denied, or a key belongs to another application. */
+export function isPermanent(error: unknown): boolean {
+  return isReply(error) && /NOPERM|NOAUTH|WRONGPASS|WRONGTYPE|unknown command|executing the script/.test(error.message);
 }
 
 async function packages(): Promise<Pick<Connection, "bullmq"> & { readonly Redis: typeof Redis }> {
@@ -141,7 +120,7 @@ export function queueName(id: string): string {
 
 export async function announced(redis: Redis): Promise<Announcement | null> {
   const text = await redis.get(KEY);
-  return text === null ? null : (JSON.parse(text) as Announcement);
+  return text === null ? null : readAnnouncement(text, KEY);
 }
 
 export async function announce(redis: Redis, campaign: Announcement): Promise<void> {
@@ -155,8 +134,10 @@ const CLAIM = `
   redis.call("SET", KEYS[1], ARGV[1], "EX", ARGV[2])
   return 1`;
 
-/** Announces a campaign, unless another one is on. */
+/** Announces a campaign, unless another one is on. Throws UsageError, and writes nothing, where a key is not ours. */
 export async function claim(redis: Redis, campaign: Announcement): Promise<boolean> {
+  await announced(redis);
+  await lastCampaign(redis);
   return (await redis.eval(CLAIM, 1, KEY, JSON.stringify(campaign), ALIVE_SECONDS)) === 1;
 }
 
@@ -170,7 +151,14 @@ export function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promi
   });
 }
 
-/** Notes whose queue it is now, and returns whose it was. */
-export function takeOver(redis: Redis, id: string): Promise<string | null> {
-  return redis.getset(LAST, id);
+async function lastCampaign(redis: Redis): Promise<string | null> {
+  const text = await redis.get(LAST);
+  return text === null ? null : readCampaignId(text, LAST);
+}
+
+/** After `claim`: notes whose queue it is now, and returns whose it was. */
+export async function takeOver(redis: Redis, id: string): Promise<string | null> {
+  const last = await lastCampaign(redis);
+  await redis.set(LAST, id);
+  return last;
 }

@@ -12,21 +12,23 @@ import { UsageError } from "../../runtime/errors.ts";
 import { portable } from "../../runtime/sources.ts";
 import type { StopReason } from "../campaign-report.ts";
 import { Crew, type Elsewhere, type RemoteListener, type Task } from "../crew.ts";
-import type { Job } from "../protocol.ts";
+import type { Job, RunSummary } from "../protocol.ts";
 import {
   ALIVE_SECONDS,
   announce,
-  type Announcement,
-  type ChunkJob,
   type ChunkQueue,
-  type ChunkResult,
   claim,
   type Connection,
+  explainJobError,
+  explainReply,
   FAREWELL_MS,
+  isPermanent,
   queueName,
   takeOver,
   untilAborted,
 } from "./connection.ts";
+import { GuestBundles } from "./guest-bundles.ts";
+import { type Announcement, type ChunkResult, readChunkResult } from "./messages.ts";
 
 /** Some seconds of work: little is lost with a worker. */
 const CHUNK_RUNS = 16;
@@ -43,8 +45,8 @@ export type CoordinatorOptions = {
   readonly notice: (message: string) => void;
 };
 
-/** A run to be executed here, with the digest that a worker has found, if that is known. */
-type Open = Task & { readonly digest?: string | null };
+/** A run to be executed here, with what a worker has found, if that is known. */
+type Open = Task & { readonly remote?: RunSummary };
 
 export class Coordinator implements Elsewhere {
   readonly #connection: Connection;
@@ -56,6 +58,9 @@ export class Coordinator implements Elsewhere {
   readonly #waiting: Map<string, readonly Task[]> = new Map();
   readonly #stop: AbortController = new AbortController();
   readonly #open: Open[] = [];
+  readonly #bundles: GuestBundles = new GuestBundles();
+  /** Why Redis refuses the heartbeat. Workers cannot find a campaign without it. */
+  #refusal: unknown = null;
   #completing: Promise<void> = Promise.resolve();
   #isClosed = false;
   #next = 0;
@@ -67,26 +72,33 @@ export class Coordinator implements Elsewhere {
     this.#campaign = campaign;
     this.#options = options;
     this.#crew = new Crew({ mayStop: true, runMsMax: campaign.runMsMax });
-    this.#queue = new connection.bullmq.Queue(queueName(campaign.id), { connection: connection.redis }) as ChunkQueue;
+    this.#queue = new connection.bullmq.Queue(queueName(campaign.id), connection.queueOptions);
     // It connects again by itself.
     this.#queue.on("error", () => {});
-    this.#heartbeat = setInterval(() => void announce(connection.redis, campaign).catch(() => {}), HEARTBEAT_MS);
+    const onError = (error: unknown): void => {
+      if (isPermanent(error)) this.#refusal = error;
+    };
+    this.#heartbeat = setInterval(() => void announce(connection.redis, campaign).catch(onError), HEARTBEAT_MS);
   }
 
   /**
    * Takes over from a coordinator that was killed: what it had handed out is dropped, and done again. Throws
-   * UsageError while another campaign has the queue.
+   * UsageError while another campaign has the queue, and where Redis refuses a command.
    */
   static async start(
     connection: Connection,
-    campaign: Omit<Announcement, "id" | "isDone">,
+    campaign: Omit<Announcement, "id" | "isDone" | "node">,
     options: CoordinatorOptions,
   ): Promise<Coordinator> {
-    const { redis, bullmq } = connection;
-    const named = { ...campaign, id: randomBytes(6).toString("hex"), isDone: false };
-    await waitForOthers(redis, named);
-    const last = await takeOver(redis, named.id);
-    if (last !== null) await new bullmq.Queue(queueName(last), { connection: redis }).obliterate({ force: true });
+    const { redis, bullmq, queueOptions } = connection;
+    const named = { ...campaign, id: randomBytes(6).toString("hex"), isDone: false, node: process.versions.node };
+    try {
+      await waitForOthers(redis, named);
+      const last = await takeOver(redis, named.id);
+      if (last !== null) await new bullmq.Queue(queueName(last), queueOptions).obliterate({ force: true });
+    } catch (error) {
+      throw explainReply(error, connection);
+    }
     return new Coordinator(connection, named, options);
   }
 
@@ -102,6 +114,8 @@ export class Coordinator implements Elsewhere {
       // A failure that a worker has reported must not be lost to a time limit.
       await this.#completing;
       await this.#complete(listener);
+    } catch (error) {
+      throw explainReply(error, this.#connection, "\nResults so far are kept for --resume.");
     } finally {
       clearTimeout(silence);
     }
@@ -120,6 +134,7 @@ export class Coordinator implements Elsewhere {
       }
       if (this.#waiting.size === 0 || this.#isStopped) return;
       await delay(LOOK_MS);
+      if (this.#refusal !== null) throw this.#refusal;
       for (const [id, chunk] of this.#waiting) {
         if (this.#isStopped) return;
         const answer = await this.#answerTo(id, chunk);
@@ -133,7 +148,10 @@ export class Coordinator implements Elsewhere {
 
   async #complete(listener: RemoteListener): Promise<void> {
     await this.#crew.run(this.#options.workers, this.#open.splice(0), (task, result) => {
-      if (result.type === "done") compare(task, task.digest, result.summary.digest, listener);
+      if (result.type === "done") {
+        this.#bundles.confirm(result.summary, task.remote);
+        compare(task, task.remote?.digest, result.summary.digest, listener);
+      }
       listener.onResult(task, result);
     });
   }
@@ -172,9 +190,11 @@ export class Coordinator implements Elsewhere {
 
   /** Null while nobody has answered; a chunk that is lost is handed out again. */
   async #answerTo(id: string, chunk: readonly Task[]): Promise<ChunkResult | null> {
-    const job = (await this.#queue.getJob(id)) as ChunkJob | undefined;
+    const job = await this.#queue.getJob(id).catch((error: unknown) => Promise.reject(explainJobError(error)));
     if (job !== undefined && job.finishedOn === undefined) return null;
-    const answer = job?.returnvalue ?? null;
+    const value = job?.returnvalue ?? null;
+    const jobs = chunk.map((task) => task.job);
+    const answer = value === null ? null : readChunkResult(value, jobs);
     await job?.remove();
     if (answer === null) await this.#add(id, chunk);
     else this.#waiting.delete(id);
@@ -195,8 +215,9 @@ export class Coordinator implements Elsewhere {
       else if (found === undefined) unanswered.push(task);
       else if (found.type === "oversize") this.#open.push(task);
       else if (found.type !== "done") listener.onResult(task, found);
-      else if (found.summary.verdict === "held") listener.onResult(task, { ...found, details: null });
-      else this.#open.push({ ...task, digest: found.summary.digest });
+      else if (found.summary.verdict === "held" && this.#bundles.areConfirmed(found.summary))
+        listener.onResult(task, { ...found, details: null });
+      else this.#open.push({ ...task, remote: found.summary });
     }
     // One of them kills its worker, or was not reached: alone each shows what it is.
     for (const task of unanswered) await this.#hand([task]);

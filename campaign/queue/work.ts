@@ -1,26 +1,36 @@
 /** A worker: takes runs from the queue of a campaign and executes them in processes of its own, until all are done. */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { changedSources } from "../../runtime/sources.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { changedSources, type Sources } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import { Pool, type PoolOptions, type PoolResult } from "../pool.ts";
 import type { Job } from "../protocol.ts";
 import { sourcesOf } from "../resume.ts";
 import { RESIDENT_MB_MAX } from "../crew.ts";
+import { errorText } from "./address.ts";
 import {
-  type Announcement,
   announced,
   type ChunkJob,
-  type ChunkResult,
   type ChunkWorker,
   type Connection,
-  type Digests,
+  explainJobError,
+  explainReply,
   FAREWELL_MS,
+  isPermanent,
   queueName,
-  type RemoteResult,
   untilAborted,
 } from "./connection.ts";
+import {
+  type Announcement,
+  type ChunkResult,
+  isSendable,
+  type RemoteResult,
+  readChunk,
+  readDigests,
+} from "./messages.ts";
+import { isReply } from "./probe.ts";
 
 export type WorkOptions = {
   /** Processes. */
@@ -34,15 +44,17 @@ const LOOK_MS = 500;
 const LOCK_MS = 10_000;
 /** A chunk that was begun so often has killed its workers. */
 const DEATHS_MAX = 3;
-/** Of the result of one run, as JSON. */
-const RESULT_BYTES_MAX = 65_536;
 
 /**
- * Settles when a campaign is over, or the signal fires. Throws UsageError where this machine has other sources than the
- * campaign: its results would not be those of the coordinator.
+ * Settles when a campaign is over, or the signal fires. Throws UsageError where this machine's results would not be
+ * those of the coordinator, where Redis denies access, and for invalid data in Redis.
  */
-export function work(connection: Connection, options: WorkOptions): Promise<void> {
-  return untilAborted(followCampaigns(connection, options), options.signal);
+export async function work(connection: Connection, options: WorkOptions): Promise<void> {
+  try {
+    await untilAborted(followCampaigns(connection, options), options.signal);
+  } catch (error) {
+    throw explainReply(error, connection);
+  }
 }
 
 async function followCampaigns(connection: Connection, options: WorkOptions): Promise<void> {
@@ -66,41 +78,69 @@ async function followCampaigns(connection: Connection, options: WorkOptions): Pr
 function demandSame({ version, sources, files }: Announcement): void {
   if (version !== toolVersion())
     throw new UsageError(`The campaign is one of seedbed ${version}, and this is ${toolVersion()}.`);
-  const own = sourcesOf(files.map((file) => path.resolve(file)));
-  const changed = changedSources(sources, own);
+  const changed = changedSources(sources, ownSources(files));
   if (changed.length > 0)
     throw new UsageError(
-      `This machine has other sources than the campaign: ${changed.slice(0, 10).map(shownPath).join(", ")}. Its results would not mix.`,
+      `This machine has other sources than the campaign: ${changed.slice(0, 10).map(quoted).join(", ")}. Its results would not mix.`,
     );
 }
 
+function ownSources(files: readonly string[]): Sources {
+  const missing = files.find((file) => !fs.existsSync(file) || !fs.statSync(file).isFile());
+  if (missing === undefined) return sourcesOf(files.map((file) => path.resolve(file)));
+  throw new UsageError(
+    `The campaign needs the file ${quoted(missing)}, which is not here. Start the worker in a copy of the coordinator's working folder.`,
+  );
+}
+
 /** Until the campaign is over, or another one has taken its place. */
-async function workFor(
-  { id, runMsMax }: Announcement,
-  { redis, bullmq }: Connection,
-  options: WorkOptions,
-): Promise<void> {
-  const chunks = new Chunks({ workers: options.workers, runMsMax });
-  const worker = new bullmq.Worker(queueName(id), (job: ChunkJob) => chunks.execute(job), {
-    connection: redis,
+async function workFor(campaign: Announcement, connection: Connection, options: WorkOptions): Promise<void> {
+  const chunks = new Chunks(campaign, options.workers);
+  const end = new AbortController();
+  const execute = async (job: ChunkJob): Promise<unknown> => {
+    try {
+      return await chunks.execute(job);
+    } catch (error) {
+      // The coordinator hands a failed chunk out again. This worker must not take another one.
+      await worker.pause(true);
+      throw error;
+    }
+  };
+  const worker: ChunkWorker = new connection.bullmq.Worker(queueName(campaign.id), execute, {
+    ...connection.queueOptions,
     lockDuration: LOCK_MS,
     stalledInterval: LOCK_MS / 2,
     // Who died of it is counted by DEATHS_MAX.
     maxStalledCount: Number.MAX_SAFE_INTEGER,
     drainDelay: 1,
-  }) as ChunkWorker;
-  worker.on("error", () => {});
+  });
+  const failure = firstFailure(worker, connection, options.notice);
   try {
-    await untilAborted(waitForEnd(id, redis), options.signal);
+    await untilAborted(Promise.race([failure, waitForEnd(campaign.id, connection.redis, end.signal)]), options.signal);
   } finally {
+    end.abort();
     chunks.close();
     await untilAborted(worker.close(true), AbortSignal.timeout(FAREWELL_MS));
   }
 }
 
-async function waitForEnd(id: string, redis: Connection["redis"]): Promise<void> {
+/** Rejects when a chunk has failed, or with an error that a retry will not change. BullMQ retries after the others. */
+function firstFailure(worker: ChunkWorker, { address }: Connection, notice: WorkOptions["notice"]): Promise<never> {
+  let lastText = "";
+  return new Promise((_resolve, reject) => {
+    worker.on("failed", (_job, error) => reject(error));
+    worker.on("error", (error) => {
+      if (isPermanent(error) || error instanceof SyntaxError) return reject(explainJobError(error));
+      const text = isReply(error) ? errorText(error, address) : lastText;
+      if (text !== lastText) notice(`Redis refuses: ${text}; trying again`);
+      lastText = text;
+    });
+  });
+}
+
+async function waitForEnd(id: string, redis: Connection["redis"], signal: AbortSignal): Promise<void> {
   for (;;) {
-    await delay(LOOK_MS);
+    await delay(LOOK_MS, undefined, { signal });
     const now = await announced(redis);
     // Without an announcement Redis came back empty, or the coordinator was killed: it will say it again, or another one.
     if (now !== null && (now.isDone || now.id !== id)) return;
@@ -108,28 +148,43 @@ async function waitForEnd(id: string, redis: Connection["redis"]): Promise<void>
 }
 
 class Chunks {
+  readonly #campaign: Announcement;
   readonly #pool: Pool;
-  #onResult: (result: RemoteResult) => void = () => {};
+  #onResult: PoolOptions["onResult"] = () => {};
 
-  constructor(limits: Pick<PoolOptions, "workers" | "runMsMax">) {
-    const onResult = (job: Job, result: PoolResult): void => this.#onResult(withoutDetails(job, result));
-    this.#pool = new Pool({ ...limits, residentMbMax: RESIDENT_MB_MAX, onResult });
+  constructor(campaign: Announcement, workers: number) {
+    this.#campaign = campaign;
+    const onResult = (job: Job, result: PoolResult): void => this.#onResult(job, result);
+    this.#pool = new Pool({ workers, runMsMax: campaign.runMsMax, residentMbMax: RESIDENT_MB_MAX, onResult });
   }
 
-  /** Digests are left with the chunk as they come: if this worker dies, the next one's are compared with them. */
+  /**
+   * Digests are left with the chunk as they come: if this worker dies, the next one's are compared with them. Throws
+   * UsageError for an invalid chunk, and for one with guests where the coordinator has another version of Node.
+   */
   async execute(chunk: ChunkJob): Promise<ChunkResult> {
-    const earlier = typeof chunk.progress === "object" ? (chunk.progress as Digests) : {};
+    const { files, node } = this.#campaign;
+    const { jobs } = readChunk(chunk.data, files);
+    const earlier = readDigests(chunk.progress);
     const results: RemoteResult[] = [];
     if (chunk.attemptsStarted > DEATHS_MAX) return { results, isDeadly: true, earlier };
     let digests = earlier;
-    this.#onResult = (result) => {
+    let refusal: UsageError | null = null;
+    this.#onResult = (job, found) => {
+      // Only a run shows whether a scenario has guests: any program may boot one.
+      if (node !== process.versions.node && hasGuests(found)) {
+        refusal = otherNode(job, node);
+        return this.close();
+      }
+      const result = withoutDetails(job, found);
       results.push(result);
       if (result.type !== "done") return;
       digests = { [result.id]: result.summary.digest, ...digests };
       // A chunk that Redis has lost is handed out again anyway.
       chunk.updateProgress(digests).catch(() => {});
     };
-    await this.#pool.run(chunk.data.jobs.map(localJob));
+    await this.#pool.run(jobs.map(localJob));
+    if (refusal !== null) throw refusal;
     return { results, isDeadly: false, earlier };
   }
 
@@ -138,13 +193,22 @@ class Chunks {
   }
 }
 
+function hasGuests(result: PoolResult): boolean {
+  return result.type === "done" && result.summary.programs !== undefined;
+}
+
+function otherNode({ scenario }: Job, node: string): UsageError {
+  return new UsageError(
+    `The scenario ${quoted(scenario.name)} has guests, whose digests depend on the exact version of Node. The campaign runs on Node ${node}, and this worker on ${process.versions.node}. Start the worker with Node ${node}.`,
+  );
+}
+
 function localJob(job: Job): Job {
   const { file } = job.scenario;
   return file === null ? job : { ...job, scenario: { ...job.scenario, file: path.resolve(file) } };
 }
 
 function withoutDetails({ id }: Job, result: PoolResult): RemoteResult {
-  if (result.type !== "done") return { ...result, id };
-  const { details: _details, ...rest } = result;
-  return Buffer.byteLength(JSON.stringify(rest)) > RESULT_BYTES_MAX ? { type: "oversize", id } : rest;
+  const { details: _details, ...rest } = { details: null, ...result, id };
+  return isSendable(rest) ? rest : { type: "oversize", id };
 }

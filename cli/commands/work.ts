@@ -1,10 +1,11 @@
 /** `seedbed work`: executes runs for a campaign on another machine. */
 import { EXIT } from "../../runtime/errors.ts";
 import { workerCount } from "../arguments.ts";
+import { queueFromEnvironment } from "../queue-flag.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type WorkArguments = {
-  readonly queue: string;
+  readonly queue?: string | undefined;
   readonly workers?: string | undefined;
   readonly quiet: boolean;
   readonly color?: boolean | undefined;
@@ -18,7 +19,7 @@ export async function workCommand(args: WorkArguments): Promise<number> {
   const notice = (message: string): void => {
     if (!args.quiet) terminal.err(`${message}\n`);
   };
-  const connection = await connect(args.queue, notice);
+  const connection = await connect(args.queue ?? queueFromEnvironment(), notice);
   const interrupt = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
   try {

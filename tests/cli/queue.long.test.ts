@@ -1,46 +1,16 @@
 /** Needs redis-server (Debian's package of that name). */
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import * as net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { freePort } from "../ports.ts";
+import { redisAt, start } from "./redis-server.ts";
 import { main, seedbed, temporaryFolder } from "./seedbed.ts";
 import { failuresIn, linesIn, reportIn } from "./stored.ts";
 
 const folder = temporaryFolder();
-const running: Set<ChildProcess> = new Set();
-afterAll(() => {
-  for (const child of running) child.kill("SIGKILL");
-});
-
-function start(command: string, words: readonly string[], cwd: string = folder): ChildProcess {
-  const child = spawn(command, words, { cwd, stdio: ["ignore", "ignore", "pipe"] });
-  running.add(child.setMaxListeners(2 * KILLS));
-  child.on("close", () => running.delete(child));
-  return child;
-}
-
-/** Keeps its data in a log that is synced once a second. */
-async function redisAt(port: number, data: string): Promise<ChildProcess> {
-  const child = start(
-    "redis-server",
-    ["--port", `${port}`, "--bind", "127.0.0.1", "--appendonly", "yes", "--save", "", "--loglevel", "warning"],
-    data,
-  );
-  for (let i = 0; i < 100; i++) {
-    const socket = net.connect(port, "127.0.0.1");
-    const isUp = await new Promise((resolve) =>
-      socket.once("connect", () => resolve(true)).once("error", () => resolve(false)),
-    );
-    socket.destroy();
-    if (isUp === true) return child;
-    await delay(100);
-  }
-  throw new Error("redis-server does not answer: apt-get install redis-server");
-}
 
 const SEEDS = 240;
 const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "queue", "--seeds", `${SEEDS}`, "--no-shrink", "--quiet"];

@@ -1,0 +1,209 @@
+/** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
+import { z } from "zod";
+import { formatPath } from "../../nemesis/issue.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import type { Sources } from "../../runtime/sources.ts";
+import type { FromRunner, Job } from "../protocol.ts";
+
+/** What workers know of the campaign before they take anything. */
+export type Announcement = {
+  readonly id: string;
+  /** Every result is in the store: workers may exit. */
+  readonly isDone: boolean;
+  readonly version: string;
+  /** The coordinator's version of Node. Runs with guests need exactly this one. */
+  readonly node: string;
+  /** Hashes of the tool and of the user's files, which a worker must have as they are. */
+  readonly sources: Sources;
+  /** The only scenario files that a job may name. */
+  readonly files: readonly string[];
+  /** A run that takes longer is killed. */
+  readonly runMsMax: number;
+};
+
+/** Runs that a worker takes at once. */
+export type Chunk = { readonly jobs: readonly Job[] };
+
+/** A run as it comes back: without its history and trace, which the coordinator records itself. */
+export type RemoteResult =
+  | Omit<Extract<FromRunner, { type: "done" }>, "details">
+  | Extract<FromRunner, { type: "error" }>
+  /** The result cannot pass through Redis (see `isSendable`): the coordinator executes the run itself. */
+  | { readonly type: "oversize"; readonly id: number }
+  | {
+      readonly type: "killed";
+      readonly id: number;
+      readonly reason: "killed: time" | "killed: memory" | "killed: crash";
+    };
+
+/** `isDeadly`: workers have died of the chunk, and it was not started again. */
+export type ChunkResult = {
+  readonly results: readonly RemoteResult[];
+  readonly isDeadly: boolean;
+  /** Digests from workers that died before the end of the chunk. */
+  readonly earlier: Digests;
+};
+
+/** By the id of the job. */
+export type Digests = { readonly [id: number]: string | null };
+
+/** Of the result of one run, as JSON. */
+const RESULT_BYTES_MAX = 65_536;
+
+const count = z.number().nonnegative();
+const index = z.int().nonnegative();
+const counts = z.record(z.string(), z.number());
+const hashes = z.record(z.string(), z.string());
+const flag = z.boolean().optional();
+const verdict = z.enum(["valid", "invalid", "unknown"]);
+const version = z.string().regex(/^[\w.+-]{1,80}$/);
+const campaignId = z.string().regex(/^[0-9a-f]{12}$/);
+const digest = z
+  .string()
+  .regex(/^[0-9a-f]{1,128}$/)
+  .nullable();
+const digests = z.record(z.string().regex(/^\d+$/), digest);
+
+const announcement = z.looseObject({
+  id: campaignId,
+  isDone: z.boolean(),
+  version,
+  node: version,
+  sources: hashes,
+  files: z.array(z.string()),
+  runMsMax: count,
+} satisfies Record<keyof Announcement, z.ZodType>);
+
+/** Strict, because a runner passes every field on to `execute` as an option. The run itself validates the plan. */
+const job = z.strictObject({
+  id: index,
+  scenario: z.strictObject({ name: z.string(), file: z.string().nullable() }),
+  input: z.looseObject({
+    seed: z.string(),
+    settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
+    strategy: z.string().optional(),
+    workload: z.array(z.looseObject({ process: count, afterUs: count, f: z.string() })).optional(),
+    choices: z.array(z.looseObject({ at: z.string(), bits: index })).optional(),
+    reseeds: z.array(z.looseObject({ atEvent: index, seed: z.string() })).optional(),
+  }),
+  hasMonitors: z.boolean(),
+  hasStates: flag,
+  isDeepChecking: z.boolean(),
+  isDisturbed: flag,
+  isTracing: z.boolean(),
+  goesOnAfterMonitors: flag,
+  isValidating: flag,
+  isSpecificationAlone: flag,
+  eventsMax: count.optional(),
+  soleProperty: z.string().optional(),
+  soughtProperty: z.string().optional(),
+  untilUs: count.optional(),
+} satisfies Record<keyof Job, z.ZodType>);
+
+const chunk = z.strictObject({ jobs: z.array(job).min(1) });
+
+/** Every field that the coordinator reads or copies into results.jsonl. */
+const summary = z
+  .looseObject({
+    scenario: z.string(),
+    seed: z.string(),
+    verdict: z.enum(["held", "failed", "unknown"]),
+    digest,
+    events: count,
+    virtualUs: count,
+    properties: z.array(z.looseObject({ name: z.string(), verdict, reason: z.string(), monitor: z.boolean() })),
+    operations: z.strictObject({ ok: count, fail: count, info: count }),
+    faults: z.record(z.string(), z.looseObject({ injected: count, effective: count })),
+    planned: count,
+    unstruck: z.array(z.looseObject({ code: z.string() })),
+    marks: counts,
+    sometimes: z.record(z.string(), z.boolean()),
+    distances: counts.optional(),
+    states: z.array(z.tuple([count, count, count])).optional(),
+    counts,
+    specification: z.looseObject({ module: z.string(), verdict, steps: count, matched: counts }).optional(),
+    programs: hashes.optional(),
+  })
+  .refine((run) => run.verdict !== "held" || run.properties.every((property) => property.verdict !== "invalid"));
+
+const result = z.discriminatedUnion("type", [
+  z.looseObject({ type: z.literal("done"), id: index, summary, wallMs: count, cpuMs: count }),
+  z.looseObject({ type: z.literal("error"), id: index, name: z.string(), message: z.string(), stack: z.string() }),
+  z.looseObject({ type: z.literal("oversize"), id: index }),
+  z.looseObject({
+    type: z.literal("killed"),
+    id: index,
+    reason: z.enum(["killed: time", "killed: memory", "killed: crash"]),
+  }),
+]);
+
+const chunkResult = z.looseObject({ results: z.array(result), isDeadly: z.boolean(), earlier: digests });
+
+/** The value itself is never shown: it may belong to another application. */
+export function invalidData(what: string, reason: string): UsageError {
+  return new UsageError(
+    `--queue: ${what} was not written by this version of Seedbed (${reason}). Use a database that nothing else writes to: redis://host/1`,
+  );
+}
+
+/** Returns the value as it came, so that its keys keep their order. */
+function validated<T>(schema: z.ZodType, value: unknown, what: string): T {
+  const path = schema.safeParse(value).error?.issues[0]?.path;
+  if (path === undefined) return value as T;
+  throw invalidData(what, path.length === 0 ? "unexpected value" : `invalid field ${quoted(formatPath(path))}`);
+}
+
+/** Like the other readers, throws UsageError for invalid data. */
+export function readAnnouncement(text: string, key: string): Announcement {
+  const what = `the value of the key ${key}`;
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    throw invalidData(what, "not JSON");
+  }
+  return validated(announcement, value, what);
+}
+
+export function readCampaignId(text: string, key: string): string {
+  return validated(campaignId, text, `the value of the key ${key}`);
+}
+
+/** `files`: the scenario files that the campaign announced, and whose hashes the worker has compared. */
+export function readChunk(value: unknown, files: readonly string[]): Chunk {
+  const valid = validated<Chunk>(chunk, value, "a job");
+  for (const { file } of valid.jobs.map(({ scenario }) => scenario)) {
+    if (file === null || files.includes(file)) continue;
+    throw new UsageError(
+      `--queue: a job names the file ${quoted(file)}, which the campaign did not announce. It was not loaded. Check who can write to this Redis.`,
+    );
+  }
+  return valid;
+}
+
+/** BullMQ starts the progress of a job at 0. */
+export function readDigests(progress: unknown): Digests {
+  return progress === 0 ? {} : validated(digests, progress, "the progress of a job");
+}
+
+/** `jobs`: what the chunk asked for. Each result must be the only one for one of them. */
+export function readChunkResult(value: unknown, jobs: readonly Job[]): ChunkResult {
+  const what = "the result of a job";
+  const valid = validated<ChunkResult>(chunkResult, value, what);
+  const open = new Map(jobs.map((each) => [each.id, each]));
+  for (const each of valid.results) {
+    const asked = open.get(each.id);
+    if (asked === undefined || !isResultOf(each, asked)) throw invalidData(what, "it belongs to another run");
+    open.delete(each.id);
+  }
+  return valid;
+}
+
+function isResultOf(found: RemoteResult, { scenario, input }: Job): boolean {
+  return found.type !== "done" || (found.summary.scenario === scenario.name && found.summary.seed === input.seed);
+}
+
+/** False for a result that is too large, or that the coordinator would reject (a scenario may count NaN). */
+export function isSendable(value: RemoteResult): boolean {
+  return Buffer.byteLength(JSON.stringify(value)) <= RESULT_BYTES_MAX && result.safeParse(value).success;
+}
