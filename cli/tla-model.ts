@@ -3,6 +3,7 @@ import { type EngineRun, runEngine } from "../tla-runner/engine.ts";
 import type { ModelArguments, ModelFiles } from "../tla-runner/model-files.ts";
 import type { CheckMode, SimulateMode } from "../tla-runner/protocol.ts";
 import { progressLine } from "../report/tla/progress.ts";
+import { MIB } from "../runtime/text-file.ts";
 import { duration, wholeNumber } from "./arguments.ts";
 import { makeTerminal } from "./terminal.ts";
 
@@ -18,7 +19,6 @@ export type TlaModelArguments = ModelArguments & {
   readonly maxMemory?: string | undefined;
 };
 
-const MIB = 1 << 20;
 const MEMORY_MIB_DEFAULT = 3072;
 
 export function runModel(
@@ -27,13 +27,22 @@ export function runModel(
   args: TlaModelArguments,
 ): Promise<EngineRun> {
   const terminal = makeTerminal({ ...args, quiet: args.quiet || args.json });
-  const { spec, folders, config, configFile } = files;
-  const timeLimitMs = args.timeLimit === undefined ? undefined : duration("--time-limit", args.timeLimit);
+  const { spec, specFile, folders, config, configFile } = files;
+  const timeLimitMs = timeLimitMsOf(args);
   // Results alone go to stdout with --json; else what a specification prints is a result too.
   const onPrint = (text: string): void => (args.json ? terminal.err : terminal.out)(`${text}\n`);
   return runEngine(
-    { spec, folders, config, configName: configFile, mode, timeLimitMs },
-    { progress: progressLine(terminal), onPrint, memoryBytesMax: memoryBytesMax(args) },
+    {
+      spec,
+      specFile,
+      folders,
+      config,
+      configName: configFile,
+      mode,
+      timeLimitMs,
+      memoryBytesMax: memoryBytesMax(args),
+    },
+    { progress: progressLine(terminal), onPrint },
   );
 }
 
@@ -49,7 +58,11 @@ export function breadthFirst(args: TlaModelArguments): CheckMode {
   };
 }
 
-function memoryBytesMax(args: TlaModelArguments): number {
+export function timeLimitMsOf(args: TlaModelArguments): number | undefined {
+  return args.timeLimit === undefined ? undefined : duration("--time-limit", args.timeLimit);
+}
+
+export function memoryBytesMax(args: TlaModelArguments): number {
   return (optional("--max-memory", args.maxMemory, 16) ?? MEMORY_MIB_DEFAULT) * MIB;
 }
 

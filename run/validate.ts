@@ -6,8 +6,9 @@
  * run early, as a monitor's violation does. Each run compiles its specification again, so that no run depends on those
  * before.
  */
-import * as fs from "node:fs";
 import * as path from "node:path";
+import { findWithExtension } from "../runtime/find-file.ts";
+import { MIB, readTextFile } from "../runtime/text-file.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { ScenarioContext, Specification } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
@@ -20,13 +21,18 @@ import {
   type ValidationResult,
 } from "./validation.ts";
 
+const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
+
 /** Texts of modules by path: they do not change while a process lives. */
 const texts = new Map<string, string | undefined>();
 
 function moduleText(folder: string, name: string): string | undefined {
-  const file = path.join(folder, `${name}.tla`);
-  if (!texts.has(file)) texts.set(file, fs.existsSync(file) ? fs.readFileSync(file, "utf8") : undefined);
-  return texts.get(file);
+  const stem = path.join(folder, name);
+  if (!texts.has(stem)) {
+    const file = findWithExtension(stem, ".tla");
+    texts.set(stem, file === undefined ? undefined : readTextFile(file, READ_OPTIONS));
+  }
+  return texts.get(stem);
 }
 
 /**

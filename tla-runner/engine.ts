@@ -1,13 +1,20 @@
-/**
- * Runs the engine in a thread and hears the user meanwhile: Ctrl-C asks for an end with the counts so far; where the
- * engine sits in one endless evaluation and does not answer, the thread is ended.
- */
+/** Runs the engine in a thread, so that limits and signals can end it even inside one long evaluation. */
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { EXIT, exitOfVerdict, UsageError } from "../runtime/errors.ts";
+import { MIB } from "../runtime/text-file.ts";
 import { isStackOverflow, type Progress } from "../tla/index.ts";
-import { type FromEngine, INTERRUPTED, type Job, type Scope, type EngineReport } from "./protocol.ts";
+import {
+  backlogOf,
+  type FromEngine,
+  INTERRUPTED,
+  type Job,
+  OUT_OF_MEMORY,
+  type Scope,
+  type EngineReport,
+} from "./protocol.ts";
 import { readScope } from "./scope.ts";
+import { createWatchdog, type Watchdog } from "./watchdog.ts";
 
 export type EngineRun = { readonly told: EngineReport; readonly wallMs: number };
 /** Where progress is shown; `clear` makes room for other output. */
@@ -16,61 +23,41 @@ export type EngineOptions = {
   readonly progress: ProgressLine;
   /** Where the output of Print and PrintT goes. */
   readonly onPrint: (text: string) => void;
-  readonly memoryBytesMax: number;
 };
 
-/** How long the engine may take to answer a wish to stop. */
-const PATIENCE_MS = 5_000;
-const MIB = 1 << 20;
-
 /** Throws UsageError for a specification or configuration that cannot be read, parsed or resolved. */
-export async function runEngine(job: Omit<Job, "stop">, options: EngineOptions): Promise<EngineRun> {
+export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options: EngineOptions): Promise<EngineRun> {
   const { progress: line } = options;
   const scope = readScope(job.config, job.configName);
-  const stop = new SharedArrayBuffer(4);
+  const [stop, printBacklog] = [sharedCell(), sharedCell()];
   const startMs = performance.now();
-  const worker = startThread({ ...job, stop }, options.memoryBytesMax);
+  const worker = startThread({ ...job, stop, printBacklog });
   let last: Progress = { distinct: 0, total: 0, depth: 0, queued: 0 };
-  let killer: NodeJS.Timeout | undefined;
+  let watchdog: Watchdog | undefined;
   const told = await new Promise<EngineReport>((resolve, reject) => {
-    /** The thread does not answer: what is known is the last progress. */
-    const giveUp = (reason: string): void => {
-      void worker.terminate();
-      resolve(abandoned(last, reason, scope));
-    };
-    const onSignal = (): void => {
-      const isSecond = Atomics.exchange(new Int32Array(stop), 0, 1) === 1;
-      clearTimeout(killer);
-      if (isSecond) giveUp(INTERRUPTED);
-      else killer = setTimeout(() => giveUp(INTERRUPTED), PATIENCE_MS);
-    };
-    process.on("SIGINT", onSignal);
-    process.on("SIGTERM", onSignal);
-    const { timeLimitMs } = job;
-    if (timeLimitMs !== undefined)
-      killer = setTimeout(() => giveUp(`stopped after ${timeLimitMs / 1000} s`), timeLimitMs + PATIENCE_MS);
+    const onAbandon = (reason: string): void => resolve(abandoned(last, reason, scope));
+    watchdog = createWatchdog({ ...job, stop, onAbandon });
     worker.on("message", (message: FromEngine) => {
-      if (message.type === "progress") line.draw((last = message.progress));
+      if (message.type === "started") watchdog?.start();
+      else if (message.type === "progress") line.draw((last = message.progress));
       else if (message.type === "print") {
         line.clear();
         options.onPrint(message.text);
+        Atomics.sub(printBacklog, 0, backlogOf(message.text));
+        Atomics.notify(printBacklog, 0);
       } else if (message.type === "done") resolve({ ...message.told, scope });
       else reject(new UsageError(message.message));
     });
     worker.on("error", (error: NodeJS.ErrnoException) => {
       if (isStackOverflow(error)) reject(new UsageError(`${job.spec}: an expression in it is nested too deep.`));
-      // Any other RangeError is an array or a table that cannot grow any more.
-      else if (error.code === "ERR_WORKER_OUT_OF_MEMORY" || error instanceof RangeError)
-        resolve(abandoned(last, "stopped: out of memory", scope));
+      // Any other RangeError is an array, a string or a table that cannot grow any more.
+      else if (error.code === "ERR_WORKER_OUT_OF_MEMORY" || error instanceof RangeError) onAbandon(OUT_OF_MEMORY);
       else reject(error);
     });
-    worker.on("exit", () => {
-      process.off("SIGINT", onSignal);
-      process.off("SIGTERM", onSignal);
-    });
   }).finally(() => {
-    clearTimeout(killer);
+    watchdog?.dispose();
     line.clear();
+    worker.removeAllListeners("message");
     void worker.terminate();
   });
   return { told, wallMs: Math.round(performance.now() - startMs) };
@@ -82,17 +69,22 @@ export function exitCodeOf(told: EngineReport): number {
   return exitOfVerdict(told.verdict);
 }
 
-function startThread(job: Job, memoryBytesMax: number): Worker {
+function sharedCell(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+}
+
+function startThread(job: Job): Worker {
+  const memoryMib = job.memoryBytesMax / MIB;
   const entry = new URL(import.meta.url.endsWith(".ts") ? "./worker.ts" : "./worker.js", import.meta.url);
   const isTypeScript = entry.pathname.endsWith(".ts");
   const boot = new URL("../runtime/boot.mjs", import.meta.url);
   return new Worker(isTypeScript ? boot : entry, {
     argv: isTypeScript ? [fileURLToPath(entry)] : [],
     workerData: job,
-    // States lie outside of this heap, values inside: the budget must be met before the heap ends.
+    // The watchdog must act before the heap is full: V8 aborts the whole process if a large allocation does not fit.
     resourceLimits: {
-      maxOldGenerationSizeMb: Math.ceil((memoryBytesMax * 1.5) / MIB) + 512,
-      maxYoungGenerationSizeMb: 96,
+      maxOldGenerationSizeMb: Math.ceil(memoryMib * 1.5) + 1_024,
+      maxYoungGenerationSizeMb: Math.min(96, Math.ceil(memoryMib / 8)),
       stackSizeMb: 4,
     },
   });

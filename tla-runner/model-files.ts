@@ -8,6 +8,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/errors.ts";
+import { findWithExtension } from "../runtime/find-file.ts";
+import { extensionOf, MIB, readTextFile } from "../runtime/text-file.ts";
+
+export const MODULE_BYTES_MAX: number = 16 * MIB;
+export const CONFIG_BYTES_MAX: number = 4 * MIB;
 
 export type ModelFiles = {
   /** Path of the specification, as it was given, with its extension. */
@@ -29,9 +34,11 @@ export type ModelArguments = {
 
 /** Throws UsageError for what is missing or cannot be read. */
 export function findModel(args: ModelArguments): ModelFiles {
-  const specFile = args.spec.endsWith(".tla") ? args.spec : `${args.spec}.tla`;
-  readText(specFile);
-  const configFile = args.config ?? specFile.replace(/\.tla$/, ".cfg");
+  const hasExtension = extensionOf(args.spec) === ".tla";
+  const stem = hasExtension ? args.spec.slice(0, -".tla".length) : args.spec;
+  const specFile = hasExtension ? args.spec : (findWithExtension(stem, ".tla") ?? `${stem}.tla`);
+  readSource(specFile, MODULE_BYTES_MAX);
+  const configFile = args.config ?? findWithExtension(stem, ".cfg") ?? `${stem}.cfg`;
   if (args.config === undefined && !fs.existsSync(configFile))
     throw new UsageError(
       `${specFile} needs a configuration, and there is no ${configFile}. Write one (SPECIFICATION, INVARIANT, CONSTANTS …), ` +
@@ -42,29 +49,29 @@ export function findModel(args: ModelArguments): ModelFiles {
   return {
     specFile,
     configFile,
-    spec: path.basename(specFile, ".tla"),
-    config: readText(configFile),
+    spec: path.basename(stem),
+    config: readSource(configFile, CONFIG_BYTES_MAX),
     folders: [path.dirname(specFile), ...args.library],
   };
 }
 
-/** The text of a module by its name; undefined if no folder has it. */
-export function moduleLoader(folders: readonly string[]): (name: string) => string | undefined {
+/** Gives the text of a module by its name, or undefined if no folder has it. The loader throws UsageError. */
+export function moduleLoader({
+  spec,
+  specFile,
+  folders,
+}: Pick<ModelFiles, "spec" | "specFile" | "folders">): (name: string) => string | undefined {
   return (name) => {
+    if (name === spec) return readSource(specFile, MODULE_BYTES_MAX);
     for (const folder of folders) {
-      const file = path.join(folder, `${name}.tla`);
-      if (fs.existsSync(file)) return fs.readFileSync(file, "utf8");
+      const file = findWithExtension(path.join(folder, name), ".tla");
+      if (file !== undefined) return readSource(file, MODULE_BYTES_MAX);
     }
     return undefined;
   };
 }
 
-function readText(file: string): string {
-  try {
-    return fs.readFileSync(file, "utf8");
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "EISDIR") throw new UsageError(`${file} is a folder; a file is expected.`);
-    throw new UsageError(`${file} cannot be read: ${code ?? String(error)}.`);
-  }
+/** Comments may be in a legacy encoding; the lexer refuses such bytes anywhere else. */
+function readSource(file: string, bytesMax: number): string {
+  return readTextFile(file, { bytesMax, escapesInvalidBytes: true });
 }

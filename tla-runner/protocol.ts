@@ -1,4 +1,5 @@
 /** What the command and the thread that runs the engine say to each other: plain data only. */
+import { MIB } from "../runtime/text-file.ts";
 import type { ActionCoverage, Progress, ViolationKind } from "../tla/index.ts";
 
 export type CheckMode = {
@@ -18,13 +19,17 @@ export type SimulateMode = {
 };
 export type Job = {
   readonly spec: string;
+  readonly specFile: string;
   readonly folders: readonly string[];
   readonly config: string;
   readonly configName: string;
   readonly mode: CheckMode | SimulateMode;
   readonly timeLimitMs: number | undefined;
-  /** One Int32: 1 once the user asked to stop. */
-  readonly stop: SharedArrayBuffer;
+  readonly memoryBytesMax: number;
+  /** One cell: 0, or the entry of STOP_CODES for which the engine is asked to stop. */
+  readonly stop: Int32Array;
+  /** One cell: the characters that the engine has printed and the command has not yet written. */
+  readonly printBacklog: Int32Array;
 };
 
 export type Place = { readonly module: string; readonly line: number; readonly column: number };
@@ -62,6 +67,7 @@ export type EngineReport = {
 };
 
 export type FromEngine =
+  | { readonly type: "started" }
   | { readonly type: "progress"; readonly progress: Progress }
   | { readonly type: "print"; readonly text: string }
   | { readonly type: "done"; readonly told: Omit<EngineReport, "scope"> }
@@ -69,3 +75,18 @@ export type FromEngine =
   | { readonly type: "unusable"; readonly message: string };
 
 export const INTERRUPTED = "interrupted";
+export const OUT_OF_MEMORY = "stopped: out of memory";
+
+export const STOP_CODES = { signal: 1, time: 2, memory: 3 } as const;
+export type StopCause = keyof typeof STOP_CODES;
+
+export function stopText(cause: StopCause, limits: Pick<Job, "timeLimitMs" | "memoryBytesMax">): string {
+  if (cause === "signal") return INTERRUPTED;
+  if (cause === "time") return `stopped after ${(limits.timeLimitMs ?? 0) / 1000} s`;
+  return `stopped at the memory limit of ${limits.memoryBytesMax / MIB} MiB (--max-memory)`;
+}
+
+/** What one printed line adds to the backlog: its length, and the cost of a message. */
+export function backlogOf(text: string): number {
+  return text.length + 1_000;
+}

@@ -42,7 +42,11 @@ function show(value: ConstantValue): string {
       return JSON.stringify(value.text);
     case "model":
       return value.text;
-    case "set":
-      return `{${value.elements.map(show).join(", ")}}`;
+    case "set": {
+      // A loop needs one stack frame for each level, where `map` needs two.
+      const shown: string[] = [];
+      for (const element of value.elements) shown.push(show(element));
+      return `{${shown.join(", ")}}`;
+    }
   }
 }

@@ -24,6 +24,8 @@ export type TlcResult = {
   readonly said: string;
 };
 
+export type TlcLimits = { readonly timeLimitMs: number | undefined; readonly heapBytesMax: number | undefined };
+
 const VIOLATIONS: { readonly [exitCode: number]: string } = {
   10: "assumption",
   11: "deadlock",
@@ -32,20 +34,28 @@ const VIOLATIONS: { readonly [exitCode: number]: string } = {
   14: "evaluation",
 };
 const SAID_LINES = 8;
+/** Node runs a timer with a longer delay at once. */
+const TIMER_MS_MAX = 0x7fffffff;
 
 /** `onStop` hands over how to end TLC early. Throws the error of the system when java cannot be started. */
-export async function runTlc(files: ModelFiles, jar: string, onStop: (stop: () => void) => void): Promise<TlcResult> {
+export async function runTlc(
+  files: ModelFiles,
+  jar: string,
+  limits: TlcLimits,
+  onStop: (stop: () => void) => void,
+): Promise<TlcResult> {
   const scratch = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-tlc-"));
   const [folder, ...libraries] = files.folders.map((name) => path.resolve(name));
   const startMs = performance.now();
   try {
     const words = [
       "-XX:+UseParallelGC",
+      ...(limits.heapBytesMax === undefined ? [] : [`-Xmx${limits.heapBytesMax}`]),
       ...(libraries.length === 0 ? [] : [`-DTLA-Library=${libraries.join(path.delimiter)}`]),
       ...["-cp", path.resolve(jar), "tlc2.TLC", "-workers", "1", "-noGenerateSpecTE", "-metadir", scratch],
       ...["-config", path.resolve(files.configFile), path.join(folder!, `${files.spec}.tla`)],
     ];
-    const { code, output } = await runJava(words, folder!, onStop);
+    const { code, output } = await runJava(words, folder!, limits.timeLimitMs, onStop);
     return { ...readTlc(output, code), wallMs: Math.round(performance.now() - startMs) };
   } finally {
     fs.rmSync(scratch, { recursive: true, force: true });
@@ -55,17 +65,25 @@ export async function runTlc(files: ModelFiles, jar: string, onStop: (stop: () =
 function runJava(
   words: readonly string[],
   cwd: string,
+  timeLimitMs: number | undefined,
   onStop: (stop: () => void) => void,
 ): Promise<{ code: number; output: string }> {
   const child = spawn("java", words, { cwd, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString("utf8")));
   child.stderr.on("data", (chunk: Buffer) => (output += chunk.toString("utf8")));
-  onStop(() => void child.kill());
-  return new Promise((resolve, reject) => {
+  // TLC keeps nothing that is worth a slow shutdown: its folder is removed.
+  onStop(() => void child.kill("SIGKILL"));
+  const onTimeout = (): void => {
+    output += "\nstopped by --time-limit";
+    child.kill("SIGKILL");
+  };
+  const timer =
+    timeLimitMs === undefined ? undefined : setTimeout(onTimeout, Math.min(Math.max(0, timeLimitMs), TIMER_MS_MAX));
+  return new Promise<{ code: number; output: string }>((resolve, reject) => {
     child.on("error", reject);
     child.on("close", (code) => resolve({ code: code ?? -1, output }));
-  });
+  }).finally(() => clearTimeout(timer));
 }
 
 /** Reads what TLC prints for people. */

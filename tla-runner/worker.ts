@@ -5,8 +5,8 @@
  * Takes one job, answers with plain data. What is thrown next to errors of the specification is a bug of ours and ends
  * the thread with it.
  */
-import * as fs from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
+import { UsageError } from "../runtime/errors.ts";
 import {
   type CheckResult,
   type Counterexample,
@@ -20,35 +20,42 @@ import {
   simulateSpecification,
   TlaError,
 } from "../tla/index.ts";
+import { readDataFile } from "./data-file.ts";
 import { moduleLoader } from "./model-files.ts";
 import {
+  backlogOf,
   type CheckMode,
   type FromEngine,
-  INTERRUPTED,
   type Job,
   type SimulateMode,
+  STOP_CODES,
+  type StopCause,
+  stopText,
   type EngineReport,
   type ViolationReport,
 } from "./protocol.ts";
 
 const PROGRESS_EVERY_MS = 100;
+/** The engine waits while this much output is unwritten: a flood of messages would delay timers and signals. */
+const PRINT_BACKLOG_MAX = 1_000_000;
 
 const say = (message: FromEngine): void => parentPort!.postMessage(message);
 const job = workerData as Job;
 const startedMs = performance.now();
 const source = {
-  load: moduleLoader(job.folders),
+  load: moduleLoader(job),
   spec: job.spec,
   config: job.config,
   configName: job.configName,
   surroundings: {
-    print: (text: string) => say({ type: "print", text }),
-    readText: (name: string) => (fs.existsSync(name) ? fs.readFileSync(name, "utf8") : undefined),
+    print,
+    readText: readDataFile,
     secondsElapsed: () => Math.floor((performance.now() - startedMs) / 1000),
     environment: Object.fromEntries(Object.entries(process.env).map(([name, text]) => [name, text ?? ""])),
   },
 };
 
+say({ type: "started" });
 try {
   checkNames(source);
   const told = job.mode.kind === "check" ? check(job.mode) : simulate(job.mode);
@@ -60,7 +67,18 @@ try {
       message: `${job.spec}: a definition, or an expression in it, is nested or recurses too deep`,
     });
   else if (error instanceof TlaError) say({ type: "unusable", message: describeError(error) });
+  else if (error instanceof UsageError) say({ type: "unusable", message: error.message });
   else throw error;
+}
+
+function print(text: string): void {
+  say({ type: "print", text });
+  Atomics.add(job.printBacklog, 0, backlogOf(text));
+  for (;;) {
+    const backlog = Atomics.load(job.printBacklog, 0);
+    if (backlog <= PRINT_BACKLOG_MAX) return;
+    Atomics.wait(job.printBacklog, 0, backlog);
+  }
 }
 
 function check(mode: CheckMode): Omit<EngineReport, "scope"> {
@@ -74,7 +92,7 @@ function check(mode: CheckMode): Omit<EngineReport, "scope"> {
       generatedMax: mode.generatedMax,
       depthMax: mode.depthMax,
       memoryBytesMax: mode.memoryBytesMax,
-      shouldStop: stopReason(),
+      shouldStop: stopReason,
     },
     onProgress: (progress) => {
       if (performance.now() - toldMs < PROGRESS_EVERY_MS) return;
@@ -105,7 +123,7 @@ function behaviour(counterexample: Counterexample | undefined): Pick<ViolationRe
 }
 
 function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
-  const result = simulateSpecification({ ...source, ...mode, shouldStop: stopReason() });
+  const result = simulateSpecification({ ...source, ...mode, shouldStop: stopReason });
   const { violation } = result;
   return {
     verdict: result.verdict,
@@ -115,7 +133,7 @@ function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
     walks: result.walks,
     notChecked: result.notChecked,
     warnings: result.warnings,
-    stopped: result.notChecked.find((text) => text === INTERRUPTED || text.startsWith("stopped after")),
+    stopped: result.notChecked.find((text) => text === stopReason()),
     violations:
       violation === undefined
         ? []
@@ -133,13 +151,10 @@ function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
   };
 }
 
-/** Asked by the engine every few thousand states: whether the user or the clock wants an end. */
-function stopReason(): () => string | undefined {
-  const stop = new Int32Array(job.stop);
-  const startMs = performance.now();
-  return () => {
-    if (Atomics.load(stop, 0) !== 0) return INTERRUPTED;
-    if (job.timeLimitMs === undefined || performance.now() - startMs < job.timeLimitMs) return undefined;
-    return `stopped after ${job.timeLimitMs / 1000} s`;
-  };
+/** Why the watchdog has asked the engine to stop, if it has. */
+function stopReason(): string | undefined {
+  const code = Atomics.load(job.stop, 0);
+  if (code === 0) return undefined;
+  const cause = (Object.keys(STOP_CODES) as StopCause[]).find((name) => STOP_CODES[name] === code);
+  return stopText(cause!, job);
 }

@@ -47,7 +47,7 @@ export class TlaError extends Error {
 
 /** `line 3, column 5 of module M`, or `of M.cfg` for a configuration, as used in every message. */
 export function describeSpan(span: Span): string {
-  const what = span.module.endsWith(".cfg") ? span.module : `module ${span.module}`;
+  const what = span.module.includes(".") ? span.module : `module ${span.module}`;
   return `line ${span.line}, column ${span.column} of ${what}`;
 }
 

@@ -51,7 +51,6 @@ function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
     ["--depth-first", args.depthFirst],
     ["--max-distinct", args.maxDistinct !== undefined],
     ["--max-generated", args.maxGenerated !== undefined],
-    ["--max-memory", args.maxMemory !== undefined],
   ] as const) {
     if (isGiven) throw new UsageError(`${flag} does not go with --simulate.`);
   }

@@ -6,9 +6,10 @@ import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { compareWithTlc } from "../../tla-runner/compare.ts";
 import { exitCodeOf } from "../../tla-runner/engine.ts";
 import { findModel, type ModelFiles } from "../../tla-runner/model-files.ts";
-import { runTlc, type TlcResult } from "../../tla-runner/tlc.ts";
+import { INTERRUPTED } from "../../tla-runner/protocol.ts";
+import { runTlc, type TlcLimits, type TlcResult } from "../../tla-runner/tlc.ts";
 import { makeTerminal } from "../terminal.ts";
-import { breadthFirst, runModel, type TlaModelArguments } from "../tla-model.ts";
+import { breadthFirst, memoryBytesMax, runModel, timeLimitMsOf, type TlaModelArguments } from "../tla-model.ts";
 
 export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -22,7 +23,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     if (args.json) terminal.out(`${JSON.stringify({ ...toJson(reported), tlc: null, agrees: null }, null, 2)}\n`);
     else for (const line of reportLines(reported, terminal.style)) terminal.out(`${line}\n`);
     terminal.err(`seedbed: ${missing}\n`);
-    return EXIT.unknown;
+    return ours.told.stopped === INTERRUPTED ? EXIT.interrupted : EXIT.unknown;
   }
   if (!fs.existsSync(jar)) throw new UsageError(`TLA2TOOLS_JAR: there is no file ${quoted(jar)}.`);
   if (ours.told.stopped !== undefined) {
@@ -30,7 +31,11 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     terminal.err("seedbed: TLC was not asked: the engine itself came to no end.\n");
     return exitCodeOf(ours.told);
   }
-  const tlc = await askTlc(files, jar);
+  const timeLimitMs = timeLimitMsOf(args);
+  const tlc = await askTlc(files, jar, {
+    timeLimitMs: timeLimitMs === undefined ? undefined : timeLimitMs - ours.wallMs,
+    heapBytesMax: args.maxMemory === undefined ? undefined : memoryBytesMax(args),
+  });
   if (tlc === null) return EXIT.interrupted;
   const comparison = compareWithTlc(ours.told, tlc);
   if (args.json)
@@ -42,22 +47,22 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
 }
 
 /** Null if the user ended it. Throws UsageError where there is no java. */
-async function askTlc(files: ModelFiles, jar: string): Promise<TlcResult | null> {
+async function askTlc(files: ModelFiles, jar: string, limits: TlcLimits): Promise<TlcResult | null> {
   let isInterrupted = false;
   let stop: () => void = () => {};
   const onSignal = (): void => {
     isInterrupted = true;
     stop();
   };
-  process.on("SIGINT", onSignal);
+  process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
   try {
-    const tlc = await runTlc(files, jar, (end) => (stop = end));
+    const tlc = await runTlc(files, jar, limits, (end) => (stop = end));
     return isInterrupted ? null : tlc;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== "ENOENT" && code !== "EACCES") throw error;
     throw new UsageError(`TLC needs java, which cannot be started (${code}).`);
   } finally {
-    process.off("SIGINT", onSignal);
+    process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
   }
 }

@@ -23,13 +23,15 @@ const READERS: { readonly [form: string]: (content: readonly unknown[]) => unkno
 
 /** Reads an expression as ADR-015 of Apalache defines it, and nothing else. */
 function read(value: unknown): unknown {
-  if (typeof value === "string" || typeof value === "boolean" || Number.isSafeInteger(value)) return value;
+  if (typeof value === "string" || typeof value === "boolean") return value;
   if (Array.isArray(value)) return value.map(read);
   if (typeof value !== "object" || value === null) throw new TypeError(`not an expression: ${value}`);
   const fields = Object.entries(value);
   if (!fields.some(([name]) => name.startsWith("#")))
     return Object.fromEntries(fields.map(([name, field]) => [name, read(field)]));
   const [[form, content] = ["", []]] = fields;
+  if (form === "#bigint" && fields.length === 1 && typeof content === "string" && /^-?\d+$/.test(content))
+    return Number(content);
   const reader = READERS[form];
   if (fields.length !== 1 || reader === undefined || !Array.isArray(content))
     throw new TypeError(`not an expression: ${JSON.stringify(value)}`);

@@ -35,7 +35,11 @@ describe("safety", () => {
       states: Record<string, unknown>[];
     };
     expect(itf.vars).toEqual(["x", "y"]);
-    expect(itf.states[3]).toEqual({ "#meta": { index: 3, action: "Up" }, x: 3, y: 0 });
+    expect(itf.states[3]).toEqual({
+      "#meta": { index: 3, action: "Up" },
+      x: { "#bigint": "3" },
+      y: { "#bigint": "0" },
+    });
   });
 
   it("counts everything when told to go on", () => {

@@ -114,7 +114,7 @@ export function checkSpecification(options: CheckOptions): CheckResult {
     total: exploration.total,
     depth: exploration.depth,
     notChecked,
-    warnings: model.warnings,
+    warnings: [...model.warnings, ...viewWarnings(model)],
     stopped: exploration.stopped,
     violations,
     coverage: coverageOf(exploration),
@@ -180,13 +180,15 @@ function liveness(exploration: Exploration, found: FoundViolation[], notChecked:
   }
 }
 
+/** As in TLC, a view is the user's claim that states are equivalent, so it does not make the verdict unknown. */
+function viewWarnings({ config: { view } }: Model): string[] {
+  if (view === undefined) return [];
+  return [`VIEW ${view.name}: of the states with the same view only the first is explored, which may hide violations`];
+}
+
 /** What the configuration leaves out of the search, beyond what it says is all there is. */
 function reductions({ model, checks }: Exploration, notChecked: string[]): void {
-  const { view, constraints, actionConstraints } = model.config;
-  if (view !== undefined)
-    notChecked.push(
-      `states that VIEW ${view.name} takes for one already seen: what they and their successors violate is not noticed`,
-    );
+  const { constraints, actionConstraints } = model.config;
   const bounds = [...constraints, ...actionConstraints].map(({ name }) => name).join(", ");
   if (bounds !== "" && checks.liveness.length > 0)
     notChecked.push(`liveness of ${namesOf(checks)} in behaviours that leave the constraints (${bounds})`);

@@ -130,8 +130,9 @@ export function showCounterexample(counterexample: Counterexample): string {
   return blocks.join("\n\n");
 }
 
-/** A value in Apalache's Informal Trace Format. */
+/** A value in Apalache's Informal Trace Format, which allows no JSON numbers and reserves keys that begin with "#". */
 export function toItf(value: Value): unknown {
+  if (typeof value === "number") return { "#bigint": String(value) };
   if (typeof value !== "object") return value;
   switch (value.kind) {
     case "string":
@@ -142,7 +143,7 @@ export function toItf(value: Value): unknown {
     case "fcn": {
       if (value.isTuple) return value.values.map(toItf);
       const names = value.domain.elements;
-      if (!names.every((name) => typeof name === "object" && name.kind === "string")) {
+      if (!names.every((name) => typeof name === "object" && name.kind === "string" && !name.text.startsWith("#"))) {
         return { "#map": names.map((name, i) => [toItf(name), toItf(value.values[i]!)]) };
       }
       return Object.fromEntries(

@@ -23,7 +23,7 @@ export type Budget = {
   readonly memoryBytesMax?: number | undefined;
   /** Do not go deeper than this many levels. */
   readonly depthMax?: number | undefined;
-  /** Asked every few thousand states; a text is the reason to stop (a clock the caller owns, an interrupt). */
+  /** Asked every few dozen states; a text is the reason to stop (a clock the caller owns, an interrupt). */
   readonly shouldStop?: (() => string | undefined) | undefined;
 };
 export type Progress = {
@@ -80,7 +80,8 @@ export type ExploreOptions = {
   readonly onProgress: ((progress: Progress) => void) | undefined;
 };
 
-const CHECK_EVERY = 512;
+const PROGRESS_EVERY = 512;
+const CHECK_EVERY = 32;
 
 export function createExploration(model: Model, checks: Checks): Exploration {
   const width = model.variables.length;
@@ -121,7 +122,7 @@ export function exploreBreadthFirst(exploration: Exploration, options: ExploreOp
     }
     exploration.expanded = index + 1;
     visitor.expand(index, exploration.depth);
-    if (index % CHECK_EVERY === 0)
+    if (index % PROGRESS_EVERY === 0)
       options.onProgress?.({
         distinct: store.count,
         total: exploration.total,

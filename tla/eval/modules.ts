@@ -118,7 +118,7 @@ function findModule(
   }
   const file = parseFile(text, name);
   if (hasUntranslated(text)) library.untranslated.add(name);
-  if (own !== undefined) library.words.push(...file.words);
+  if (own !== undefined) for (const word of file.words) library.words.push(word);
   for (const module of file.modules) if (!library.modules.has(module.name)) library.modules.set(module.name, module);
   library.stringsOf.set(name, own === undefined ? [] : file.strings);
   const module = library.modules.get(name);
@@ -157,7 +157,7 @@ function moduleScope(
   library.loading.push(name);
   for (const extended of module.extends)
     importNames(scope, moduleScope(library, extended.name, scope, context, extended.span));
-  library.strings.push(...(library.stringsOf.get(name) ?? []));
+  for (const text of library.stringsOf.get(name) ?? []) library.strings.push(text);
   library.stringsOf.delete(name);
   const natives = isLibrary ? builtinModules.get(name)?.natives : undefined;
   for (const [native, code] of Object.entries(natives ?? {})) {

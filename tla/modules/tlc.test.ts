@@ -161,11 +161,11 @@ Spec == Init /\\ [][Next]_<<x, y>> /\\ WF_<<x, y>>(Next)
 Live == []<>(y = 0)`;
   const spec = "SPECIFICATION Spec\n";
 
-  it.each(["INVARIANT Inv", "PROPERTY Live"])("a VIEW is never said to have held: %s", (what) => {
+  it.each(["INVARIANT Inv", "PROPERTY Live"])("a VIEW holds as in TLC, with a warning: %s", (what) => {
     expect(checkText(hide, `${spec}${what}`).verdict).toBe("failed");
-    const { verdict, notChecked } = checkText(hide, `${spec}VIEW View\n${what}`);
-    expect(verdict).toBe("unknown");
-    expect(notChecked[0]).toMatch(/^states that VIEW View takes for one already seen/);
+    const { verdict, notChecked, warnings } = checkText(hide, `${spec}VIEW View\n${what}`);
+    expect([verdict, notChecked]).toEqual(["held", []]);
+    expect(warnings).toEqual([expect.stringMatching(/^VIEW View: .* may hide violations$/)]);
   });
 
   it.each(["CONSTRAINT Low", "ACTION_CONSTRAINT Low"])("liveness within a %s is bounded by it", (what) => {

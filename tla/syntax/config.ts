@@ -6,6 +6,7 @@
  */
 import { describeSpan, type Span, TlaError } from "../errors.ts";
 import { type Token, tokenize } from "./lexer.ts";
+import { NESTED_TOO_DEEP, NESTING_MAX } from "./stream.ts";
 
 export type ConfigValue =
   | { readonly kind: "number"; readonly value: number }
@@ -60,11 +61,17 @@ const sections: Readonly<Record<string, keyof Config>> = {
 };
 
 type Draft = { -readonly [K in keyof Config]: Config[K] extends readonly (infer T)[] ? T[] : Config[K] };
-type Reader = { readonly tokens: readonly Token[]; at: number; readonly file: string };
+type Reader = {
+  readonly tokens: readonly Token[];
+  at: number;
+  readonly file: string;
+  /** The constants read so far, by module and name. */
+  readonly constants: Map<string, ConstantSetting>;
+};
 
 /** Parses a configuration. Throws TlaError (config) naming line, column, what was expected and found. */
 export function parseConfig(text: string, file: string): Config {
-  const reader: Reader = { tokens: tokenize(text, file), at: 0, file };
+  const reader: Reader = { tokens: tokenize(text, file, "config"), at: 0, file, constants: new Map() };
   const draft: Draft = {
     constants: [],
     specification: undefined,
@@ -111,7 +118,7 @@ function demandOnce(reader: Reader, draft: Draft, section: keyof Config, keyword
 function readSection(reader: Reader, draft: Draft, section: keyof Config): void {
   switch (section) {
     case "constants":
-      while (isName(current(reader))) addConstant(draft, readConstant(reader));
+      while (isName(current(reader))) addConstant(reader, draft, readConstant(reader));
       return;
     case "checkDeadlock": {
       const value = take(reader);
@@ -169,45 +176,60 @@ function readConstant(reader: Reader): ConstantSetting {
   const sign = take(reader);
   if (sign.text !== "=" && sign.text !== "<-") return wrong(reader, sign, '"=" or "<-"');
   let inModule: string | undefined;
-  if (current(reader).text === "[") {
+  if (isSign(current(reader), "[")) {
     take(reader);
     inModule = readName(reader).name;
     const close = take(reader);
     if (close.text !== "]") return wrong(reader, close, '"]"');
   }
-  if (sign.text === "=") return { name: name.text, value: readValue(reader), operator: undefined, inModule, span };
+  if (sign.text === "=") return { name: name.text, value: readValue(reader, 1), operator: undefined, inModule, span };
   return { name: name.text, value: undefined, operator: readName(reader).name, inModule, span };
 }
 
 /** Adds what a name stands for; throws if it stands for something else already. */
-function addConstant(draft: Draft, setting: ConstantSetting): void {
-  const meaning = ({ value, operator }: ConstantSetting): string => JSON.stringify([value, operator]);
-  const before = draft.constants.find(({ name, inModule }) => name === setting.name && inModule === setting.inModule);
-  if (before !== undefined && meaning(before) !== meaning(setting))
+function addConstant(reader: Reader, draft: Draft, setting: ConstantSetting): void {
+  const key = `${setting.inModule ?? ""}!${setting.name}`;
+  const before = reader.constants.get(key);
+  if (before !== undefined && (before.operator !== setting.operator || !isSameValue(before.value, setting.value)))
     throw new TlaError(
       "config",
       `expected one meaning of ${setting.name}, found another than in ${describeSpan(before.span)}`,
       setting.span,
     );
-  if (before === undefined) draft.constants.push(setting);
+  if (before !== undefined) return;
+  reader.constants.set(key, setting);
+  draft.constants.push(setting);
 }
 
-function readValue(reader: Reader): ConfigValue {
+function isSameValue(a: ConfigValue | undefined, b: ConfigValue | undefined): boolean {
+  if (a?.kind !== "set" || b?.kind !== "set") return a?.kind === b?.kind && JSON.stringify(a) === JSON.stringify(b);
+  if (a.elements.length !== b.elements.length) return false;
+  for (let i = 0; i < a.elements.length; i++) if (!isSameValue(a.elements[i], b.elements[i])) return false;
+  return true;
+}
+
+/** Whether the token is this punctuation, and not a string that spells it. */
+function isSign(token: Token, text: string): boolean {
+  return token.kind === "op" && token.text === text;
+}
+
+function readValue(reader: Reader, depth: number): ConfigValue {
   const token = take(reader);
   if (token.kind === "number") return { kind: "number", value: readNumber(reader, token) };
-  if (token.text === "-" && current(reader).kind === "number")
+  if (isSign(token, "-") && current(reader).kind === "number")
     return { kind: "number", value: 0 - readNumber(reader, take(reader)) };
   if (token.kind === "string") return { kind: "string", text: token.text };
   if (token.text === "TRUE" || token.text === "FALSE") return { kind: "boolean", value: token.text === "TRUE" };
   if (token.kind === "word") return { kind: "model", text: token.text };
   if (token.text !== "{") return wrong(reader, token, "a number, a string, a name or a set");
+  if (depth > NESTING_MAX) throw new TlaError("config", NESTED_TOO_DEEP, spanOf(reader, token));
   const elements: ConfigValue[] = [];
-  while (current(reader).text !== "}") {
+  while (!isSign(current(reader), "}")) {
     if (elements.length > 0) {
       const comma = take(reader);
-      if (comma.text !== ",") return wrong(reader, comma, '"," or "}"');
+      if (!isSign(comma, ",")) return wrong(reader, comma, '"," or "}"');
     }
-    elements.push(readValue(reader));
+    elements.push(readValue(reader, depth + 1));
   }
   take(reader);
   return { kind: "set", elements };

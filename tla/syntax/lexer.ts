@@ -2,7 +2,8 @@
  * Lexer for TLA+: text of one file to tokens with positions, comments dropped.
  *
  * Columns matter (junction lists are read by column), so a tab advances to the next multiple of eight, as in SANY.
- * Limits: none besides memory; the whole file is turned into tokens at once.
+ * The whole file is turned into tokens at once. A lone surrogate stands for a byte that is not UTF-8, and is allowed
+ * only in comments and outside of modules.
  */
 import { type Span, TlaError } from "../errors.ts";
 import { infixOperators, postfixOperators, prefixOperators, synonyms } from "./operators.ts";
@@ -84,12 +85,12 @@ const stepPattern = /<(?:\d+|\*|\+)>[A-Za-z0-9_]*\.*/y;
 type Cursor = { text: string; module: string; offset: number; line: number; column: number };
 
 /** Turns a file's text into tokens. Throws TlaError (syntax) for a character or string that cannot be read. */
-export function tokenize(text: string, module: string): Token[] {
+export function tokenize(text: string, module: string, kind: "module" | "config" = "module"): Token[] {
   // A byte order mark is not a part of the text.
   const cursor: Cursor = { text: text.replace(/^\uFEFF/, ""), module, offset: 0, line: 1, column: 1 };
   const tokens: Token[] = [];
   let depth = 0;
-  skipToModule(cursor);
+  if (kind === "module") skipToModule(cursor);
   while (skipBlank(cursor)) {
     const token = readToken(cursor);
     if (token.text === "MODULE" && tokens[tokens.length - 1]?.kind === "rule") depth++;
@@ -115,7 +116,7 @@ export function tokenize(text: string, module: string): Token[] {
  * are.
  */
 function skipToModule(cursor: Cursor): void {
-  const header = /-{4,}[ \t]*MODULE\s/g;
+  const header = /(?<!-)-{4,}[ \t]*MODULE\s/g;
   header.lastIndex = cursor.offset;
   const found = header.exec(cursor.text);
   if (found !== null) advance(cursor, found.index - cursor.offset);
@@ -219,6 +220,7 @@ function readToken(cursor: Cursor): Token {
     if (text.startsWith(symbol, offset)) return takeSymbol(cursor, symbol);
   }
   const found = String.fromCodePoint(text.codePointAt(offset)!);
+  demandUtf8(cursor, found);
   throw new TlaError("syntax", `unexpected character ${JSON.stringify(found)}`, here(cursor, found.length));
 }
 
@@ -255,5 +257,14 @@ function readString(cursor: Cursor): Token {
     value += escaped ?? char;
     at += escaped === undefined ? 1 : 2;
   }
+  demandUtf8(cursor, value);
   return take(cursor, "string", at + 1 - cursor.offset, value);
+}
+
+function demandUtf8(cursor: Cursor, text: string): void {
+  const invalid = /[\uDC80-\uDCFF]/u.exec(text)?.[0];
+  if (invalid === undefined) return;
+  const byte = (invalid.charCodeAt(0) & 0xff).toString(16);
+  const message = `found a byte that is not UTF-8 (0x${byte}) outside a comment. Save the file as UTF-8.`;
+  throw new TlaError("syntax", message, here(cursor, 1));
 }

@@ -89,7 +89,7 @@ export function parseBrace(stream: Stream, token: Token): Node {
     expect(stream, "}", "to close a set");
     return { kind: "map", bounds, body: items[0]!, span: spanFrom(stream, token) };
   }
-  if (accept(stream, ",")) items.push(...parseList(stream, "}", "to close a set"));
+  if (accept(stream, ",")) for (const item of parseList(stream, "}", "to close a set")) items.push(item);
   else expect(stream, "}", "to close a set");
   return { kind: "set", items, span: spanFrom(stream, token) };
 }

@@ -16,6 +16,8 @@ import {
   expected,
   expectIdentifier,
   isIdentifier,
+  NESTED_TOO_DEEP,
+  NESTING_MAX,
   peek,
   peekAhead,
   peekIs,
@@ -32,16 +34,19 @@ export function parseExpression(stream: Stream): Node {
 /** Parses operands as long as the operators bind tighter than the one to the left. */
 function parseOperators(stream: Stream, left: OperatorInfo | undefined): Node {
   const first = stream.tokens[stream.position]!;
+  if (++stream.depth > NESTING_MAX) throw new TlaError("syntax", NESTED_TOO_DEEP, spanFrom(stream, first));
   let result = parseOperand(stream, left);
   for (;;) {
     const token = peek(stream);
     const operator = token?.kind === "op" || token?.kind === "word" ? infixOperators.get(token.text) : undefined;
-    if (token === undefined || operator === undefined) return result;
-    if (left !== undefined && !bindsTighter(stream, left, operator, token)) return result;
+    if (token === undefined || operator === undefined) break;
+    if (left !== undefined && !bindsTighter(stream, left, operator, token)) break;
     advance(stream);
     const right = parseOperators(stream, operator);
     result = combine(stream, operator.name, result, right, spanFrom(stream, first));
   }
+  stream.depth--;
+  return result;
 }
 
 function bindsTighter(stream: Stream, left: OperatorInfo, right: OperatorInfo, token: Token): boolean {
@@ -60,14 +65,16 @@ function refuseBothWays(stream: Stream, left: OperatorInfo, right: OperatorInfo,
 function combine(stream: Stream, name: string, left: Node, right: Node, span: Span): Node {
   const kind = ({ "/\\": "and", "\\/": "or", "\\X": "times" } as const)[name];
   if (kind === undefined) return { kind: "apply", prefix: [], name, args: [left, right], span };
-  const isOpen = left.kind === kind && !stream.parenthesised.has(left);
-  return { kind, items: isOpen && left.kind === kind ? [...left.items, right] : [left, right], span };
+  // An open list is replaced by the result, so its array can grow in place.
+  const items = left.kind === kind && !stream.parenthesised.has(left) ? (left.items as Node[]) : [left];
+  items.push(right);
+  return { kind, items, span };
 }
 
 function parseOperand(stream: Stream, left: OperatorInfo | undefined): Node {
   const token = peek(stream);
   if (token === undefined) return expected(stream, "an expression", "here");
-  if (token.text === "/\\" || token.text === "\\/") return parseJunction(stream, token);
+  if (token.kind === "op" && (token.text === "/\\" || token.text === "\\/")) return parseJunction(stream, token);
   const prefix =
     token.kind === "string" ? undefined : token.text === "-" ? unaryMinus : prefixOperators.get(token.text);
   if (prefix === undefined) return parsePostfix(stream, parsePrimary(stream), token, left);

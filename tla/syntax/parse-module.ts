@@ -64,6 +64,8 @@ export function parseFile(text: string, file: string): ParsedFile {
     position: 0,
     bound: 0,
     parenthesised: new Set(),
+    depth: 0,
+    failedAttempts: new Set(),
   };
   if (!isModuleStart(stream)) return expected(stream, '"---- MODULE"', "at the start of a module");
   const modules = [parseModuleBody(stream)];

@@ -16,7 +16,15 @@ export type Stream = {
   bound: number;
   /** Products and tuples in parentheses, which must not be merged with their neighbours in `A \X (B \X C)`. */
   readonly parenthesised: Set<Node>;
+  /** How many expressions are open at the position. */
+  depth: number;
+  /** Positions at which `attempt` failed. Trying them again would take exponential time in nested brackets. */
+  readonly failedAttempts: Set<number>;
 };
+
+/** The deepest nesting of expressions in a module, and of sets in a configuration. */
+export const NESTING_MAX = 4_000;
+export const NESTED_TOO_DEEP: string = `nested too deep: the limit is ${NESTING_MAX} levels`;
 
 export const reservedWords: ReadonlySet<string> = new Set(
   (
@@ -97,14 +105,17 @@ export function spanFrom(stream: Stream, first: { readonly line: number; readonl
 
 /** Tries a parse; on a syntax error goes back and returns undefined. */
 export function attempt<T>(stream: Stream, parse: () => T | undefined): T | undefined {
-  const { position, bound } = stream;
+  const { position, bound, depth } = stream;
+  if (stream.failedAttempts.has(position)) return undefined;
   try {
     const result = parse();
     if (result !== undefined) return result;
   } catch (error) {
-    if (!(error instanceof TlaError)) throw error;
+    if (!(error instanceof TlaError) || stream.depth > NESTING_MAX) throw error;
   }
   stream.position = position;
   stream.bound = bound;
+  stream.depth = depth;
+  stream.failedAttempts.add(position);
   return undefined;
 }
