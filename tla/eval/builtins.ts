@@ -7,7 +7,7 @@ import { fail, failAt } from "../errors.ts";
 import { divide, modulo } from "../modules/arithmetic.ts";
 import { asNumber } from "../modules/native.ts";
 import type { Node, NodeOf } from "../syntax/ast.ts";
-import { contains, intersect, interval, isSubset, subtract, unite, visit } from "../values/lazy.ts";
+import { contains, intersect, interval, isSubset, subtract, unite, uniteAll, visit } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
 import type { LazySet, Value } from "../values/types.ts";
 import { type Compiler, locate, located, type Place } from "./compiler.ts";
@@ -71,28 +71,33 @@ function compileUnion(c: Compiler, node: NodeOf<"apply">, operand: Node, place: 
   const { u } = c.m;
   if (operand.kind === "set") {
     const parts = operand.items.map((item) => compile(c, item, place));
-    return located(node, (frame) => parts.reduce<Value>((joined, part) => unite(u, joined, part(frame)), u.emptySet));
+    return located(node, (frame) =>
+      uniteAll(
+        u,
+        parts.map((part) => part(frame)),
+      ),
+    );
   }
   if (operand.kind === "map") {
     const { place: inner, binders } = openBounds(c, operand.bounds, place);
     const body = compile(c, operand.body, inner);
     return located(node, (frame) => {
-      let joined: Value = u.emptySet;
+      const parts: Value[] = [];
       eachBinding(c, binders, frame, () => {
-        joined = unite(u, joined, body(frame));
+        parts.push(body(frame));
         return false;
       });
-      return joined;
+      return uniteAll(u, parts);
     });
   }
   const sets = compile(c, operand, place);
   return located(node, (frame) => {
-    let joined: Value = u.emptySet;
+    const parts: Value[] = [];
     visit(u, sets(frame), (set) => {
-      joined = unite(u, joined, set);
+      parts.push(set);
       return false;
     });
-    return joined;
+    return uniteAll(u, parts);
   });
 }
 

@@ -2,10 +2,9 @@
 import { failAt } from "../errors.ts";
 import type { Bound, ExceptUpdate, Node, NodeOf } from "../syntax/ast.ts";
 import { mentions } from "../syntax/walk.ts";
-import { enumerate } from "../values/lazy.ts";
+import { enumerate, isEndless } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
 import type { FcnValue, LazyFcn, Value } from "../values/types.ts";
-import { isEndless } from "../values/universe.ts";
 import { type Compiler, locate, type Place, snapshot } from "./compiler.ts";
 import { compile } from "./expressions.ts";
 import { compileAction } from "./actions.ts";

@@ -1,10 +1,9 @@
 /** Quantifiers, CHOOSE, set filters and maps: everything that binds variables to the elements of sets. */
 import { failAt, type Span } from "../errors.ts";
 import type { Bound, NodeOf, Pattern } from "../syntax/ast.ts";
-import { visit } from "../values/lazy.ts";
+import { isEndless, visit } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
-import { isEndless } from "../values/universe.ts";
 import { type Compiler, locate, type Place, snapshot, truth } from "./compiler.ts";
 import { compile, compileTest } from "./expressions.ts";
 import type { Evaluate, Frame } from "./machine.ts";

@@ -64,7 +64,16 @@ const naturals: Readonly<Record<string, Native>> = {
 };
 
 function shiftRight(value: number, places: number): number {
-  return divide(value, power(2, places));
+  return Number(BigInt(value) >> BigInt(natural(places, "shiftR")));
+}
+
+/** Inverts the bits up to the highest one that is set: Not(5) = 2, and Not(0) = 0. */
+function invert(value: number): number {
+  return natural(value, "Not") === 0 ? 0 : Number((1n << BigInt(value.toString(2).length)) - 1n) - value;
+}
+
+function natural(value: number, operator: string): number {
+  return value >= 0 ? value : fail(`${operator} needs a number that is not negative, found ${value}`);
 }
 
 export const arithmeticModules: Readonly<Record<string, BuiltinModule>> = {
@@ -87,9 +96,9 @@ export const arithmeticModules: Readonly<Record<string, BuiltinModule>> = {
       "&": bitwise("&", (a, b) => a & b),
       "|": bitwise("|", (a, b) => a | b),
       "^^": bitwise("^^", (a, b) => a ^ b),
-      Not: pure(1, (_m, args) => -asNumber(args[0], "Not") - 1),
+      Not: pure(1, (_m, args) => invert(asNumber(args[0], "Not"))),
       shiftR: arithmetic("shiftR", shiftRight),
-      shiftL: arithmetic("shiftL", (a, b) => a * power(2, b)),
+      shiftL: arithmetic("shiftL", (a, b) => a * power(2, natural(b, "shiftL"))),
     },
     text: "---- MODULE Bitwise ----\nEXTENDS Integers\n====",
   },

@@ -2,17 +2,31 @@
  * All modules the engine brings along. A specification's own file of the same name is used only for the community's.
  */
 import { arithmeticModules } from "./arithmetic.ts";
+import { bagNatives } from "./bags.ts";
+import { mappingNatives } from "./mappings.ts";
+import { graphNatives, setNatives } from "./sets.ts";
 import { collectionModules, collectionNatives } from "./collections.ts";
 import type { BuiltinModule, Native } from "./native.ts";
 import { libraryTexts } from "./texts.ts";
 import { tlcModules } from "./tlc.ts";
 
-/** Which natives a library module gets next to its TLA+ text. */
-const nativesOf: Readonly<Record<string, readonly string[]>> = {
-  Functions: ["FoldFunction", "FoldFunctionOnSet"],
-  FiniteSetsExt: ["FoldSet"],
-  SVG: ["SVGElemToString"],
-  SequencesExt: ["FoldSeq", "FoldLeft", "FoldRight", "SetToSeq", "SetToSortSeq"],
+/** The natives that a library module has next to its TLA+ text. */
+const nativesOf: Readonly<Record<string, Readonly<Record<string, Native>>>> = {
+  Bags: bagNatives,
+  Functions: { ...pick(["FoldFunction", "FoldFunctionOnSet"]), ...mappingNatives },
+  FiniteSetsExt: { ...pick(["FoldSet"]), ...setNatives },
+  SVG: pick(["SVGElemToString"]),
+  SequencesExt: pick([
+    "FoldSeq",
+    "FoldLeft",
+    "FoldRight",
+    "FlattenSeq",
+    "LongestCommonPrefix",
+    "SetToSeq",
+    "SetToSeqs",
+    "SetToSortSeq",
+  ]),
+  UndirectedGraphs: graphNatives,
 };
 
 function pick(names: readonly string[]): Record<string, Native> {
@@ -38,7 +52,5 @@ export const builtinModules: ReadonlyMap<string, BuiltinModule> = new Map([
   ...Object.entries(arithmeticModules),
   ...Object.entries(collectionModules),
   ...Object.entries(tlcModules),
-  ...Object.entries(libraryTexts).map(
-    ([name, text]) => [name, { natives: pick(nativesOf[name] ?? []), text }] as const,
-  ),
+  ...Object.entries(libraryTexts).map(([name, text]) => [name, { natives: nativesOf[name] ?? {}, text }] as const),
 ]);

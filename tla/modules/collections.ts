@@ -1,10 +1,12 @@
-/** Sequences, FiniteSets, Randomization and the natives behind the community's collection modules. */
+/** Sequences, FiniteSets and the natives behind the community's collection modules. */
 import { fail } from "../errors.ts";
-import { drawBelow, type Machine } from "../eval/machine.ts";
-import { cardinality } from "../values/lazy.ts";
+import type { Machine } from "../eval/machine.ts";
+import { isFiniteSet } from "../values/finiteness.ts";
+import { cardinality, interval, visit } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
-import { isEndless } from "../values/universe.ts";
+import { BIJECTION, mappings } from "./mappings.ts";
+import { randomizationNatives } from "./random.ts";
 import {
   asBoolean,
   asFunction,
@@ -14,7 +16,6 @@ import {
   asString,
   type BuiltinModule,
   elementsOf,
-  impure,
   type Native,
   pure,
 } from "./native.ts";
@@ -34,11 +35,11 @@ function concatenate(m: Machine, left: Value, right: Value): Value {
 function subSequence(m: Machine, args: readonly Value[]): Value {
   const from = asNumber(args[1], "SubSeq");
   const to = asNumber(args[2], "SubSeq");
-  if (isText(args[0])) return m.u.string(asString(args[0], "SubSeq").slice(from - 1, Math.max(from - 1, to)));
-  const items = asSequence(m, args[0], "SubSeq");
-  if (from > to) return m.u.emptyTuple;
+  const items = isText(args[0]) ? asString(args[0], "SubSeq") : asSequence(m, args[0], "SubSeq");
+  if (from > to) return typeof items === "string" ? m.u.string("") : m.u.emptyTuple;
   if (from < 1 || to > items.length)
     return fail(`SubSeq from ${from} to ${to} leaves the sequence ${showValue(args[0]!)}`);
+  if (typeof items === "string") return m.u.string(items.slice(from - 1, to));
   return to - from + 1 === items.length ? m.u.normalise(args[0]!) : m.u.normalTuple(items.slice(from - 1, to));
 }
 
@@ -49,8 +50,9 @@ const sequences: Readonly<Record<string, Native>> = {
   Append: pure(2, (m, args) => m.u.normalTuple(asSequence(m, args[0], "Append").concat([m.u.normalise(args[1]!)]))),
   Head: pure(1, (m, args) => asSequence(m, args[0], "Head")[0] ?? fail("Head of the empty sequence")),
   Tail: pure(1, (m, args) => {
-    const items = asSequence(m, args[0], "Tail");
-    return items.length === 0 ? fail("Tail of the empty sequence") : m.u.normalTuple(items.slice(1));
+    const items = isText(args[0]) ? asString(args[0], "Tail") : asSequence(m, args[0], "Tail");
+    if (items.length === 0) return fail("Tail of the empty sequence");
+    return typeof items === "string" ? m.u.string(items.slice(1)) : m.u.normalTuple(items.slice(1));
   }),
   SubSeq: pure(3, subSequence),
   SelectSeq: pure(2, (m, args) => {
@@ -59,21 +61,30 @@ const sequences: Readonly<Record<string, Native>> = {
   }),
 };
 
-/** Every order of the elements, as functions from positions. */
-export function permuteItems(items: readonly Value[]): Value[][] {
-  if (items.length === 0) return [[]];
-  const result: Value[][] = [];
-  for (let i = 0; i < items.length; i++) {
-    const rest = items.filter((_item, at) => at !== i);
-    for (const order of permuteItems(rest)) result.push([items[i]!, ...order]);
-  }
-  return result;
+function flatten(m: Machine, sequence: Value): Value {
+  const parts = asSequence(m, sequence, "FlattenSeq");
+  if (isText(parts[0])) return m.u.string(parts.map((part) => asString(part, "FlattenSeq")).join(""));
+  return m.u.normalTuple(parts.flatMap((part) => asSequence(m, part, "FlattenSeq")));
+}
+
+function longestCommonPrefix(m: Machine, set: Value): Value {
+  const operator = "LongestCommonPrefix";
+  const sequences = elementsOf(m, set);
+  const first = sequences[0] ?? fail(`${operator} of the empty set`);
+  const lists = sequences.map((one) => (isText(first) ? asString(one, operator) : asSequence(m, one, operator)));
+  const items = lists[0]!;
+  let length = 0;
+  while (length < items.length && lists.every((list) => list[length] === items[length])) length++;
+  return subSequence(m, [first, 1, length]);
 }
 
 function foldSet(m: Machine, args: readonly Value[]): Value {
   const combine = asOperator(args[0], "a fold");
   let result = args[1]!;
-  for (const element of elementsOf(m, args[2])) result = combine.apply([element, result]);
+  visit(m.u, args[2]!, (element) => {
+    result = combine.apply([element, result]);
+    return false;
+  });
   return result;
 }
 
@@ -100,21 +111,6 @@ function foldSequence(
   return result;
 }
 
-function randomSubset(m: Machine, size: number, items: readonly Value[]): Value {
-  const left = [...items];
-  const chosen: Value[] = [];
-  for (let i = 0; i < size && left.length > 0; i++) chosen.push(left.splice(drawBelow(m, left.length), 1)[0]!);
-  return m.u.set(chosen);
-}
-
-function randomSubsets(m: Machine, count: number, size: number, items: readonly Value[]): Value {
-  const sets: Value[] = [];
-  const likelihood = items.length === 0 ? 0 : size / items.length;
-  for (let i = 0; i < count; i++)
-    sets.push(m.u.set(items.filter(() => drawBelow(m, 1_000_000) < likelihood * 1_000_000)));
-  return m.u.set(sets);
-}
-
 function sorted(m: Machine, items: readonly Value[], before: Value | undefined): Value {
   const less = asOperator(before, "sorting");
   // Insertion keeps equal elements in the set's order and asks for no more than a strict order.
@@ -138,6 +134,9 @@ export const collectionNatives: Readonly<Record<string, Native>> = {
   FoldRight: pure(3, (m, args) => foldSequence(m, args, false, false, { items: 1, base: 2 })),
   SVGElemToString: pure(1, (m, args) => m.u.string(svgText(m, args[0]!))),
   SetToSeq: pure(1, (m, args) => m.u.tuple(elementsOf(m, args[0]))),
+  SetToSeqs: pure(1, (m, args) => mappings(m, BIJECTION, interval(1, cardinality(m.u, args[0]!)), args[0]!)),
+  FlattenSeq: pure(1, (m, args) => flatten(m, args[0]!)),
+  LongestCommonPrefix: pure(1, (m, args) => longestCommonPrefix(m, args[0]!)),
   SetToSortSeq: pure(2, (m, args) => sorted(m, elementsOf(m, args[0]), args[1])),
   SortSeq: pure(2, (m, args) => sorted(m, asSequence(m, args[0], "SortSeq"), args[1])),
 };
@@ -147,22 +146,12 @@ export const collectionModules: Readonly<Record<string, BuiltinModule>> = {
   FiniteSets: {
     natives: {
       Cardinality: pure(1, (m, args) => cardinality(m.u, args[0]!)),
-      IsFiniteSet: pure(1, (_m, args) => !isEndless(args[0]!)),
+      IsFiniteSet: pure(1, (m, args) => isFiniteSet(m.u, args[0]!)),
     },
     text: "---- MODULE FiniteSets ----\n====",
   },
   Randomization: {
-    natives: {
-      RandomSubset: impure(2, (m, args) => randomSubset(m, asNumber(args[0], "RandomSubset"), elementsOf(m, args[1]))),
-      RandomSetOfSubsets: impure(3, (m, args) =>
-        randomSubsets(
-          m,
-          asNumber(args[0], "RandomSetOfSubsets"),
-          asNumber(args[1], "RandomSetOfSubsets"),
-          elementsOf(m, args[2]),
-        ),
-      ),
-    },
+    natives: randomizationNatives,
     text: "---- MODULE Randomization ----\n====",
   },
 };

@@ -115,11 +115,11 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     ],
     ["Max Min", String.raw`S \in Sets \ {{}}`, String.raw`Max(S) \in S /\ Min(S) \in S /\ S \subseteq Min(S)..Max(S)`],
     ["Choose", String.raw`S \in Sets \ {{}}`, String.raw`Choose(S) \in S`],
-    ["ChooseUnique", "TRUE", "ChooseUnique({2, 3, 4, 5}, LAMBDA x : x % 3 = 1) = 4"],
+    ["ChooseUnique", "TRUE", "ChooseUnique(10..15, LAMBDA x : x % 7 = 0) = 14"],
     [
       "Choices",
       "TRUE",
-      "Choices({{1, 2}, {3}}) = {{1, 3}, {2, 3}} /\\ Choices({{1, 2}, {2, 3}, {5}}) = {{2, 5}, {1, 2, 5}, {1, 3, 5}, {2, 3, 5}}",
+      "Choices({{1, 2}, {3}}) = {{1, 3}, {2, 3}} /\\ Choices({{7, 8}, {7, 9}}) = {{7}, {7, 8}, {7, 9}, {8, 9}}",
     ],
     ["Choices", String.raw`F \in Fams`, String.raw`\A C \in Sets : C \in Choices(F) => \A S \in F : S \cap C # {}`],
   ],
@@ -242,7 +242,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     [
       "FoldLeft FoldRight",
       "TRUE",
-      "FoldLeft(Cat, 0, <<3, 1, 2>>) = <<<<<<0, 3>>, 1>>, 2>> /\\ FoldRight(Cat, <<3, 1, 2>>, 0) = <<3, <<1, <<2, 0>>>>>>",
+      "FoldLeft(Cat, 9, <<6, 8, 7>>) = <<<<<<9, 6>>, 8>>, 7>> /\\ FoldRight(Cat, <<6, 8, 7>>, 9) = <<6, <<8, <<7, 9>>>>>>",
     ],
   ],
   UndirectedGraphs: [
@@ -303,7 +303,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
       String.raw`a, b \in 0..9`,
       String.raw`LET bit(n, i) == (n \div 2^i) % 2 IN \A i \in 0..4 : bit(a & b, i) = bit(a, i) * bit(b, i) /\ bit(a ^^ b, i) = (bit(a, i) + bit(b, i)) % 2 /\ (a | b) = (a & b) + (a ^^ b) /\ shiftR(a, i) = a \div 2^i /\ shiftL(a, i) = a * 2^i`,
     ],
-    ["Not", String.raw`a \in -3..3`, "Not(a) = -a - 1"],
+    ["Not", "TRUE", String.raw`[a \in 1..8 |-> Not(a)] = <<0, 1, 0, 3, 2, 1, 0, 7>> /\ Not(0) = 0`],
     ["&", "TRUE", "(2^40 + 5) & (2^40 + 3) = 2^40 + 1 /\\ (2^31 | 1) = 2^31 + 1"],
   ],
 };
@@ -395,7 +395,7 @@ describe("what is missing", () => {
 
   it("an SVG element is told as the text it stands for", () => {
     const text = `---- MODULE M ----\nEXTENDS SVG
-ASSUME SVGElemToString(SVGElem("elem", [k1 |-> "0", k2 |-> "1"], <<>>, "")) = "<elem k1=\\"0\\" k2=\\"1\\"></elem>"
+ASSUME SVGElemToString(SVGElem("use", [id |-> "a", to |-> "b"], <<>>, "")) = "<use id=\\"a\\" to=\\"b\\"></use>"
 ASSUME SVGElemToString(Group(<<Text(1, 2, "hi", <<>>)>>, <<>>)) = "<g><text x=\\"1\\" y=\\"2\\">hi</text></g>"\n====`;
     expect(checkSpecification({ load: only(text), spec: "M", config: "" }).violations).toEqual([]);
   });

@@ -2,14 +2,13 @@
  * Library modules written in TLA+: Bags and the community's Functions, FiniteSetsExt, SequencesExt, Folds, graphs, SVG.
  *
  * Own definitions of the operators those libraries promise (names, arities and order of arguments as in
- * tlaplus/CommunityModules; what is not here is in missing.ts); most folds and sorting are natives. Modules of the
+ * tlaplus/CommunityModules; what is not here is in missing.ts); those that would be slow as text are natives. Modules of the
  * proof system have no operators that a checker evaluates.
  */
 
 const bags = String.raw`
 ---- MODULE Bags ----
 EXTENDS Integers
-LOCAL SumOver(f) == LET S[d \in SUBSET DOMAIN f] == IF d = {} THEN 0 ELSE LET x == CHOOSE x \in d : TRUE IN f[x] + S[d \ {x}] IN S[DOMAIN f]
 IsABag(B) == \A e \in DOMAIN B : B[e] \in Nat /\ B[e] > 0
 BagToSet(B) == DOMAIN B
 SetToBag(S) == [e \in S |-> 1]
@@ -18,11 +17,7 @@ BagIn(e, B) == e \in DOMAIN B
 CopiesIn(e, B) == IF e \in DOMAIN B THEN B[e] ELSE 0
 B1 (+) B2 == [e \in DOMAIN B1 \cup DOMAIN B2 |-> CopiesIn(e, B1) + CopiesIn(e, B2)]
 B1 (-) B2 == [e \in {d \in DOMAIN B1 : B1[d] > CopiesIn(d, B2)} |-> B1[e] - CopiesIn(e, B2)]
-BagUnion(S) == [e \in UNION {DOMAIN B : B \in S} |-> LET R[T \in SUBSET S] == IF T = {} THEN 0 ELSE LET B == CHOOSE B \in T : TRUE IN CopiesIn(e, B) + R[T \ {B}] IN R[S]]
 B1 \sqsubseteq B2 == \A e \in DOMAIN B1 : e \in DOMAIN B2 /\ B1[e] =< B2[e]
-SubBag(B) == UNION {LET Choices == {f \in [D -> UNION {1..B[e] : e \in D}] : \A e \in D : f[e] =< B[e]} IN Choices : D \in SUBSET DOMAIN B}
-BagOfAll(F(_), B) == [e \in {F(d) : d \in DOMAIN B} |-> SumOver([d \in {d \in DOMAIN B : F(d) = e} |-> B[d]])]
-BagCardinality(B) == SumOver(B)
 ====`;
 
 const folds = String.raw`
@@ -39,16 +34,8 @@ RestrictValues(f, Test(_)) == Restrict(f, {x \in DOMAIN f : Test(f[x])})
 IsRestriction(f, g) == DOMAIN f \subseteq DOMAIN g /\ \A x \in DOMAIN f : f[x] = g[x]
 Range(f) == {f[x] : x \in DOMAIN f}
 Pointwise(f, g, T(_, _)) == [x \in DOMAIN f |-> T(f[x], g[x])]
-Inverse(f, S, T) == [t \in T |-> CHOOSE s \in S : t \in Range(f) => f[s] = t]
-AntiFunction(f) == Inverse(f, DOMAIN f, Range(f))
-IsInjective(f) == \A x, y \in DOMAIN f : f[x] = f[y] => x = y
-IsSurjective(f, T) == \A t \in T : \E s \in DOMAIN f : f[s] = t
-Injection(S, T) == {f \in [S -> T] : IsInjective(f)}
-Surjection(S, T) == {f \in [S -> T] : IsSurjective(f, T)}
-Bijection(S, T) == Injection(S, T) \cap Surjection(S, T)
-ExistsInjection(S, T) == Injection(S, T) # {}
-ExistsSurjection(S, T) == Surjection(S, T) # {}
-ExistsBijection(S, T) == Bijection(S, T) # {}
+Inverse(f, S, T) == LET image == Range(f) IN [t \in T |-> CHOOSE s \in S : t \in image => f[s] = t]
+IsSurjective(f, T) == T \subseteq Range(f)
 ====`;
 
 const finiteSetsExt = String.raw`
@@ -60,13 +47,8 @@ ProductSet(set) == FoldSet(LAMBDA x, y : x * y, 1, set)
 MapThenSumSet(op(_), set) == FoldSet(LAMBDA x, y : op(x) + y, 0, set)
 FlattenSet(ssets) == UNION ssets
 SymDiff(A, B) == (A \ B) \cup (B \ A)
-Quantify(S, P(_)) == Cardinality({s \in S : P(s)})
-kSubset(k, S) == {s \in SUBSET S : Cardinality(s) = k}
-Max(S) == CHOOSE x \in S : \A y \in S : x >= y
-Min(S) == CHOOSE x \in S : \A y \in S : x =< y
 Choose(S) == CHOOSE x \in S : TRUE
 ChooseUnique(S, P(_)) == CHOOSE x \in S : P(x) /\ \A y \in S : P(y) => y = x
-Choices(Sets) == {Range(f) : f \in {g \in [Sets -> UNION Sets] : \A S \in Sets : g[S] \in S}}
 ====`;
 
 const sequencesExt = String.raw`
@@ -74,13 +56,12 @@ const sequencesExt = String.raw`
 EXTENDS Sequences, Naturals, FiniteSets, FiniteSetsExt, Functions
 ToSet(s) == {s[i] : i \in DOMAIN s}
 Indices(s) == DOMAIN s
-SetToSeqs(S) == {f \in [1..Cardinality(S) -> S] : IsInjective(f)}
 Reverse(s) == [i \in 1..Len(s) |-> s[Len(s) - i + 1]]
 Contains(s, e) == \E i \in 1..Len(s) : s[i] = e
 Remove(s, e) == SelectSeq(s, LAMBDA t : t # e)
 ReplaceAll(s, old, new) == [i \in 1..Len(s) |-> IF s[i] = old THEN new ELSE s[i]]
-SelectInSeq(s, P(_)) == LET I == {i \in 1..Len(s) : P(s[i])} IN IF I = {} THEN 0 ELSE Min(I)
-SelectLastInSeq(s, P(_)) == LET I == {i \in 1..Len(s) : P(s[i])} IN IF I = {} THEN 0 ELSE Max(I)
+SelectInSeq(s, P(_)) == CHOOSE i \in 0..Len(s) : IF i = 0 THEN \A j \in 1..Len(s) : ~P(s[j]) ELSE P(s[i])
+SelectLastInSeq(s, P(_)) == LET i == SelectInSeq(Reverse(s), P) IN IF i = 0 THEN 0 ELSE Len(s) + 1 - i
 InsertAt(s, i, e) == SubSeq(s, 1, i - 1) \o <<e>> \o SubSeq(s, i, Len(s))
 ReplaceAt(s, i, e) == [s EXCEPT ![i] = e]
 RemoveAt(s, i) == SubSeq(s, 1, i - 1) \o SubSeq(s, i + 1, Len(s))
@@ -97,9 +78,7 @@ IsStrictSuffix(s, t) == IsSuffix(s, t) /\ s # t
 Prefixes(s) == {SubSeq(s, 1, l) : l \in 0..Len(s)}
 Suffixes(s) == {SubSeq(s, l, Len(s)) : l \in 1..Len(s) + 1}
 SubSeqs(s) == {SubSeq(s, i + 1, j) : i, j \in 0..Len(s)}
-CommonPrefixes(S) == LET P == UNION {Prefixes(s) : s \in S} IN {p \in P : \A s \in S : IsPrefix(p, s)}
-LongestCommonPrefix(S) == CHOOSE p \in CommonPrefixes(S) : \A q \in CommonPrefixes(S) : Len(p) >= Len(q)
-FlattenSeq(ss) == IF Len(ss) = 0 THEN ss ELSE FoldLeft(LAMBDA acc, s : acc \o s, Head(ss), Tail(ss))
+CommonPrefixes(S) == IF S = {} THEN {} ELSE Prefixes(LongestCommonPrefix(S))
 Zip(s, t) == [i \in 1..(IF Len(s) < Len(t) THEN Len(s) ELSE Len(t)) |-> <<s[i], t[i]>>]
 SeqOf(S, n) == UNION {[1..m -> S] : m \in 0..n}
 BoundedSeq(S, n) == SeqOf(S, n)
@@ -110,11 +89,10 @@ AllSubSeqs(s) == {FoldFunction(Snoc, <<>>, [i \in D |-> s[i]]) : D \in SUBSET DO
 const undirectedGraphs = String.raw`
 ---- MODULE UndirectedGraphs ----
 EXTENDS Naturals, Sequences, FiniteSets
-IsUndirectedGraph(G) == G = [node |-> G.node, edge |-> G.edge] /\ \A e \in G.edge : \E a, b \in G.node : e = {a, b}
+IsUndirectedGraph(G) == G = [node |-> G.node, edge |-> G.edge] /\ \A e \in G.edge : e \subseteq G.node /\ Cardinality(e) \in 1..2
 IsLoopFreeUndirectedGraph(G) == IsUndirectedGraph(G) /\ \A e \in G.edge : Cardinality(e) = 2
 UndirectedSubgraph(G) == {H \in [node : SUBSET G.node, edge : SUBSET G.edge] : IsUndirectedGraph(H)}
-AreConnectedIn(m, n, G) == LET R[i \in Nat] == IF i = 0 THEN {m} ELSE R[i - 1] \cup {b \in G.node : \E a \in R[i - 1] : {a, b} \in G.edge} IN m \in G.node /\ n \in R[Cardinality(G.node)]
-ConnectedComponents(G) == {{b \in G.node : AreConnectedIn(a, b, G)} : a \in G.node}
+AreConnectedIn(m, n, G) == \E part \in ConnectedComponents(G) : {m, n} \subseteq part
 IsStronglyConnected(G) == ConnectedComponents(G) = {G.node}
 ====`;
 

@@ -1,26 +1,38 @@
 /** TLC, TLCExt, Json and IOUtils: the operators that reach outside the specification. */
 import { fail, TlaError } from "../errors.ts";
-import { drawBelow, type Machine } from "../eval/machine.ts";
+import type { Machine } from "../eval/machine.ts";
 import type { Node } from "../syntax/ast.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
-import { collectionNatives, permuteItems } from "./collections.ts";
+import { enumerate, visit } from "../values/lazy.ts";
+import { collectionNatives } from "./collections.ts";
+import { BIJECTION, mappings } from "./mappings.ts";
+import { randomElement } from "./random.ts";
 import {
   asFunction,
   asNumber,
   asOperator,
   asString,
   type BuiltinModule,
-  elementsOf,
   impure,
+  integer,
   type Native,
   pure,
 } from "./native.ts";
 
+/** Larger sets of permutations stay lazy. */
+const PERMUTED_EAGERLY_MAX = 10;
+
 function permutations(m: Machine, set: Value): Value {
-  const elements = elementsOf(m, set);
-  const domain = m.u.set(elements);
-  return m.u.set(permuteItems(elements).map((order) => m.u.fcn(domain, order)));
+  const domain = enumerate(m.u, set);
+  const lazy = mappings(m, BIJECTION, domain, domain);
+  if (domain.elements.length > PERMUTED_EAGERLY_MAX) return lazy;
+  const all: Value[] = [];
+  visit(m.u, lazy, (permutation) => {
+    all.push(permutation);
+    return false;
+  });
+  return m.u.sortedSet(all);
 }
 
 function overlay(m: Machine, left: Value, right: Value): Value {
@@ -147,22 +159,32 @@ function readJson(m: Machine, name: Value, lines: boolean): Value {
   const path = asString(name, "JsonDeserialize");
   const text = m.surroundings.readText(path);
   if (text === undefined) return fail(`the file ${JSON.stringify(path)} cannot be read`);
-  try {
-    if (!lines) return fromJson(m, JSON.parse(text));
-    return m.u.tuple(
-      text
-        .split("\n")
-        .filter((line) => line.trim() !== "")
-        .map((line) => fromJson(m, JSON.parse(line))),
-    );
-  } catch (error) {
-    if (error instanceof SyntaxError) return fail(`${path} is not JSON: ${error.message}`);
-    throw error;
-  }
+  const parse = (json: string, place: string): Value => {
+    try {
+      return fromJson(m, JSON.parse(json));
+    } catch (error) {
+      if (error instanceof SyntaxError) return fail(`${place} is not JSON: ${error.message}`);
+      throw error;
+    }
+  };
+  if (!lines) return parse(text, path);
+  return m.u.tuple(
+    text.split("\n").flatMap((line, i) => (line.trim() === "" ? [] : [parse(line, `line ${i + 1} of ${path}`)])),
+  );
 }
 
-function print(m: Machine, value: Value): void {
-  m.surroundings.print(showValue(m.u.normalise(value)));
+function toJsonArray(m: Machine, value: Value): unknown {
+  const data = toJson(m, value);
+  return Array.isArray(data) ? data : fail(`ToJsonArray needs a sequence or a set, found ${showValue(value)}`);
+}
+
+/** As in TLC, the items of a sequence get keys from 0. */
+function toJsonObject(m: Machine, value: Value): unknown {
+  return { ...(toJson(m, asFunction(m, value, "ToJsonObject")) as object) };
+}
+
+function print(m: Machine, ...values: readonly Value[]): void {
+  m.surroundings.print(values.map((value) => showValue(m.u.normalise(value))).join("  "));
 }
 
 /** An error where it is evaluated, not before: invariants mention it in the arm that tells of a violation. */
@@ -174,7 +196,7 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
   TLC: {
     natives: {
       Print: impure(2, (m, args) => {
-        print(m, m.u.tuple([args[0]!, args[1]!]));
+        print(m, args[0]!, args[1]!);
         return args[1]!;
       }),
       PrintT: impure(1, (m, args) => {
@@ -186,10 +208,7 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
       "@@": pure(2, (m, args) => overlay(m, args[0]!, args[1]!)),
       Permutations: pure(1, (m, args) => permutations(m, args[0]!)),
       SortSeq: collectionNatives["SortSeq"]!,
-      RandomElement: impure(1, (m, args) => {
-        const elements = elementsOf(m, args[0]);
-        return elements[drawBelow(m, Math.max(1, elements.length))] ?? fail("RandomElement of the empty set");
-      }),
+      RandomElement: impure(1, (m, args) => randomElement(m, args[0]!)),
       TLCGet: { ...impure(1, (m, args) => get(m, args[0]!)), demand: demandFigure },
       TLCSet: impure(2, (m, args) => set(m, args[0]!, args[1]!)),
       TLCEval: pure(1, (m, args) => m.u.normalise(args[0]!)),
@@ -215,8 +234,8 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
   Json: {
     natives: {
       ToJson: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
-      ToJsonArray: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
-      ToJsonObject: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
+      ToJsonArray: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonArray(m, args[0]!)))),
+      ToJsonObject: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonObject(m, args[0]!)))),
       JsonDeserialize: impure(1, (m, args) => readJson(m, args[0]!, false)),
       ndJsonDeserialize: impure(1, (m, args) => readJson(m, args[0]!, true)),
       JsonSerialize: refuseWriting,
@@ -233,10 +252,16 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
           ),
         ),
       ),
-      IOEnvGet: impure(1, (m, args) => m.u.string(m.surroundings.environment[asString(args[0], "IOEnvGet")] ?? "")),
+      IOEnvGet: impure(1, (m, args) => {
+        const { environment } = m.surroundings;
+        const name = asString(args[0], "IOEnvGet");
+        return m.u.string(Object.hasOwn(environment, name) ? environment[name]! : "");
+      }),
       atoi: pure(1, (_m, args) => {
         const text = asString(args[0], "atoi");
-        return /^-?\d+$/.test(text) ? Number(text) : fail(`atoi needs digits, found ${JSON.stringify(text)}`);
+        return /^[-+]?\d+$/.test(text)
+          ? integer(Number(text), "atoi")
+          : fail(`atoi needs digits, found ${JSON.stringify(text)}`);
       }),
       zeroPadN: pure(2, (m, args) =>
         m.u.string(String(asNumber(args[0], "zeroPadN")).padStart(asNumber(args[1], "zeroPadN"), "0")),

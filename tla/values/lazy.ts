@@ -165,11 +165,11 @@ function visitFilter(u: Universe, set: Extract<LazySet, { kind: "filter" }>, sto
   if (set.normal !== undefined) return set.normal.elements.some(stop);
   const kept: Value[] = [];
   const reads = u.nextReads;
-  const isStopped = visit(u, set.base, (value) => {
-    if (!set.test(value)) return false;
+  const keep = (value: Value): boolean => {
     kept.push(value);
     return stop(value);
-  });
+  };
+  const isStopped = set.generator?.visit(keep) ?? visit(u, set.base, (value) => set.test(value) && keep(value));
   if (!isStopped && u.nextReads === reads) set.normal = u.sortedSet(kept);
   return isStopped;
 }
@@ -215,18 +215,29 @@ export function visitCombinations(
 export function cardinality(u: Universe, set: Value): number {
   if (typeof set === "object") {
     if (set.kind === "set") return set.elements.length;
-    if (set.kind === "interval") return Math.max(0, set.high - set.low + 1);
+    if (set.kind === "interval") return exactCount(set, Math.max(0, set.high - set.low + 1));
     if (set.kind === "powerset") return power(2, cardinality(u, set.base));
     if (set.kind === "fcnSet") return power(cardinality(u, set.range), cardinality(u, set.domain));
     if (set.kind === "product" || set.kind === "recordSet") {
-      return set.sets.reduce<number>((product, part) => product * cardinality(u, part), 1);
+      return exactCount(
+        set,
+        set.sets.reduce<number>((product, part) => product * cardinality(u, part), 1),
+      );
     }
+    if (set.kind === "filter" && set.generator?.index !== undefined)
+      return exactCount(set, Number(set.generator.index().count));
   }
   return enumerate(u, set).elements.length;
 }
 
+function exactCount(set: Value, count: number): number {
+  if (Number.isSafeInteger(count)) return count;
+  return fail(`the cardinality of ${showValue(set)} is beyond the integers this engine handles`);
+}
+
 /** Integer power by multiplication, exact as long as the result is a safe integer. */
 export function power(base: number, exponent: number): number {
+  if (exponent > 0 && Math.abs(base) <= 1) return exponent % 2 === 0 ? Math.abs(base) : base;
   let result = 1;
   for (let i = 0; i < exponent; i++) {
     result *= base;
@@ -255,6 +266,15 @@ export function unite(u: Universe, left: Value, right: Value): Value {
   if (right.elements.length === 1) return insert(u, left, right.elements[0]!);
   if (left.elements.length === 1) return insert(u, right, left.elements[0]!);
   return merge(u, left.elements, right.elements);
+}
+
+/** More parts than this are united in halves: one by one, the intermediate sets would take quadratic space. */
+const UNITED_IN_TURN_MAX = 16;
+
+export function uniteAll(u: Universe, parts: readonly Value[]): Value {
+  if (parts.length <= UNITED_IN_TURN_MAX) return parts.reduce<Value>((all, part) => unite(u, all, part), u.emptySet);
+  const half = parts.length >>> 1;
+  return unite(u, uniteAll(u, parts.slice(0, half)), uniteAll(u, parts.slice(half)));
 }
 
 function isWrittenOut(set: Value): boolean {
@@ -295,13 +315,19 @@ function merge(u: Universe, a: readonly Value[], b: readonly Value[]): SetValue 
 }
 
 export function intersect(u: Universe, left: Value, right: Value): Value {
-  const [small, large] = isLazySet(left) && !isLazySet(right) ? [right, left] : [left, right];
+  const [small, large] = isLazySet(left) && (!isLazySet(right) || isEndless(left)) ? [right, left] : [left, right];
   return u.sortedSet(enumerate(u, small).elements.filter((value) => contains(u, large, value)));
 }
 
 export function subtract(u: Universe, left: Value, right: Value): Value {
-  if (isLazySet(left) && left.kind !== "interval") {
-    return { kind: "filter", base: left, test: (value) => !contains(u, right, value), normal: undefined };
+  if (isLazySet(left) && (left.kind !== "interval" || left.high - left.low >= SET_SIZE_MAX)) {
+    return {
+      kind: "filter",
+      base: left,
+      test: (value) => !contains(u, right, value),
+      excluded: right,
+      normal: undefined,
+    };
   }
   const { elements } = enumerate(u, left);
   const isKept =
@@ -317,4 +343,28 @@ export function subtract(u: Universe, left: Value, right: Value): Value {
 
 export function interval(low: number, high: number): LazySet {
   return { kind: "interval", low, high, normal: undefined };
+}
+
+/** Whether a set has endlessly many elements (or cannot be known to have finitely many). */
+export function isEndless(value: Value): boolean {
+  if (typeof value !== "object") return false;
+  switch (value.kind) {
+    case "endless":
+    case "sequences":
+      return true;
+    case "powerset":
+    case "filter":
+      return isEndless(value.base);
+    case "fcnSet":
+      return isEndless(value.domain) || isEndless(value.range);
+    case "recordSet":
+    case "product":
+      return value.sets.some(isEndless);
+    case "cup":
+      return isEndless(value.left) || isEndless(value.right);
+    case "lazyFcn":
+      return isEndless(value.domain);
+    default:
+      return false;
+  }
 }

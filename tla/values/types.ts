@@ -34,6 +34,14 @@ export type FcnValue = {
   readonly isTuple: boolean;
 };
 
+/** A finite set as a count, and its elements by their position from 0. */
+export type IndexedSet = { readonly count: bigint; readonly at: (index: bigint) => Value };
+/** Produces the elements of a filter in the order of its base, without trying the others. */
+export type SetGenerator = {
+  readonly visit: (stop: (value: Value) => boolean) => boolean;
+  readonly index: (() => IndexedSet) | undefined;
+};
+
 type NormalForm = { normal: SetValue | undefined };
 export type LazySet = NormalForm &
   (
@@ -42,7 +50,14 @@ export type LazySet = NormalForm &
     | { readonly kind: "fcnSet"; readonly domain: Value; readonly range: Value }
     | { readonly kind: "recordSet"; readonly names: SetValue; readonly sets: readonly Value[] }
     | { readonly kind: "product"; readonly sets: readonly Value[] }
-    | { readonly kind: "filter"; readonly base: Value; readonly test: (value: Value) => boolean }
+    | {
+        readonly kind: "filter";
+        readonly base: Value;
+        readonly test: (value: Value) => boolean;
+        readonly generator?: SetGenerator;
+        /** For a set difference: what is removed from the base. */
+        readonly excluded?: Value;
+      }
     | { readonly kind: "cup"; readonly left: Value; readonly right: Value }
     | { readonly kind: "sequences"; readonly of: Value }
     | { readonly kind: "endless"; readonly name: string; readonly test: (value: Value) => boolean }

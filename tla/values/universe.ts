@@ -8,7 +8,7 @@
  * Longer than most files because interning, order and normal form know each other's secrets.
  */
 import { fail } from "../errors.ts";
-import { enumerate, isLazySet } from "./lazy.ts";
+import { enumerate, isEndless, isLazySet } from "./lazy.ts";
 import { showValue } from "./print.ts";
 import type { FcnValue, LazyFcn, ModelValue, OperatorValue, SetValue, StringValue, Thing, Value } from "./types.ts";
 
@@ -52,7 +52,7 @@ export class Universe {
   #setCount = 0;
   #fcnTable: (FcnValue | undefined)[] = new Array<FcnValue | undefined>(1024);
   #fcnCount = 0;
-  readonly #ranges: SetValue[] = [];
+  readonly #ranges: (SetValue | undefined)[] = [];
   /**
    * How often the next state was read. A value whose making did not move this depends on constants and the current
    * state only, so it may be kept while these stay; one that did may not, since other next states are tried under the
@@ -130,7 +130,8 @@ export class Universe {
       if (found.hash === hash && found.domain === domain && sameElements(found.values, values)) return found;
       at = (at + 1) & mask;
     }
-    const isTuple = domain === this.range(values.length);
+    // The domain is sorted and has no duplicates, so its two ends decide whether it is 1..n.
+    const isTuple = values.length === 0 || (domain.elements[0] === 1 && domain.elements.at(-1) === values.length);
     const made: FcnValue = { kind: "fcn", id: this.#byId.length, hash, domain, values, isTuple };
     this.#byId.push(made);
     this.#fcnTable[at] = made;
@@ -140,12 +141,8 @@ export class Universe {
 
   /** The set 1..n. */
   range(n: number): SetValue {
-    for (let size = this.#ranges.length; size <= n; size++) {
-      const elements: number[] = [];
-      for (let i = 1; i <= size; i++) elements.push(i);
-      this.#ranges.push(this.sortedSet(elements));
-    }
-    return this.#ranges[n]!;
+    this.#ranges[n] ??= this.sortedSet(Array.from({ length: n }, (_, i) => i + 1));
+    return this.#ranges[n];
   }
 
   /** A tuple of values that need not be normal. */
@@ -391,26 +388,3 @@ function grow<T extends { readonly hash: number }>(table: readonly (T | undefine
   return bigger;
 }
 
-/** Whether a set has endlessly many elements (or cannot be known to have finitely many). */
-export function isEndless(value: Value): boolean {
-  if (typeof value !== "object") return false;
-  switch (value.kind) {
-    case "endless":
-    case "sequences":
-      return true;
-    case "powerset":
-    case "filter":
-      return isEndless(value.base);
-    case "fcnSet":
-      return isEndless(value.domain) || isEndless(value.range);
-    case "recordSet":
-    case "product":
-      return value.sets.some(isEndless);
-    case "cup":
-      return isEndless(value.left) || isEndless(value.right);
-    case "lazyFcn":
-      return isEndless(value.domain);
-    default:
-      return false;
-  }
-}
