@@ -1,18 +1,19 @@
 /**
  * TLA+ engine: states generated a second on transaction_commit/TwoPhase with eight resource managers and its type
- * invariant, the counts of which are published (TLC, one worker: 0.59 M/s on a machine of this kind); and protocol
- * steps validated a second in recorded runs of `kv`, one step in 16 by two evaluators, heavy invariants in one state of
- * 64.
+ * invariant, from the public test data (TLC, one worker: 0.59 M/s on a machine of this kind); and protocol steps
+ * validated a second in recorded runs of `kv`, one step in 16 by two evaluators, heavy invariants in one state of 64.
  */
 import { readFileSync } from "node:fs";
 import { loadScenario } from "../campaign/catalog.ts";
 import { execute } from "../run/execute.ts";
 import { specificationModel } from "../run/validate.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
+import { hasPublicData, publicData, SKIP_NOTICE } from "../tests/public-data.ts";
 import { checkSpecification, type Observation, validateTrace } from "../tla/index.ts";
 import { medianOf, row, secondsOf, short } from "./measure.ts";
 
-const PUBLISHED = { total: 18_507_778, distinct: 1_745_408, depth: 26 };
+/** Measured with TLC, one worker. */
+const TLC_COUNTS = { total: 18_507_778, distinct: 1_745_408, depth: 26 };
 const MANAGERS = 8;
 
 const RECORDED_SEEDS = ["1", "2", "3", "4", "5", "6"];
@@ -20,7 +21,8 @@ const RECORDED_SEEDS = ["1", "2", "3", "4", "5", "6"];
 type Recording = { readonly context: ScenarioContext; readonly observations: readonly Observation[] };
 
 export async function benchTla(): Promise<void> {
-  await benchChecker();
+  if (hasPublicData) await benchChecker();
+  else process.stdout.write(`  ${SKIP_NOTICE}\n`);
   await benchValidation();
 }
 
@@ -58,19 +60,19 @@ async function record(seed: string): Promise<Recording> {
 }
 
 async function benchChecker(): Promise<void> {
-  const folder = new URL("../tla/fixtures/examples/transaction_commit/", import.meta.url);
-  const load = (name: string): string => readFileSync(new URL(`${name}.tla`, folder), "utf8");
+  const load = (name: string): string =>
+    readFileSync(publicData("tla-examples", "specifications", "transaction_commit", `${name}.tla`), "utf8");
   const managers = Array.from({ length: MANAGERS }, (_, i) => `r${i + 1}`).join(", ");
   const config = `CONSTANT RM = {${managers}}\nSPECIFICATION TPSpec\nINVARIANT TPTypeOK\n`;
   let counts = "";
   const seconds = await secondsOf(() => {
     const { total, distinct, depth, verdict } = checkSpecification({ load, spec: "TwoPhase", config });
     counts = JSON.stringify({ total, distinct, depth });
-    if (verdict !== "held" || counts !== JSON.stringify(PUBLISHED)) throw new Error(`TwoPhase: ${verdict}, ${counts}`);
+    if (verdict !== "held" || counts !== JSON.stringify(TLC_COUNTS)) throw new Error(`TwoPhase: ${verdict}, ${counts}`);
   });
   row(
     "TwoPhase, 8 resource managers, TPTypeOK",
-    `${short(PUBLISHED.total / seconds)} states/s`,
+    `${short(TLC_COUNTS.total / seconds)} states/s`,
     `floor 0.60 M; ${counts}`,
   );
 }

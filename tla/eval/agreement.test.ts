@@ -4,8 +4,9 @@
  * pair of states may.
  */
 import { existsSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { hasPublicData } from "../../tests/public-data.ts";
+import { publishedSource } from "../examples.test.help.ts";
 import { createChecks, inStep } from "../checker/checks.ts";
 import { createVisitor, createExploration } from "../checker/explore.ts";
 import { formulaOf } from "../checker/sites.ts";
@@ -13,14 +14,17 @@ import { readState } from "../checker/store.ts";
 import type { Value } from "../values/types.ts";
 import { createModel, type Model, predicateOf } from "./model.ts";
 
-const folder = fileURLToPath(new URL("../fixtures/examples/", import.meta.url));
+function ownModel(folder: string, spec: string, config: string): Model {
+  const path = (file: string): URL => new URL(`../specs/${folder}/${file}`, import.meta.url);
+  const load = (name: string): string | undefined =>
+    existsSync(path(`${name}.tla`)) ? readFileSync(path(`${name}.tla`), "utf8") : undefined;
+  // Under symmetry a step ends in the stored representative, which need not be a successor itself.
+  const text = readFileSync(path(`${config}.cfg`), "utf8").replace(/^SYMMETRY .*/m, "");
+  return createModel({ load, spec, config: text });
+}
 
-function modelAt(path: string, spec: string, config: string): Model {
-  const load = (name: string): string | undefined => {
-    const file = `${folder}${path}/${name}.tla`;
-    return existsSync(file) ? readFileSync(file, "utf8") : undefined;
-  };
-  return createModel({ load, spec, config: readFileSync(`${folder}${path}/${config}.cfg`, "utf8") });
+function publishedModel(folder: string, spec: string, config: string): Model {
+  return createModel(publishedSource({ spec: `${folder}/${spec}.tla`, cfg: `${folder}/${config}.cfg` }));
 }
 
 /** All steps of a model between its first kept states, as tuples of values. */
@@ -48,22 +52,37 @@ function refused(model: Model, steps: readonly { from: Value[]; to: Value[] }[])
   return steps.filter(({ from, to }) => !inStep(model, from, to, predicate.holds)).length;
 }
 
-describe("generator and predicate", () => {
-  it.each([
-    ["transaction_commit", "TwoPhase", "TwoPhase"],
-    ["Prisoners", "Prisoners", "Prisoners"],
-    ["ewd840", "SyncTerminationDetection", "SyncTerminationDetection"],
-    ["MultiCarElevator", "Elevator", "ElevatorSafetySmall"],
-    ["SpecifyingSystems/TLC", "MCAlternatingBit", "MCAlternatingBit"],
-  ])("agree on every step of %s/%s", (path, spec, config) => {
-    const model = modelAt(path, spec, config);
+type ModelName = readonly [folder: string, spec: string, config: string];
+
+const OWN: readonly ModelName[] = [
+  ["kv", "MCLinearizableKv", "MCLinearizableKv"],
+  ["lease", "LeaseLock", "LeaseLock.tiny"],
+  ["crdt", "OrSet", "OrSet.tiny"],
+  ["transfer", "TransferAtomic", "TransferAtomic.tiny"],
+];
+const PUBLISHED: readonly ModelName[] = [
+  ["transaction_commit", "TwoPhase", "TwoPhase"],
+  ["Prisoners", "Prisoners", "Prisoners"],
+  ["ewd840", "SyncTerminationDetection", "SyncTerminationDetection"],
+  ["MultiCarElevator", "Elevator", "ElevatorSafetySmall"],
+  ["SpecifyingSystems/TLC", "MCAlternatingBit", "MCAlternatingBit"],
+];
+
+describe("generator and predicate", () => testAgreement(ownModel, OWN));
+describe.runIf(hasPublicData)("generator and predicate, in published models", () =>
+  testAgreement(publishedModel, PUBLISHED),
+);
+
+function testAgreement(modelAt: (...name: ModelName) => Model, names: readonly ModelName[]): void {
+  it.each(names)("agree on every step of %s/%s", (folder, spec, config) => {
+    const model = modelAt(folder, spec, config);
     const steps = stepsOf(model, 2000);
     expect(steps.length).toBeGreaterThan(100);
     expect(refused(model, steps)).toBe(0);
   });
 
   it("agree on every pair of states that is not a step", () => {
-    const model = modelAt("transaction_commit", "TwoPhase", "TwoPhase");
+    const model = modelAt(...names[0]!);
     const steps = stepsOf(model, 2000);
     const keyOf = (from: readonly Value[], to: readonly Value[]): string =>
       [...from, ...to].map((value) => model.machine.u.encode(value)).join(",");
@@ -75,4 +94,4 @@ describe("generator and predicate", () => {
     expect(others.length).toBeGreaterThan(1000);
     expect(refused(model, others)).toBe(others.length);
   });
-});
+}

@@ -26,7 +26,9 @@ export function isFiniteSet(u: Universe, set: Value): boolean {
     case "recordSet":
       return set.sets.some((part) => hasAtMost(0, part)) || set.sets.every(isPartFinite);
     case "fcnSet":
-      return hasAtMost(0, set.domain) || hasAtMost(1, set.range) || (isPartFinite(set.domain) && isPartFinite(set.range));
+      return (
+        hasAtMost(0, set.domain) || hasAtMost(1, set.range) || (isPartFinite(set.domain) && isPartFinite(set.range))
+      );
     case "filter":
       if (isPartFinite(set.base)) return true;
       if (set.excluded !== undefined && isPartFinite(set.excluded)) return false;

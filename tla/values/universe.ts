@@ -387,4 +387,3 @@ function grow<T extends { readonly hash: number }>(table: readonly (T | undefine
   }
   return bigger;
 }
-
