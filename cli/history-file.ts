@@ -1,34 +1,48 @@
-/** Reads a recorded history, however large. */
+/** Reads the file of a recorded history, within the limits of checkers/formats/limits.ts. */
 import * as fs from "node:fs";
-import { decodeUtf8 } from "../checkers/formats/utf8.ts";
-import { shownPath, UsageError } from "../runtime/errors.ts";
+import { HISTORY_LIMITS, requireOperationCount } from "../checkers/formats/limits.ts";
+import { BINARY } from "../checkers/formats/read-history.ts";
+import { UsageError } from "../runtime/errors.ts";
+import { MIB, readTextChunks } from "../runtime/text-file.ts";
 
-const CHUNK_BYTES = 1 << 20;
+/** An invocation as EDN, JSON and Jepsen's logs write it. */
+const INVOCATION = /:type\s+:invoke\b|"type"\s*:\s*"invoke"|\s:invoke\s+:/g;
+/** No invocation is shorter, so a small file needs no count. */
+const INVOCATION_BYTES_MIN = 12;
+/** Characters carried into the next chunk, for an invocation that lies across two. */
+const TAIL_LENGTH = 64;
 
-/** The file as text in chunks; a character that lies across two chunks stays whole. */
+/** The text in chunks. Throws UsageError for a file that is not text, and HistoryError for too many operations. */
 export function* chunksOf(file: string): Generator<string> {
-  let descriptor: number;
+  const read = (): Generator<string> => readTextChunks(file, { bytesMax: HISTORY_LIMITS.fileMibMax * MIB });
   try {
-    descriptor = fs.openSync(file, "r");
+    if (sizeOf(file) > HISTORY_LIMITS.operationsMax * INVOCATION_BYTES_MIN) countInvocations(read());
+    yield* read();
   } catch (error) {
-    throw new UsageError(
-      `${shownPath(file)} cannot be read: ${(error as NodeJS.ErrnoException).code ?? String(error)}.`,
-    );
-  }
-  try {
-    if (fs.fstatSync(descriptor).isDirectory())
-      throw new UsageError(`${file} is a folder; name the history files in it.`);
-    yield* decodeUtf8(readChunks(descriptor));
-  } finally {
-    fs.closeSync(descriptor);
+    if (!(error instanceof UsageError && error.message.includes("found a zero byte"))) throw error;
+    throw new UsageError(`${error.message} Seedbed does not read ${BINARY}.`);
   }
 }
 
-function* readChunks(descriptor: number): Generator<Uint8Array> {
-  for (;;) {
-    const buffer = Buffer.alloc(CHUNK_BYTES);
-    const length = fs.readSync(descriptor, buffer, 0, CHUNK_BYTES, null);
-    if (length === 0) return;
-    yield buffer.subarray(0, length);
+/** 0 for a pipe, which can be read only once, and for a file whose error the reader reports. */
+function sizeOf(file: string): number {
+  try {
+    const stats = fs.statSync(file);
+    return stats.isFile() ? stats.size : 0;
+  } catch {
+    return 0;
+  }
+}
+
+/** Counting takes seconds where parsing up to the limit takes minutes. The reader counts again, exactly. */
+function countInvocations(chunks: Iterable<string>): void {
+  let count = 0;
+  let tail = "";
+  for (const chunk of chunks) {
+    const text = tail + chunk;
+    let counted = 0;
+    for (INVOCATION.lastIndex = 0; INVOCATION.test(text); counted = INVOCATION.lastIndex) count += 1;
+    requireOperationCount(count);
+    tail = text.slice(Math.max(counted, text.length - TAIL_LENGTH));
   }
 }

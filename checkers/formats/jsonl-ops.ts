@@ -9,6 +9,7 @@ import { HistoryError, type Operation, type PlainJson, show } from "../history.t
 import { integerOf } from "../marked-values.ts";
 import { parseObject } from "./history-jsonl.ts";
 import { keyText } from "./jepsen.ts";
+import { requireOperationCount } from "./limits.ts";
 import { readLines } from "./lines.ts";
 
 export type JsonlOps = {
@@ -43,6 +44,7 @@ export function readJsonlOps(chunks: Iterable<string>): JsonlOps {
     const fields = parseObject(line.text, line.number);
     if (header === undefined) header = fields;
     else rows.push(parseRow(fields, line.number));
+    requireOperationCount(Math.max(rows.length, typeof header["ops"] === "number" ? header["ops"] : 0));
   }
   if (header === undefined) throw new HistoryError(1, "a header line with the model", "an empty file");
   const model = header["model"];

@@ -1,32 +1,49 @@
 /**
  * Lines of a text that arrives in chunks: nothing but the current line is held.
  */
+import { HISTORY_LIMITS, limitError } from "./limits.ts";
 
 export type Line = {
   readonly text: string;
   /** From 1. */
   readonly number: number;
-  /** False only for a last line that has no line feed behind it. */
+  /** False only for a last line that has no line ending. */
   readonly isWhole: boolean;
 };
 
-/** Yields every line without its line feed or carriage return; an empty last line is left out. */
+/** Yields every line without its ending; an empty last line is left out. Throws HistoryError for a line too long. */
 export function* readLines(chunks: Iterable<string>): Generator<Line> {
   let rest = "";
   let number = 0;
-  for (const chunk of chunks) {
+  for (const chunk of normalizeText(chunks)) {
     let start = 0;
     for (let end = chunk.indexOf("\n"); end >= 0; end = chunk.indexOf("\n", start)) {
       number += 1;
-      yield { text: trimReturn(rest + chunk.slice(start, end)), number, isWhole: true };
+      yield { text: requireLength(rest + chunk.slice(start, end), number), number, isWhole: true };
       rest = "";
       start = end + 1;
     }
-    rest += chunk.slice(start);
+    rest = requireLength(rest + chunk.slice(start), number + 1);
   }
-  if (rest !== "") yield { text: trimReturn(rest), number: number + 1, isWhole: false };
+  if (rest !== "") yield { text: rest, number: number + 1, isWhole: false };
 }
 
-function trimReturn(text: string): string {
-  return text.endsWith("\r") ? text.slice(0, -1) : text;
+/**
+ * The text without a byte order mark, and with "\n" for every line ending. Text that a program passes to the library
+ * then reads the same as a file that the command line decodes.
+ */
+export function* normalizeText(chunks: Iterable<string>): Generator<string> {
+  let skipped = "\uFEFF";
+  for (const chunk of chunks) {
+    if (chunk === "") continue;
+    const text = chunk[0] === skipped ? chunk.slice(1) : chunk;
+    skipped = chunk.endsWith("\r") ? "\n" : "";
+    yield text.includes("\r") ? text.replace(/\r\n?/g, "\n") : text;
+  }
+}
+
+function requireLength(text: string, line: number): string {
+  const { entryLengthMax } = HISTORY_LIMITS;
+  if (text.length > entryLengthMax) throw limitError(line, entryLengthMax, "characters in a line");
+  return text;
 }

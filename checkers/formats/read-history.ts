@@ -9,8 +9,9 @@ import { readHistoryJsonl } from "./history-jsonl.ts";
 import { readJepsen } from "./jepsen.ts";
 import { isJepsenLog, isOldJepsenLog, readJepsenLog } from "./jepsen-log.ts";
 import { readJsonlOps } from "./jsonl-ops.ts";
+import { requireOperationCount } from "./limits.ts";
+import { normalizeText } from "./lines.ts";
 import { readPorcupineKv } from "./porcupine-kv.ts";
-import { BINARY } from "./utf8.ts";
 import { readAwditEvents } from "../transactions/awdit-format.ts";
 
 export const FORMATS = [
@@ -37,12 +38,15 @@ export type RecordedHistory = {
   readonly init: PlainJson | undefined;
 };
 
+/** What a file with a zero byte most likely is. */
+export const BINARY = "a binary file, such as DBCop's history.bincode or Cobra's logs";
+
 /** Characters looked at to detect a format. */
 const HEAD_LENGTH = 4096;
 
 /** Throws HistoryError for a damaged or empty file, CheckUsageError for a format that is unknown or cannot be told. */
 export function readHistory(chunks: Iterable<string>, options: { readonly format?: string } = {}): RecordedHistory {
-  const { head, all } = readHead(chunks);
+  const { head, all } = readHead(normalizeText(chunks));
   if (head.trim() === "") throw new HistoryError(1, "a history", "an empty file");
   const format = options.format === undefined ? detectFormat(head) : formatNamed(options.format);
   if (format === undefined) {
@@ -105,7 +109,6 @@ function readHead(chunks: Iterable<string>): { head: string; all: Iterable<strin
     if (next.done === true) break;
     head += next.value;
   }
-  if (head.startsWith("\ufeff")) head = head.slice(1); // a byte order mark says nothing about UTF-8
   function* all(): Generator<string> {
     yield head;
     for (let next = iterator.next(); next.done !== true; next = iterator.next()) yield next.value;
@@ -117,22 +120,34 @@ function readAs(format: FormatName, chunks: Iterable<string>, head: string): Rec
   const known = { format, operations: undefined, model: undefined, init: undefined };
   switch (format) {
     case "history-jsonl":
-      return { ...known, events: [...readHistoryJsonl(chunks)] };
+      return { ...known, events: collect(readHistoryJsonl(chunks)) };
     case "jsonl-ops":
       return { format, events: [], ...readJsonlOps(chunks) };
     case "jepsen-edn":
-      return { ...known, events: [...readJepsen(chunks, "edn")] };
+      return { ...known, events: collect(readJepsen(chunks, "edn")) };
     case "jepsen-json":
-      return { ...known, events: [...readJepsen(chunks, "json")] };
+      return { ...known, events: collect(readJepsen(chunks, "json")) };
     case "jepsen-log":
       return {
         ...known,
-        events: [...readJepsenLog(chunks)],
+        events: collect(readJepsenLog(chunks)),
         model: isOldJepsenLog(head) ? "cas-register" : undefined,
       };
     case "awdit-test":
-      return { ...known, events: [...readAwditEvents(chunks)] };
+      return { ...known, events: collect(readAwditEvents(chunks)) };
     case "porcupine-kv-edn":
-      return { ...known, events: [...readPorcupineKv(chunks)], model: "kv-append" };
+      return { ...known, events: collect(readPorcupineKv(chunks)), model: "kv-append" };
   }
+}
+
+/** Throws HistoryError at the first event beyond the limit. Some formats record completions only, so both are counted. */
+function collect(events: Iterable<HistoryEvent>): HistoryEvent[] {
+  const all: HistoryEvent[] = [];
+  let invocations = 0;
+  for (const event of events) {
+    all.push(event);
+    if (event.type === "invoke") invocations += 1;
+    requireOperationCount(Math.max(invocations, all.length - invocations));
+  }
+  return all;
 }

@@ -4,11 +4,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { checkHistory, checkerFor, optionsFromText } from "../check.ts";
-import { type PlainJson, HistoryError } from "../history.ts";
+import type { PlainJson } from "../history.ts";
 import { canonicalText, isSameValue } from "../values.ts";
 import { ednNumber, jsonNumber } from "./numbers.ts";
 import { readHistory } from "./read-history.ts";
-import { decodeUtf8 } from "./utf8.ts";
 
 type Form = (written: string, read: string) => string;
 
@@ -146,25 +145,6 @@ describe("what the JVM prints", () => {
 
   it("##Inf is a value, and does not swallow the next", () => {
     expect(verdict(edn("[##Inf 1]", "[##Inf 2]"))).toBe("invalid");
-  });
-});
-
-describe("text that is not UTF-8", () => {
-  it("is refused with its line, whatever the chunks are", () => {
-    const bytes = [...Buffer.from(json('"é"', '"é"').replaceAll("},", "},\n"))];
-    const text = (chunk: number, all: readonly number[]): string => {
-      const chunks: Uint8Array[] = [];
-      for (let at = 0; at < all.length; at += chunk) chunks.push(Uint8Array.from(all.slice(at, at + chunk)));
-      return [...decodeUtf8(chunks)].join("");
-    };
-    for (const chunk of [1, 2, 3, 7, 1000]) {
-      expect(verdict(text(chunk, bytes))).toBe("valid");
-      const bad = [...bytes];
-      bad[bad.indexOf(0xa9)] = 0xff;
-      expect(() => text(chunk, bad)).toThrow("line 1: expected text in UTF-8, found other bytes (c3");
-      expect(() => text(chunk, bytes.slice(0, bytes.indexOf(0xa9)))).toThrow(HistoryError);
-    }
-    expect(verdict(`\ufeff${edn("1", "1")}`)).toBe("valid");
   });
 });
 

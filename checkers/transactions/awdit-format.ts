@@ -4,6 +4,8 @@
  * are processes, and nothing is known of real time.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
+import { requireDigitCount } from "../formats/limits.ts";
+import { readLines } from "../formats/lines.ts";
 import { jsonNumber } from "../formats/numbers.ts";
 import type { TransactionRecords } from "./records.ts";
 import { RecordsBuilder } from "./records-builder.ts";
@@ -13,18 +15,16 @@ export function* readAwditEvents(chunks: Iterable<string>): Generator<HistoryEve
   let session = 0;
   let index = 0;
   let operations: PlainJson[] = [];
-  let number = 0;
   const flush = function* (): Generator<HistoryEvent> {
     if (operations.length === 0) return;
     yield { index, timeUs: -1, process: session, type: "ok", f: "txn", value: operations };
     index += 1;
     operations = [];
   };
-  for (const text of lines(chunks)) {
-    number += 1;
+  for (const { text, number } of readLines(chunks)) {
     const line = text.trim();
     const match = /^([rw]) (-?\d+) (-?\d+)$/.exec(line);
-    if (match !== null) operations.push([match[1]!, integer(match[2]!), integer(match[3]!)]);
+    if (match !== null) operations.push([match[1]!, integer(match[2]!, number), integer(match[3]!, number)]);
     else if (/^-+$/.test(line)) yield* flush();
     else if (/^=+$/.test(line)) {
       yield* flush();
@@ -41,17 +41,8 @@ export function readAwdit(chunks: Iterable<string>): TransactionRecords {
   return builder.finish();
 }
 
-/** Exact, however large. */
-function integer(text: string): PlainJson {
+/** Exact, also beyond 2^53. */
+function integer(text: string, line: number): PlainJson {
+  requireDigitCount(text, line);
   return jsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"))!; // the pattern of a line admits digits only
-}
-
-function* lines(chunks: Iterable<string>): Generator<string> {
-  let rest = "";
-  for (const chunk of chunks) {
-    const parts = (rest + chunk).split("\n");
-    rest = parts.pop()!; // split gives at least one part
-    yield* parts;
-  }
-  if (rest !== "") yield rest;
 }

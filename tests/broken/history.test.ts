@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { FORMATS, readHistory } from "../../checkers/formats/read-history.ts";
 import { CHECKERS } from "../../checkers/check.ts";
 import { checkCommand } from "../../cli/commands/check.ts";
+import { decodeText } from "../../runtime/text-decoder.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { changedJson, type Damage, damage, damaged, jsonChange } from "./changes.ts";
 import { everyCase, expectRefusal, type CommandResult, told } from "./project.ts";
@@ -266,7 +267,7 @@ async function answerTo({ flags, bytes }: Case): Promise<"refused" | Document["v
   expect(answer.code).toBe({ valid: 0, invalid: 1, unknown: 2 }[verdict]);
   expect(reason).not.toMatch(/undefined|\[object |NaN,|\n\s+at |a bug of/);
   if (verdict !== "valid") expect(reason).not.toBe("");
-  const history = readHistory([bytes.toString("utf8")], { format });
+  const history = readHistory(decodeText([bytes]), { format });
   const hasOk =
     history.operations?.some(({ isPending }) => !isPending) ?? history.events.some(({ type }) => type !== "invoke");
   if (verdict !== "unknown") expect({ hasOk, some: operations > 0 }).toEqual({ hasOk: true, some: true });
