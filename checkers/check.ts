@@ -5,7 +5,7 @@ import { type Budget, DEFAULT_BUDGET } from "./budget.ts";
 import { CheckUsageError, type HistoryChecker } from "./checker.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import { readOneValue } from "./formats/nested-values.ts";
-import { type HistoryEvent, HistoryError, type PlainJson, show } from "./history.ts";
+import { type HistoryEvent, HistoryError, type PlainJson, requireSameOperation, show } from "./history.ts";
 import { guessModel, LINEARIZABLE_CHECKERS } from "./linearizability/checkers.ts";
 import { plainSentence } from "./marked-values.ts";
 import { type NamedChecker, OptionError } from "./named-checker.ts";
@@ -88,16 +88,20 @@ function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
   );
 }
 
-/** A process has one operation at a time, in every model. Throws HistoryError where one invokes twice. */
+/** In every model a process has one operation at a time, and completes the one it invoked. Throws HistoryError. */
 function demandOneAtATime(events: readonly HistoryEvent[]): void {
-  const open = new Set<number>();
-  for (const { process, type, f, index } of events) {
+  const open = new Map<number, HistoryEvent | undefined>();
+  for (const event of events) {
+    const { process, type, f, index } = event;
     if (process < 0) continue; // the file does not name one
-    if (type !== "invoke") open.delete(process);
-    else if (open.has(process)) {
+    const invocation = open.get(process);
+    open.set(process, type === "invoke" ? event : undefined);
+    if (invocation === undefined) continue;
+    if (type === "invoke") {
       const found = `a second invoke, ${show(f)} (entry ${index}, process ${process})`;
       throw new HistoryError(0, "the completion of the operation before", found);
-    } else open.add(process);
+    }
+    requireSameOperation(invocation, event);
   }
 }
 

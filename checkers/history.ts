@@ -8,7 +8,7 @@
  */
 
 import { readable } from "./marked-values.ts";
-import { isSameValue } from "./values.ts";
+import { isSameValue, keyOfValue } from "./values.ts";
 
 /** JSON, immutable. Numbers are integers wherever they are compared. */
 export type PlainJson = null | boolean | number | string | readonly PlainJson[] | { readonly [key: string]: PlainJson };
@@ -29,7 +29,7 @@ export type HistoryEvent = {
   readonly key?: string;
   /** The argument at the invocation; what was read at the completion. */
   readonly value: PlainJson;
-  /** What the call returned where that is not `value`: true or false of a compare-and-set. */
+  /** What the call returned where that is not `value`: true or false of a compare-and-set, null for no result. */
   readonly result?: PlainJson;
   readonly error?: PlainJson;
 };
@@ -104,15 +104,49 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
     if (invocation === undefined) {
       throw new HistoryError(0, "an invoke before the completion", `${event.type} ${where(event)}`);
     }
-    if (events[invocation]!.f !== event.f) {
-      throw new HistoryError(0, `the completion of ${show(events[invocation]!.f)}`, `${show(event.f)} ${where(event)}`);
-    }
+    requireSameOperation(events[invocation]!, event);
     demandEcho(events[invocation]!, event);
     completions[invocation] = position;
     open.set(event.process, undefined);
     if (event.type === "info") retired.add(event.process);
   }
   return buildOperations(events, completions);
+}
+
+/** Throws HistoryError when a completion names another function or key than its invocation. It may omit the key. */
+export function requireSameOperation(invocation: HistoryEvent, completion: HistoryEvent): void {
+  const { f, key } = invocation;
+  if (completion.f !== f) {
+    throw new HistoryError(0, `the completion of ${show(f)}`, `${show(completion.f)} ${where(completion)}`);
+  }
+  if (completion.key !== undefined && completion.key !== key) {
+    const expected = `${key === undefined ? "no key" : `key ${show(key)}`}, as in the invocation`;
+    throw new HistoryError(0, expected, `key ${show(completion.key)} ${where(completion)}`);
+  }
+  if (f === "txn") requireSameKeys(invocation, completion);
+}
+
+const KEYED_MICRO_OPERATIONS: ReadonlySet<PlainJson> = new Set(["r", "w", "append", "read", "write"]);
+
+/** A transaction may complete its micro-operations in another order, but only on the keys that it was invoked with. */
+function requireSameKeys(invocation: HistoryEvent, completion: HistoryEvent): void {
+  const [invoked, completed] = [microKeys(invocation.value), microKeys(completion.value)];
+  if (invoked.length === 0 || invoked.includes(null) || completed.every((key, i) => key === invoked[i])) return;
+  const known = new Set(invoked.map(keyOfValue));
+  const other = completed.find((key) => !known.has(keyOfValue(key)));
+  if (other === undefined) return;
+  throw new HistoryError(
+    0,
+    `the keys ${show(invoked)}, as in the invocation`,
+    `key ${show(other)} ${where(completion)}`,
+  );
+}
+
+function microKeys(transaction: PlainJson): PlainJson[] {
+  if (!Array.isArray(transaction)) return [];
+  return transaction
+    .filter((micro) => Array.isArray(micro) && micro.length > 1 && KEYED_MICRO_OPERATIONS.has(micro[0]))
+    .map((micro) => micro[1]);
 }
 
 /** A write that is answered repeats what was written, if anything; another answer goes into `result`. */

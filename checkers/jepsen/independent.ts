@@ -3,7 +3,7 @@
  *
  * The key is the event's own, or the first of a pair that the value holds, as Jepsen's independent tests write it.
  */
-import type { HistoryEvent, PlainJson } from "../history.ts";
+import { type HistoryEvent, type PlainJson, requireSameOperation } from "../history.ts";
 import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import { eventsLookIndependent, INDEPENDENT } from "../linearizability/independent.ts";
 import { keyText } from "../formats/jepsen.ts";
@@ -39,11 +39,13 @@ export function perKey(checker: NamedChecker): NamedChecker {
 
 const NO_KEY = "(none)";
 
-/** Undefined when a value is not a pair although pairs were announced. */
+/** Undefined when a value is not a pair although pairs were announced. Throws HistoryError when a key changes. */
 function splitByKey(history: readonly HistoryEvent[], isTuple: boolean): Map<string, HistoryEvent[]> | undefined {
   const byKey = new Map<string, HistoryEvent[]>();
+  const invocations = new Map<number, HistoryEvent | undefined>();
   for (const event of history) {
-    let key = event.key ?? NO_KEY;
+    const invocation = event.type === "invoke" || event.process < 0 ? undefined : invocations.get(event.process);
+    let key = event.key ?? invocation?.key ?? NO_KEY;
     let split = event;
     if (isTuple) {
       if (!Array.isArray(event.value) || event.value.length !== 2) return undefined;
@@ -51,6 +53,8 @@ function splitByKey(history: readonly HistoryEvent[], isTuple: boolean): Map<str
       key = keyText(first!);
       split = { ...event, value: second! };
     }
+    if (invocation !== undefined) requireSameOperation(invocation, { ...split, key });
+    invocations.set(event.process, event.type === "invoke" ? { ...split, key } : undefined);
     const events = byKey.get(key);
     if (events === undefined) byKey.set(key, [split]);
     else events.push(split);
