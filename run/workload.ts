@@ -5,6 +5,7 @@
  * `info` the process goes on under a new number, as Jepsen's do.
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
+import { resemblesResult } from "../checkers/results.ts";
 import { requireOutcome } from "./answers.ts";
 import type { Client, Outcome, PlannedOperation } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
@@ -164,8 +165,7 @@ export class Workload {
     slot.outstanding = null;
     this.counts[outcome.type]++;
     if (outcome.type === "ok") {
-      const value = outcome.value === undefined ? operation.value : outcome.value;
-      this.#record(slot, operation, "ok", value, outcome.result);
+      this.#record(slot, operation, "ok", outcome.value, outcome.result);
     } else {
       this.#record(slot, operation, outcome.type, operation.value, undefined, outcome.error);
     }
@@ -180,7 +180,7 @@ export class Workload {
     slot: Slot,
     operation: PlannedOperation,
     type: HistoryEvent["type"],
-    value: PlainJson,
+    reported: PlainJson | undefined,
     result?: PlainJson,
     error?: string,
   ): void {
@@ -189,9 +189,12 @@ export class Workload {
     const timeUs = world.nowUs;
     const { process } = slot;
     const { f, key } = operation;
+    const value = reported === undefined ? operation.value : reported;
     const event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } =
       key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
     if (result !== undefined) event.result = result;
+    // The digest below hashes only what the client reported, so this null does not change it.
+    else if (reported === undefined && resemblesResult(f, value)) event.result = null;
     if (error !== undefined) event.error = error;
     this.history.push(event);
     world.note(slot.process);

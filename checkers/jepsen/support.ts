@@ -4,6 +4,7 @@
 import { BudgetSpent } from "../budget.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { numberOf } from "../marked-values.ts";
+import { isQuery } from "../results.ts";
 import { canonicalText } from "../values.ts";
 import type { Verdict } from "../verdict.ts";
 
@@ -67,9 +68,11 @@ export function textOf(value: PlainJson): string {
   return canonicalText(value);
 }
 
-/** What was read, or else what was asked. */
-export function valueOfCall(call: Call): PlainJson {
-  return call.completion?.value ?? call.invoke.value;
+/** What was read, or else what was asked. A read whose value only repeats its argument has its result in `result`. */
+export function valueOfCall({ invoke, completion }: Call): PlainJson {
+  const value = completion?.value ?? invoke.value;
+  const result = completion?.result;
+  return result !== undefined && isQuery(invoke.f) && same(value, invoke.value) ? result : value;
 }
 
 export function operationOfCall(call: Call): Operation {

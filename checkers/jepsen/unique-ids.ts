@@ -21,7 +21,9 @@ function checkIds(calls: readonly Call[]): Verdict {
   let duplicated = 0;
   for (const call of calls) {
     if (call.outcome !== "ok") continue;
-    const text = textOf(valueOfCall(call));
+    const id = valueOfCall(call);
+    if (id === null && call.completion?.result === null) continue; // the client reported no id
+    const text = textOf(id);
     const before = first.get(text);
     if (before === undefined) {
       first.set(text, call);

@@ -1,5 +1,5 @@
 /**
- * Counters: inc (answers with the new value, or with nothing), faa (fetch-and-add, answers with the old value), read.
+ * Counters: inc returns the new value, faa (fetch-and-add) the old one, and either may return nothing; add; read.
  */
 import { type Operation, show } from "../../history.ts";
 import type { Model } from "../model.ts";
@@ -21,6 +21,7 @@ export function counterModel(init: number): Model<number> {
 function problemWith(operation: Operation): string | undefined {
   if (operation.f !== "read" && typeof operation.input !== "number") return "a number to add";
   if (operation.isPending || (operation.f !== "read" && operation.f !== "faa")) return undefined;
+  if (operation.f === "faa" && operation.output === null) return undefined;
   return typeof operation.output === "number" ? undefined : `a number from ${operation.f}`;
 }
 
