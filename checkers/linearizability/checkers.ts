@@ -2,6 +2,7 @@
  * The checkers of linearizability by name: a model for each, and how its options are read.
  */
 import { INDEPENDENT, looksIndependent, splitIndependent } from "./independent.ts";
+import type { Budget } from "../budget.ts";
 import type { HistoryChecker } from "../checker.ts";
 import { operationsOf, type RecordedHistory } from "../formats/read-history.ts";
 import { HistoryError, type Operation, type PlainJson, show } from "../history.ts";
@@ -16,7 +17,8 @@ import { logModel } from "./models/log.ts";
 import { multiRegisterModel, registersNamed } from "./models/multi-register.ts";
 import { casRegisterModel, kvModel, refineRegister, registerModel } from "./models/register.ts";
 import { setModel } from "./models/set.ts";
-import { booleanOption, type CheckerOptions, integerOption, OptionError } from "../named-checker.ts";
+import { booleanOption, type CheckerOptions, choiceOption, integerOption, OptionError } from "../named-checker.ts";
+import { checkSequential } from "../sequential/check.ts";
 import { counterByValues } from "./special/counter.ts";
 import { dequeByValues } from "./special/deque.ts";
 import { holdsByOwner } from "./special/holds.ts";
@@ -31,6 +33,12 @@ import { stackByValues } from "./special/stack.ts";
 import type { Verdict } from "../verdict.ts";
 
 const INIT = { init: "the state before the first operation, as JSON" };
+
+const CONSISTENCY_MODELS = ["linearizable", "sequential"] as const;
+const CONSISTENCY = {
+  "consistency-models":
+    "linearizable, or sequential: one order over all keys that keeps each process's order (linearizable)",
+};
 
 const OWNERS = { owners: "true when only the process that acquired may release" };
 const REENTRANT = { reentrant: "true when its owner may acquire it again, and then has to release it as often" };
@@ -56,23 +64,9 @@ const LEASE: HistoryChecker = {
 };
 
 export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
-  linearizable("register", "linearizable register: read, write", INIT, (options, operations) => {
-    const { init = null } = options;
-    return { model: refineRegister(registerModel({ init }), operations), special: registerZones(init) };
-  }),
-  linearizable(
-    "cas-register",
-    "linearizable register with compare-and-set: read, write, cas",
-    INIT,
-    (options, operations) => {
-      const { init = null } = options;
-      return { model: refineRegister(casRegisterModel({ init }), operations), special: registerZones(init) };
-    },
-  ),
-  linearizable("kv", "linearizable key-value store: get, put, delete, cas", INIT, (options, operations) => {
-    const { init = null } = options;
-    return { model: refineRegister(kvModel({ init }), operations), special: registerZones(init) };
-  }),
+  register("register", "linearizable register: read, write", registerModel),
+  register("cas-register", "linearizable register with compare-and-set: read, write, cas", casRegisterModel),
+  register("kv", "linearizable key-value store: get, put, delete, cas", kvModel),
   linearizable("kv-append", "linearizable store of strings: get, put, append", {}, (_, operations) => ({
     model: kvAppendModelFor(operations),
   })),
@@ -153,7 +147,22 @@ function byValues(special: Special, operations: readonly Operation[]): { readonl
   return operations.some(isLook) ? {} : { special };
 }
 
-type Setup<S> = { readonly model: Model<S>; readonly special?: Special };
+type Setup<S> = {
+  readonly model: Model<S>;
+  readonly special?: Special;
+  /** Decides a weaker consistency model instead; `checkLinearizable` runs the usual check within a budget. */
+  readonly weaker?: (budget: Budget, checkLinearizable: (budget: Budget) => Verdict) => Verdict;
+};
+
+function register(name: string, summary: string, modelOf: typeof registerModel): HistoryChecker {
+  return linearizable(name, summary, { ...INIT, ...CONSISTENCY }, (options, operations) => {
+    const { init = null } = options;
+    const setup = { model: refineRegister(modelOf({ init }), operations), special: registerZones(init) };
+    if (choiceOption(options, "consistency-models", CONSISTENCY_MODELS, "linearizable") === "linearizable")
+      return setup;
+    return { ...setup, weaker: (budget, check) => checkSequential(operations, init, budget, check) };
+  });
+}
 
 function linearizable<S>(
   name: string,
@@ -170,15 +179,17 @@ function linearizable<S>(
       const operations = objectsOf(operationsOf(history), given.options);
       const fromFile = history.init !== undefined && "init" in options && !("init" in given.options);
       const effective = fromFile ? { ...given.options, init: history.init } : given.options;
-      const { model: ofOne, special } = prepare(effective, operations);
+      const { model: ofOne, special, weaker } = prepare(effective, operations);
       demandShape(operations, ofOne);
       // Without a key of its own a model judges one object, and the keys of the history name several.
       const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
-      return checkLinearizability(operations, model, {
-        budget: given.budget,
-        isShrinking: given.isShrinking,
-        ...(special === undefined ? {} : { special }),
-      });
+      const check = (budget: Budget): Verdict =>
+        checkLinearizability(operations, model, {
+          budget,
+          isShrinking: given.isShrinking && weaker === undefined,
+          ...(special === undefined ? {} : { special }),
+        });
+      return weaker === undefined ? check(given.budget) : weaker(given.budget, check);
     },
   };
 }

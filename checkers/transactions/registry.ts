@@ -4,6 +4,7 @@
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import { ANALYSIS_OPTIONS, type Analysis, readAnalysisOptions } from "./analysis.ts";
 import { isolationCheckers } from "./isolation-checkers.ts";
+import { anomaliesForbiddenBy, impliedModels } from "./lattice.ts";
 import { analyseListAppend } from "./list-append.ts";
 import { guarded, toVerdict, unknownVerdict } from "./report.ts";
 import { judgeRwRegister, REGISTER_OPTIONS, readRegisterOptions, type RegisterJudgement } from "./rw-register.ts";
@@ -17,13 +18,26 @@ const listAppend: NamedChecker = {
   check(history, options, budget) {
     demandKnownOptions(options, ANALYSIS_OPTIONS);
     const wanted = readAnalysisOptions(options);
-    return guarded("list-append", history.length, () =>
-      judge("list-append", analyseListAppend(history, wanted, budget), { wrote: "appended" }),
-    );
+    return guarded("list-append", history.length, () => {
+      const verdict = judge("list-append", analyseListAppend(history, wanted, budget), { wrote: "appended" });
+      const unchecked = uncheckedModels(wanted.models);
+      if (verdict.kind !== "valid" || unchecked.length === 0) return verdict;
+      const reason = `list-append knows no anomaly that refutes ${unchecked.join(", ")}; ask for an isolation level that implies it, such as strict-serializable`;
+      return unknownVerdict("list-append", reason, verdict.operations, verdict.operations);
+    });
   },
 };
 
+/** Models that forbid no anomaly, and that no other demanded model implies: finding no anomaly proves nothing. */
+function uncheckedModels(models: readonly string[]): readonly string[] {
+  const checked = models.filter((model) => anomaliesForbiddenBy([model]).size > 0);
+  const implied = new Set(checked.flatMap((model) => [model, ...impliedModels(model)]));
+  return models.filter((model) => !implied.has(model));
+}
+
 const ALL_REGISTER_OPTIONS = { ...ANALYSIS_OPTIONS, ...REGISTER_OPTIONS };
+
+const INITIAL_HINT = "If the key held that value before the history began, set the option initial-values=any.";
 
 const rwRegister: NamedChecker = {
   name: "rw-register",
@@ -34,7 +48,16 @@ const rwRegister: NamedChecker = {
   check(history, options, budget) {
     demandKnownOptions(options, ALL_REGISTER_OPTIONS);
     const wanted = { ...readAnalysisOptions(options), ...readRegisterOptions(options) };
-    return guarded("rw-register", history.length, () => judgeRegisters(judgeRwRegister(history, wanted, budget)));
+    return guarded("rw-register", history.length, () => {
+      const judgement = judgeRwRegister(history, wanted, budget);
+      const verdict = judgeRegisters(judgement);
+      const isUnconnected = judgement.analysis.statuses.includes("empty-transaction-graph");
+      if (verdict.kind !== "unknown" || !isUnconnected || options["initial-values"] !== undefined) return verdict;
+      // Nothing in such a history supports the assumption that an unwritten value is the initial one.
+      const strict = judgeRegisters(judgeRwRegister(history, { ...wanted, initialValues: "nil" }, budget));
+      if (strict.kind !== "invalid") return verdict;
+      return { ...strict, evidence: { ...strict.evidence, lines: [...strict.evidence.lines, INITIAL_HINT] } };
+    });
   },
 };
 

@@ -30,7 +30,7 @@ export const REGISTER_OPTIONS: Readonly<Record<string, string>> = {
   "linearizable-keys": "true: each key is linearizable (false)",
   "transaction-order": "JSON object from event index to place: the order that the database gave its transactions",
   "initial-values":
-    "any: a key may hold one value from before the history; nil: none does; fragment: earlier writes are missing (any)",
+    "any: a key may hold one value from before the history; nil: none does; fragment: earlier writes are missing (any, but nil where no transaction depends on another)",
 };
 
 const INITIAL_VALUES: readonly InitialValues[] = ["any", "nil", "fragment"];

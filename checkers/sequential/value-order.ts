@@ -1,0 +1,79 @@
+/**
+ * Violations of sequential consistency that need no search, found in linear time.
+ *
+ * A value with one source (one write, or the initial state) is held for one interval. Each process sees such values of
+ * a key in the order of their intervals, and the initial one is first, so these orders must not form a cycle.
+ */
+import { show } from "../history.ts";
+import { type Access, type Accesses, NONE } from "./accesses.ts";
+
+export type Violation = { readonly sentence: string; readonly accesses: readonly Access[] };
+
+/** One process saw `from` and then `to`. */
+type Edge = { readonly from: number; readonly to: number; readonly first: Access; readonly second: Access };
+
+export function findValueViolation({ processes, initial, values, writerCounts }: Accesses): Violation | undefined {
+  const edges: Edge[] = [];
+  for (const accesses of processes) {
+    const lastSeen = new Map<number, { readonly value: number; readonly access: Access }>();
+    const firstNeeded = new Map<number, Access>();
+    for (const access of accesses) {
+      for (const value of [access.needs, access.writes]) {
+        if (value === NONE) continue;
+        const isInitial = value === initial[access.key];
+        const sources = writerCounts[value]! + Number(isInitial);
+        if (sources === 0) return { sentence: `no operation wrote ${show(values[value])}`, accesses: [access] };
+        if (sources > 1) continue;
+        const early = firstNeeded.get(value);
+        if (value === access.writes && early !== undefined)
+          return { sentence: `a process saw ${show(values[value])} before it wrote it`, accesses: [early, access] };
+        if (early === undefined) firstNeeded.set(value, access);
+        const last = lastSeen.get(access.key);
+        lastSeen.set(access.key, { value, access });
+        if (last === undefined || last.value === value) continue;
+        if (isInitial) {
+          const sentence = `a process saw the initial value ${show(values[value])} after ${show(values[last.value])}`;
+          return { sentence, accesses: [last.access, access] };
+        }
+        edges.push({ from: last.value, to: value, first: last.access, second: access });
+      }
+    }
+  }
+  const cycle = findCycle(edges, values.length);
+  if (cycle === undefined) return undefined;
+  const order = [...cycle, cycle[0]!].map(({ from }) => values[from]!);
+  return {
+    sentence: `the processes saw values that are written once in an order that is a cycle: ${show(order)}`,
+    accesses: [...new Set(cycle.flatMap(({ first, second }) => [first, second]))],
+  };
+}
+
+/** A shortest cycle through one value that lies on a cycle; undefined when there is none. */
+function findCycle(edges: readonly Edge[], valueCount: number): Edge[] | undefined {
+  const outgoing = Array.from({ length: valueCount }, (): Edge[] => []);
+  const degrees = new Int32Array(valueCount);
+  for (const edge of edges) {
+    outgoing[edge.from]!.push(edge);
+    degrees[edge.to]! += 1;
+  }
+  const sorted = [...degrees.keys()].filter((value) => degrees[value] === 0);
+  for (const value of sorted) for (const { to } of outgoing[value]!) if (--degrees[to]! === 0) sorted.push(to);
+  if (sorted.length === valueCount) return undefined;
+  // Every value that is left has a predecessor that is left, so a walk backwards ends on a cycle.
+  const predecessors = new Map(edges.filter(({ from }) => degrees[from]! > 0).map(({ from, to }) => [to, from]));
+  const walked = new Set<number>();
+  let start = degrees.findIndex((degree) => degree > 0);
+  for (; !walked.has(start); start = predecessors.get(start)!) walked.add(start);
+  const reachedBy = new Map<number, Edge>();
+  const queue = [start];
+  for (let i = 0; !reachedBy.has(start); i += 1) {
+    for (const edge of outgoing[queue[i]!]!) {
+      if (reachedBy.has(edge.to)) continue;
+      reachedBy.set(edge.to, edge);
+      queue.push(edge.to);
+    }
+  }
+  const cycle = [reachedBy.get(start)!];
+  while (cycle.at(-1)!.from !== start) cycle.push(reachedBy.get(cycle.at(-1)!.from)!);
+  return cycle.reverse();
+}
