@@ -35,9 +35,10 @@ export const bank: NamedChecker = {
 
 type Balances = readonly (readonly [string, number | null])[];
 
+/** A read is a map from account to balance, or a vector of balances whose accounts are 0, 1, 2 and so on. */
 function balancesOf(call: Call): Balances {
   const value = valueOfCall(call);
-  if (value === null || typeof value !== "object" || Array.isArray(value)) {
+  if (value === null || typeof value !== "object") {
     throw new HistoryError(0, `balances by account (entry ${call.completion?.index})`, show(value));
   }
   return Object.entries(value as { readonly [account: string]: PlainJson }).map(([account, balance]) => {

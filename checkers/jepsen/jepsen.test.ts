@@ -629,7 +629,8 @@ describe("what makes no sense is never valid", () => {
     const wrong: readonly [string, Line[]][] = [
       ["final-set", [...add(0, 1), ...read(0, 1)]],
       ["counter-bounds", [...add(0, 1), ...read(0, "one")]],
-      ["bank", [...read(0, [1, 2])]],
+      ["bank", [...read(0, 3)]],
+      ["bank", [...read(0, [1, "two"])]],
       ["long-fork", [...read(0, 3)]],
       ["sequential", [...read(0, 3)]],
       ["monotonic", [...read(0, "three")]],

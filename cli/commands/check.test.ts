@@ -163,6 +163,47 @@ const VERDICTS: readonly Row[] = [
     { model: "deque" },
     "valid",
   ],
+  [
+    "a bank whose balances are a vector",
+    edn([0, "read", "nil", "[6 4]"], [0, "read", "nil", "[1 9]"]),
+    { model: "bank" },
+    "valid",
+  ],
+  [
+    "a vector of balances that loses money",
+    edn([0, "read", "nil", "[6 4]"], [0, "read", "nil", "[1 4]"]),
+    { model: "bank" },
+    "invalid",
+    /a total of 5 instead of 10/,
+  ],
+  [
+    "a vector of balances with one account too many",
+    edn([0, "read", "nil", "{0 6, 1 4}"], [0, "read", "nil", "[6 4 0]"]),
+    { model: "bank" },
+    "invalid",
+    /do not exist: \["2"\]/,
+  ],
+  [
+    "the only transaction reads an unwritten value",
+    edn(readA(0, "5")),
+    { model: "rw-register" },
+    "invalid",
+    /garbage-read.*\n.*initial-values=any/,
+  ],
+  [
+    "an unwritten value among unrelated transactions",
+    edn(txn(0, "[[:w :b 1]]"), readA(1, "5")),
+    { option: ["consistency-models=serializable"] },
+    "invalid",
+    /read 5 in key :a, which no operation wrote/,
+  ],
+  [
+    "an initial value that the user allows",
+    edn(readA(0, "5")),
+    { model: "rw-register", option: ["initial-values=any"] },
+    "unknown",
+  ],
+  ["the only transaction reads nil", edn(readA(0, "nil")), { model: "rw-register" }, "unknown"],
   // Written for elle#28.
   ["elle#28, asked for lost updates", LOST_NONE, { option: ["anomalies=lost-update"] }, "valid"],
   [
@@ -320,7 +361,8 @@ const REFUSED: readonly (readonly [what: string, content: string | Buffer, flags
   ],
   ["PolySI", "r(12, 0, 3, 1)\nw(12, -4, 3, 1)\n", {}, /looks like the text of Plume and PolySI/],
   ["DBCop", DBCOP, {}, /DBCop's history\.bincode/],
-  ["text in UTF-16", Buffer.from("\uFEFF{:process 0}", "utf16le"), {}, /line 1: expected text in UTF-8, found UTF-16/],
+  ["UTF-16 without a byte order mark", Buffer.from(GARBAGE, "utf16le"), {}, /line 1: .*without a byte order mark/],
+  ["Latin-1", Buffer.from(`${GARBAGE}; Müller\n`, "latin1"), {}, /line 5: expected text in UTF-8, found a byte/],
   ["Cobra", COBRA, {}, /Cobra's logs/],
   [
     "etcd's robustness tests",
