@@ -8,18 +8,20 @@ import type { CheckedHistory } from "../report/check.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { chunksOf } from "./history-file.ts";
 
-/** --format and --model. */
-type CheckedAs = { readonly format?: string | undefined; readonly model?: string | undefined };
+/** --format, --model, and the text of each --option by name. */
+export type CheckRequest = {
+  readonly format?: string | undefined;
+  readonly model?: string | undefined;
+  readonly options: Readonly<Record<string, string>>;
+};
 
 export type Refusal = { readonly file: string; readonly refused: string };
 
-export function tryFile(
-  file: string,
-  args: CheckedAs,
-  texts: Readonly<Record<string, string>>,
-): CheckedHistory | Refusal {
+export type FileResult = CheckedHistory | Refusal;
+
+export function tryFile(file: string, request: CheckRequest): FileResult {
   try {
-    return checkFile(file, args, texts);
+    return checkFile(file, request);
   } catch (error) {
     if (error instanceof HistoryError || error instanceof CheckUsageError) {
       return { file, refused: `${file}: ${error.message}` };
@@ -29,10 +31,10 @@ export function tryFile(
   }
 }
 
-function checkFile(file: string, args: CheckedAs, texts: Readonly<Record<string, string>>): CheckedHistory {
+function checkFile(file: string, args: CheckRequest): CheckedHistory {
   const history = readHistory(chunksOf(file), args.format === undefined ? {} : { format: args.format });
   const checker = checkerFor(history, args.model);
-  const options = optionsFromText(checker, texts);
+  const options = optionsFromText(checker, args.options);
   const startMs = performance.now();
   const verdict = checkHistory(history, { model: checker.name, options });
   const wallMs = Math.round((performance.now() - startMs) * 1000) / 1000;

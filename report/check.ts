@@ -6,6 +6,7 @@ import { counted } from "./style.ts";
 /** A history that was judged, as --json prints it. */
 export type CheckedHistory = {
   readonly file: string;
+  /** Format and model are empty, unless the user named them, when the check ran out of memory. */
   readonly format: string;
   readonly model: string;
   readonly verdict: Verdict["kind"];
@@ -23,7 +24,8 @@ export function checkLines(result: CheckedHistory, style: ChalkInstance): string
     invalid: style.red.bold("invalid"),
     unknown: style.yellow.bold("unknown"),
   }[result.verdict];
-  const head = `${word}  ${result.file}  (${result.model}, ${counted(result.operations, "operation")}, ${result.wallMs.toFixed(1)} ms)`;
+  const facts = result.operations === 0 ? [result.model] : [result.model, counted(result.operations, "operation")];
+  const head = `${word}  ${result.file}  (${[...facts.filter((fact) => fact !== ""), `${result.wallMs.toFixed(1)} ms`].join(", ")})`;
   const lines = result.reason === "" ? [] : result.reason.split("\n");
   const shown = lines.slice(0, LINES_MAX).map((line) => `    ${line}`);
   if (lines.length > LINES_MAX) shown.push(`    … ${lines.length - LINES_MAX} more lines with --json`);

@@ -3,7 +3,8 @@ import { EXIT, UsageError, worstExit } from "../../runtime/errors.ts";
 import { unmarked } from "../../checkers/marked-values.ts";
 import { type CheckedHistory, checkLines } from "../../report/check.ts";
 import { pairs } from "../arguments.ts";
-import { type Refusal, tryFile } from "../check-file.ts";
+import { type CheckRequest, type FileResult, type Refusal, tryFile } from "../check-file.ts";
+import { checkInChild } from "../check-runner.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type CheckArguments = {
@@ -18,13 +19,38 @@ export type CheckArguments = {
 };
 
 /**
- * Judges every file, whatever becomes of the others; the worst of them is the exit code, and a file that cannot be
- * judged is 64.
+ * Checks every file in a child process, whatever becomes of the others. The worst result is the exit code; a file that
+ * cannot be checked is 64. After Ctrl-C it prints the results so far.
  */
+export async function supervisedCheckCommand(args: CheckArguments): Promise<number> {
+  const request = requestOf(args);
+  const interrupt = new AbortController();
+  const onSignal = (): void => interrupt.abort();
+  process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
+  try {
+    const results = await checkInChild(args.files, request, interrupt.signal);
+    if (results.length === args.files.length) return printResults(results, args);
+    if (results.length > 0) printResults(results, args);
+    return EXIT.interrupted;
+  } finally {
+    process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
+  }
+}
+
+/** The same in this process, where neither a signal nor a full heap is handled. */
 export function checkCommand(args: CheckArguments): number {
+  const request = requestOf(args);
+  const results = args.files.map((file) => tryFile(file, request));
+  return printResults(results, args);
+}
+
+function requestOf({ format, model, option }: CheckArguments): CheckRequest {
+  return { format, model, options: pairs("--option", option) };
+}
+
+/** Returns the exit code. Throws UsageError, after printing the others, when a file was refused. */
+function printResults(results: readonly FileResult[], args: CheckArguments): number {
   const terminal = makeTerminal(args);
-  const texts = pairs("--option", args.option);
-  const results = args.files.map((file) => tryFile(file, args, texts));
   const checked = results.filter((result): result is CheckedHistory => !("refused" in result));
   const refused = results.filter((result): result is Refusal => "refused" in result);
   // A request that is wrong for every file has no result to print.
@@ -35,7 +61,7 @@ export function checkCommand(args: CheckArguments): number {
     const files = results.map((result) =>
       "refused" in result ? { file: result.file, error: result.refused } : result,
     );
-    const report = files.length === 1 ? files[0] : { files, totals: { ...totals, refused: refused.length } };
+    const report = args.files.length === 1 ? files[0] : { files, totals: { ...totals, refused: refused.length } };
     terminal.out(`${JSON.stringify(unmarked(report), null, 2)}\n`);
   } else {
     for (const result of checked) for (const line of checkLines(result, terminal.style)) terminal.out(`${line}\n`);

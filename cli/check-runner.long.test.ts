@@ -1,0 +1,73 @@
+/** `seedbed check` with its child process: the same results as in one process, a full heap, and Ctrl-C. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, afterEach, expect, it, vi } from "vitest";
+import { SAMPLES } from "../checkers/formats/samples.test.help.ts";
+import { type CommandResult, expectRefusal, told } from "../tests/broken/project.ts";
+import { temporaryFolder } from "../tests/cli/seedbed.ts";
+import { checkCommand, supervisedCheckCommand } from "./commands/check.ts";
+
+const folder = temporaryFolder();
+afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
+afterEach(() => vi.unstubAllEnvs());
+
+function save(name: string, content: string | Buffer): string {
+  fs.writeFileSync(path.join(folder, name), content);
+  return path.join(folder, name);
+}
+
+function check(
+  files: readonly string[],
+  command: typeof checkCommand | typeof supervisedCheckCommand = supervisedCheckCommand,
+  model?: string,
+): Promise<CommandResult> {
+  return told(() => command({ files, model, option: [], json: true, quiet: false, verbose: false, color: false }));
+}
+
+const withoutTimes = (out: string): string => out.replace(/"wallMs": [\d.]+/g, "");
+const stale = save("stale.edn", SAMPLES[2]!.text(1));
+
+it("reports the same as a check in this process", async () => {
+  const files = [save("ok.jsonl", SAMPLES[0]!.text(2)), stale, path.join(folder, "missing")];
+  const [child, here] = [await check(files), await check(files, checkCommand)];
+  expectRefusal(child, "missing cannot be read: ENOENT");
+  expect(JSON.parse(child.out).totals).toEqual({ valid: 1, invalid: 1, unknown: 0, refused: 1 });
+  expect(withoutTimes(child.out)).toBe(withoutTimes(here.out));
+});
+
+it("reports a file that fills the heap as unknown, and checks the next one", async () => {
+  vi.stubEnv("NODE_OPTIONS", "--max-old-space-size=32");
+  const large = save("large.edn", `{:type :ok, :f :read, :value [${"[] ".repeat(3_000_000)}]}`);
+  const { code, out } = await check([large, save("ok.edn", SAMPLES[2]!.text(2))]);
+  expect(JSON.parse(out).files).toMatchObject([
+    { verdict: "unknown", reason: expect.stringMatching(/^out of memory.*\n.*--max-old-space-size/) },
+    { verdict: "valid" },
+  ]);
+  expect(code).toBe(2);
+});
+
+it("ends with 130 at a signal, without waiting for the check", async () => {
+  const others = process.listeners("SIGINT");
+  const result = check([stale]);
+  process.listeners("SIGINT").find((listener) => !others.includes(listener))!("SIGINT");
+  expect(await result).toMatchObject({ code: 130, out: "" });
+  expect(process.listeners("SIGINT")).toEqual(others);
+});
+
+it.each(SAMPLES)("reads $format as editors save it", async ({ model, text }) => {
+  const marked = `\uFEFF${text(1).replaceAll("\n", "\r\n")}`;
+  const utf16 = Buffer.from(marked, "utf16le");
+  const forms = [text(1), marked, text(1).replaceAll("\n", "\r"), utf16, Buffer.from(utf16).swap16()];
+  const outputs: string[] = [];
+  for (const form of forms) outputs.push(withoutTimes((await check([save("H.TXT", form)], checkCommand, model)).out));
+  expect(outputs[0]).toContain('"verdict": "invalid"');
+  expect(new Set(outputs).size).toBe(1);
+});
+
+it("refuses a file that is too large, or has too many operations, before it parses it", async () => {
+  const sparse = save("sparse.edn", "");
+  fs.truncateSync(sparse, 2 ** 31 + 1);
+  expectRefusal(await check([sparse], checkCommand), "larger than the limit of 2048 MiB");
+  const many = save("many.txt", Buffer.alloc(13 * 5_000_001, "0 :invoke :r\n"));
+  expectRefusal(await check([many], checkCommand), "many.txt: expected at most 5000000 operations");
+});

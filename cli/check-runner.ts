@@ -1,0 +1,96 @@
+/**
+ * Checks history files in a child process, so that the command can react to a signal during a long search and survives
+ * a full heap. A worker thread would not do: V8 aborts the whole process when one large allocation fails in a thread.
+ */
+import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import * as fs from "node:fs";
+import { getHeapStatistics } from "node:v8";
+import { ownProgram } from "../runtime/spawn.ts";
+import { MIB } from "../runtime/text-file.ts";
+import type { CheckRequest, FileResult } from "./check-file.ts";
+// This import also makes the compiler emit the child's entry.
+import type { CheckJob, CheckReply } from "./check-process.ts";
+
+type Outcome = CheckReply | { readonly isInterrupted: true };
+
+const OUT_OF_MEMORY = /out of memory|allocation failed|invalid size error|bad_alloc/i;
+const HEAP_FLAG = /^--max[-_](old[-_]space|semi[-_]space|heap)[-_]size/;
+const STDERR_LENGTH_MAX = 20_000;
+
+/** The results in the order of the files; after an abort, those that were finished. */
+export async function checkInChild(
+  files: readonly string[],
+  request: CheckRequest,
+  signal: AbortSignal,
+): Promise<FileResult[]> {
+  const results: FileResult[] = [];
+  let child: ChildProcess | undefined;
+  const stop = (): void => void child?.kill("SIGKILL");
+  signal.addEventListener("abort", stop);
+  process.once("exit", stop);
+  try {
+    for (const file of files) {
+      child ??= startChild(files);
+      const startMs = performance.now();
+      const outcome = await ask(child, { ...request, file });
+      if (signal.aborted || "isInterrupted" in outcome) break;
+      results.push("result" in outcome ? outcome.result : outOfMemory(file, request, performance.now() - startMs));
+      if ("result" in outcome) continue;
+      stop();
+      child = undefined;
+    }
+    return results;
+  } finally {
+    stop();
+    signal.removeEventListener("abort", stop);
+    process.off("exit", stop);
+  }
+}
+
+function startChild(files: readonly string[]): ChildProcess {
+  const flags = process.execArgv.filter((flag) => HEAP_FLAG.test(flag));
+  return spawn(process.execPath, [...flags, ...ownProgram("check-process", import.meta.url)], {
+    stdio: stdioFor(files),
+  });
+}
+
+/** The child gets stdin, and the descriptors that a shell passes for `<(command)`, under the same numbers. */
+function stdioFor(files: readonly string[]): StdioOptions {
+  const stdio: (number | "inherit" | "ignore" | "pipe")[] = ["inherit", "ignore", "pipe"];
+  for (const file of files) {
+    const descriptor = Number(/^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file)?.[1] ?? 0);
+    if (descriptor > 2 && fs.existsSync(file)) stdio[descriptor] = descriptor;
+  }
+  return [...Array.from(stdio, (each) => each ?? "ignore"), "ipc"];
+}
+
+/** Rejects when the child ends for another reason than memory or a signal from the user. */
+function ask(child: ChildProcess, job: CheckJob): Promise<Outcome> {
+  let stderr = "";
+  return new Promise<Outcome>((resolve, reject) => {
+    child.stderr?.on("data", (chunk: Buffer) => {
+      if (stderr.length < STDERR_LENGTH_MAX) stderr += chunk.toString();
+    });
+    child.on("message", (reply: CheckReply) => resolve(reply)).on("error", reject);
+    child.on("close", (code, signal) => {
+      if (signal === "SIGINT" || signal === "SIGTERM") resolve({ isInterrupted: true });
+      // The kernel sends SIGKILL when the machine or the container has no memory left.
+      else if (signal === "SIGKILL" || OUT_OF_MEMORY.test(stderr)) resolve({ isOutOfMemory: true });
+      else reject(new Error(`the check of ${job.file} ended with ${signal ?? `exit code ${code}`}:\n${stderr}`));
+    });
+    // A failed send means that the child has ended, which "close" reports with the cause.
+    child.send(job, () => {});
+  }).finally(() => {
+    child.stderr?.removeAllListeners("data");
+    child.removeAllListeners("message").removeAllListeners("close").removeAllListeners("error");
+  });
+}
+
+function outOfMemory(file: string, { format = "", model = "" }: CheckRequest, wallMs: number): FileResult {
+  const heapMib = Math.round(getHeapStatistics().heap_size_limit / MIB);
+  const reason = [
+    `out of memory while reading or checking the history (the heap limit is ${heapMib} MiB)`,
+    `If the machine has more memory, raise the limit: NODE_OPTIONS=--max-old-space-size=${2 * heapMib}`,
+  ].join("\n");
+  return { file, format, model, verdict: "unknown", operations: 0, wallMs: Math.round(wallMs), reason };
+}
