@@ -1,12 +1,9 @@
 /**
  * Checkers of linearizability: check time on recorded histories, parsing excluded, shrinking off.
  *
- * Porcupine's files are in the repository. The generated ones are read from the folder in SEEDBED_HISTORIES, and left
- * out with a line that says so when it is not set. Each figure is the median of five after a warm-up. Porcupine's
+ * The histories are public test data (SEEDBED_TEST_DATA). Each figure is the median of five after a warm-up. Porcupine's
  * own times next to them were measured once on a machine of this kind (porcupine 55508eb, 2 processors).
  */
-import { existsSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { checkHistory } from "../checkers/check.ts";
 import { readHistory, type RecordedHistory } from "../checkers/formats/read-history.ts";
 import {
@@ -15,6 +12,8 @@ import {
   type HistoryRow,
   PORCUPINE_ROWS,
 } from "../checkers/histories-table.test.help.ts";
+import { publicText } from "../checkers/public-histories.test.help.ts";
+import { hasPublicData, SKIP_NOTICE } from "../tests/public-data.ts";
 import { median, row, secondsOf } from "./measure.ts";
 
 const TIMES = 5;
@@ -31,8 +30,8 @@ const HARD_ETCD: Readonly<Record<string, string>> = {
 
 type LoadedHistory = { readonly row: HistoryRow; readonly history: RecordedHistory };
 
-function load(folder: string, one: HistoryRow): LoadedHistory {
-  return { row: one, history: readHistory([readFileSync(`${folder}/${one.file}`, "utf8")]) };
+function load(one: HistoryRow): LoadedHistory {
+  return { row: one, history: readHistory([publicText(one.file)]) };
 }
 
 /** Milliseconds of one check. Throws when the verdict is not the published one: a wrong answer has no time. */
@@ -65,8 +64,7 @@ function milliseconds(value: number): string {
 }
 
 async function benchPorcupine(): Promise<void> {
-  const folder = fileURLToPath(new URL("../checkers/fixtures", import.meta.url));
-  const loaded = PORCUPINE_ROWS.map((one) => load(folder, one));
+  const loaded = PORCUPINE_ROWS.map(load);
   const etcd = loaded.filter((one) => one.row.format === "jepsen-log");
   const times = await mediansOf(etcd);
   row(`sum over ${etcd.length} etcd logs`, milliseconds(sum(times)), "porcupine 287 ms");
@@ -86,9 +84,9 @@ async function benchPorcupine(): Promise<void> {
   });
 }
 
-async function benchGenerated(folder: string): Promise<void> {
+async function benchGenerated(): Promise<void> {
   const special = GENERATED_ROWS.filter(({ file, model }) => /-n10000-/.test(file) && model !== "cas-register");
-  const loaded = special.map((one) => load(folder, one));
+  const loaded = special.map(load);
   const times = await mediansOf(loaded);
   for (const model of new Set(special.map((one) => one.model))) {
     const ours = times.filter((_, i) => special[i]?.model === model);
@@ -98,12 +96,12 @@ async function benchGenerated(folder: string): Promise<void> {
       "asked: at most 40 ms",
     );
   }
-  const counters = GENERATED_ROWS.filter(({ model }) => model === "counter").map((one) => load(folder, one));
+  const counters = GENERATED_ROWS.filter(({ model }) => model === "counter").map(load);
   row(
     `counter, 1,000 operations: slowest of ${counters.length}`,
     milliseconds(Math.max(...(await mediansOf(counters)))),
   );
-  const hard = GENERATED_ROWS.filter(({ file }) => HARD_CAS_FILES.includes(file)).map((one) => load(folder, one));
+  const hard = GENERATED_ROWS.filter(({ file }) => HARD_CAS_FILES.includes(file)).map(load);
   const hardTimes = await mediansOf(hard);
   hard.forEach(({ row: { file, verdict } }, i) => {
     const name = file.replace(/^.*\/|\.jsonl$/g, "");
@@ -113,11 +111,10 @@ async function benchGenerated(folder: string): Promise<void> {
 
 /** Prints the figures. */
 export async function benchCheckers(): Promise<void> {
-  await benchPorcupine();
-  const folder = process.env["SEEDBED_HISTORIES"];
-  if (folder === undefined || !existsSync(`${folder}/generated`)) {
-    process.stdout.write("  generated histories left out: SEEDBED_HISTORIES names no folder that holds them\n");
+  if (!hasPublicData) {
+    process.stdout.write(`  linearizability: ${SKIP_NOTICE}\n`);
     return;
   }
-  await benchGenerated(folder);
+  await benchPorcupine();
+  await benchGenerated();
 }

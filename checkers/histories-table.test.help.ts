@@ -1,8 +1,7 @@
 /**
  * Recorded histories with known verdicts: for each file its format, model, options and what must come out.
  *
- * Porcupine's files are shipped as fixtures. The others (Knossos', the generated ones, AWDIT's) stay where they are:
- * set SEEDBED_HISTORIES to a folder that holds them. Used by tests and by the benchmark.
+ * The files are in `histories/` of the folder that SEEDBED_TEST_DATA names. Used by tests and by the benchmark.
  */
 import type { PlainJson } from "./history.ts";
 

@@ -6,8 +6,8 @@
  * seen, and no more.
  */
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
+import { publicData } from "../../tests/public-data.ts";
 
 export type Patch = readonly [position: number, deleted: number, inserted: string];
 
@@ -37,7 +37,7 @@ type TraceFile = {
 };
 
 export function loadTrace(name: string): Trace {
-  const path = fileURLToPath(new URL(`../../systems/crdt/fixtures/${name}.json.gz`, import.meta.url));
+  const path = publicData("editing-traces", `${name}.json.gz`);
   const file = JSON.parse(gunzipSync(readFileSync(path)).toString("utf8")) as TraceFile;
   return { name, agents: file.numAgents ?? 1, endContent: file.endContent, ...flatten(file) };
 }

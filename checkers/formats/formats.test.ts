@@ -1,19 +1,24 @@
-import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { hasPublicData } from "../../tests/public-data.ts";
 import { checkHistory } from "../check.ts";
 import { CheckUsageError } from "../checker.ts";
 import { type HistoryEvent, HistoryError, pairOperations, type PlainJson } from "../history.ts";
+import { publicText } from "../public-histories.test.help.ts";
 import { marked } from "../marked-values.ts";
 import { readHistoryJsonl, writeHistoryJsonl } from "./history-jsonl.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
 import { detectFormat, operationsOf, readHistory } from "./read-history.ts";
+import { SAMPLES } from "./samples.test.help.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });
 
-const ETCD = readFileSync(new URL("../fixtures/porcupine/jepsen/etcd_000.log", import.meta.url), "utf8");
-const KV = readFileSync(new URL("../fixtures/porcupine/kv/c01-ok.txt", import.meta.url), "utf8");
+const ETCD = SAMPLES.find(({ model }) => model === "cas-register")!.text(2);
+const KV = SAMPLES.find(({ model }) => model === "kv-append")!.text(2);
+const PUBLIC = hasPublicData
+  ? ["jepsen/etcd_000.log", "kv/c01-ok.txt"].map((file) => publicText(`porcupine/${file}`))
+  : [];
 
 function values(text: string, syntax: Syntax = "edn"): PlainJson[] {
   return [...readNestedValues([text], syntax)].map(({ value }) => value);
@@ -59,7 +64,7 @@ describe("detecting formats", () => {
   });
 
   it("reads the same whatever the chunks are", () => {
-    for (const text of [ETCD, KV]) {
+    for (const text of [ETCD, KV, ...PUBLIC]) {
       const whole = readHistory([text]);
       const pieces = readHistory(text.match(/[\s\S]{1,7}/g) ?? []);
       expect(pieces).toEqual(whole);

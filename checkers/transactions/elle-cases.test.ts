@@ -1,14 +1,13 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { hasPublicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
+import { publicText } from "../public-histories.test.help.ts";
 import { type Analysis, readAnalysisOptions } from "./analysis.ts";
 import { caseEvents, type ElleCase } from "./shorthand.test.help.ts";
 import { analyseListAppend } from "./list-append.ts";
 import { analyseRwRegister, readRegisterOptions } from "./rw-register.ts";
 
-const file = JSON.parse(readFileSync(new URL("fixtures/elle-cases.json", import.meta.url), "utf8")) as {
-  cases: readonly ElleCase[];
-};
+const cases: readonly ElleCase[] = hasPublicData ? JSON.parse(publicText("elle/elle-cases.json")).cases : [];
 
 function analyseCase(example: ElleCase): Analysis {
   const wanted = {
@@ -21,11 +20,11 @@ function analyseCase(example: ElleCase): Analysis {
   return analyseRwRegister(events, { ...options, ...readRegisterOptions(example.opts ?? {}) }, DEFAULT_BUDGET);
 }
 
-describe("the cases of Elle's own tests come out as stated", () => {
+describe.runIf(hasPublicData)("the cases of Elle's own tests come out as stated", () => {
   it("has all 39 of them", () => {
-    expect(file.cases.length).toBe(39);
+    expect(cases.length).toBe(39);
   });
-  for (const example of file.cases) {
+  for (const example of cases) {
     it(`${example.w}: ${example.name}`, () => {
       const analysis = analyseCase(example);
       const valid = example.valid ?? (example.types === undefined && example.types_include === undefined);

@@ -1,8 +1,9 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { hasPublicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import { readHistory } from "../formats/read-history.ts";
 import type { CheckerOptions } from "../named-checker.ts";
+import { publicText } from "../public-histories.test.help.ts";
 import { transactionCheckers } from "./registry.ts";
 
 type Case = {
@@ -16,20 +17,20 @@ type Case = {
 
 const CASES: readonly Case[] = [
   {
-    file: "paper-example.edn",
+    file: "elle/paper-example.edn",
     model: "list-append",
     types: ["G-single-item"],
     not: ["consistent-view", "repeatable-read"],
   },
   {
-    file: "si-without-g-single.edn",
+    file: "elle/si-without-g-single.edn",
     model: "list-append",
     options: { "consistency-models": "snapshot-isolation,repeatable-read" },
     types: ["G2-item"],
     not: ["repeatable-read"],
   },
   {
-    file: "cyclic-versions.edn",
+    file: "elle/cyclic-versions.edn",
     model: "rw-register",
     options: {
       "consistency-models": "strong-snapshot-isolation",
@@ -39,28 +40,35 @@ const CASES: readonly Case[] = [
     types: [],
   },
   {
-    file: "elle-cli/paper-example.json",
+    file: "elle-cli/elle/paper-example.json",
     model: "list-append",
     types: ["G-single-item"],
     not: ["consistent-view", "repeatable-read"],
   },
   {
-    file: "elle-cli/list-append-gh-30.edn",
+    file: "elle-cli/elle/list-append-gh-30.edn",
     model: "list-append",
     options: { "consistency-models": "serializable" },
     types: ["G2-item"],
     not: ["repeatable-read"],
   },
+  // One component of 1161 transactions.
+  {
+    file: "elle/huge-scc.edn",
+    model: "list-append",
+    types: ["G-single-item-realtime"],
+    not: ["strong-snapshot-isolation"],
+  },
   // Published as valid. One process writes 2, reads 3, which no transaction wrote, and then 2: if 3 is the value from
   // before, it is stale.
-  ...["elle-cli/rw-register.edn", "elle-cli/rw-register.json"].flatMap((file): Case[] => [
+  ...["elle-cli/elle/rw-register.edn", "elle-cli/elle/rw-register.json"].flatMap((file): Case[] => [
     { file, model: "rw-register", types: ["no-snapshot-order-process"], not: ["strong-session-snapshot-isolation"] },
     { file, model: "rw-register", options: { "consistency-models": "serializable" }, types: [] },
   ]),
 ];
 
-function expectCase(url: URL, { model, options, types, not }: Case): void {
-  const { events } = readHistory([readFileSync(url, "utf8")]);
+function expectCase({ file, model, options, types, not }: Case): void {
+  const { events } = readHistory([publicText(file)]);
   const verdict = transactionCheckers.get(model)!.check(events, options ?? {}, DEFAULT_BUDGET);
   expect(verdict.kind).toBe(types.length === 0 ? "valid" : "invalid");
   if (verdict.kind !== "invalid") return;
@@ -69,26 +77,16 @@ function expectCase(url: URL, { model, options, types, not }: Case): void {
   expect(details.not).toEqual(not);
 }
 
-describe("recorded histories of transactions", () => {
+describe.runIf(hasPublicData)("recorded histories of transactions", () => {
   for (const example of CASES) {
     it(`${example.file}: ${example.types.length === 0 ? "valid" : example.types.join(", ")}`, () => {
-      expectCase(new URL(`fixtures/${example.file}`, import.meta.url), example);
-    });
-  }
-  const root = process.env["SEEDBED_HISTORIES"];
-  if (root !== undefined) {
-    it("elle/huge-scc.edn: one component of 1161 transactions, and its cycle is found", () => {
-      const types = ["G-single-item-realtime"];
-      const not = ["strong-snapshot-isolation"];
-      expectCase(new URL(`file://${root}/elle/huge-scc.edn`), { file: "", model: "list-append", types, not });
+      expectCase(example);
     });
   }
 
   it("the paper's example is told in sentences", () => {
-    const url = new URL("fixtures/elle-cli/paper-example.json", import.meta.url);
-    const verdict = transactionCheckers
-      .get("list-append")!
-      .check(readHistory([readFileSync(url, "utf8")]).events, {}, DEFAULT_BUDGET);
+    const text = publicText("elle-cli/elle/paper-example.json");
+    const verdict = transactionCheckers.get("list-append")!.check(readHistory([text]).events, {}, DEFAULT_BUDGET);
     if (verdict.kind !== "invalid") throw new Error("expected an invalid history");
     expect(verdict.evidence.lines).toMatchInlineSnapshot(`
       [
@@ -104,4 +102,26 @@ describe("recorded histories of transactions", () => {
     `);
     expect(verdict.evidence.proof.map((operation) => operation.return)).toEqual([3, 5, 7]);
   });
+});
+
+it("a read skew is explained edge by edge", () => {
+  const text = [
+    "0 :invoke :txn [[:r 1 nil] [:r 2 nil]]",
+    "1 :invoke :txn [[:append 1 5] [:append 2 6]]",
+    "1 :ok :txn [[:append 1 5] [:append 2 6]]",
+    "0 :ok :txn [[:r 1 []] [:r 2 [6]]]",
+    "2 :invoke :txn [[:r 1 nil]]",
+    "2 :ok :txn [[:r 1 [5]]]",
+  ].join("\n");
+  const verdict = transactionCheckers.get("list-append")!.check(readHistory([text]).events, {}, DEFAULT_BUDGET);
+  expect(verdict.kind === "invalid" && verdict.evidence.lines).toMatchInlineSnapshot(`
+    [
+      "Ruled out: consistent-view, repeatable-read, and what is stronger.",
+      "G-single-item: a cycle of 2 transactions.",
+      "T1 is entry 3 of process 0: read 1 [], read 2 [6].",
+      "T2 is entry 2 of process 1: append 1 5, append 2 6.",
+      "T1 < T2, because T1 read key 1 in its initial state and did not see 5, which T2 appended next.",
+      "However, T2 < T1, because T1 read 6 in key 2, which T2 appended: a contradiction.",
+    ]
+  `);
 });

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { hasPublicData, publicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { HistoryEvent, PlainJson } from "../history.ts";
 import { readAwdit, readAwditEvents } from "./awdit-format.ts";
@@ -11,31 +12,23 @@ import { transactionCheckers } from "./registry.ts";
 /** The folder of a file is the strongest level that holds. */
 const STRONGEST: Readonly<Record<string, number>> = { none: 0, "read-committed": 1, "read-atomic": 2, causal: 3 };
 
-function filesBelow(root: URL): readonly URL[] {
-  const files: URL[] = [];
-  for (const entry of readdirSync(root, { withFileTypes: true })) {
-    if (entry.isDirectory()) files.push(...filesBelow(new URL(`${entry.name}/`, root)));
-    else files.push(new URL(entry.name, root));
-  }
-  return files;
-}
-
-function expectLevels(file: URL, strongest: number): void {
-  const records = readAwdit([readFileSync(file, "utf8")]);
-  const holds = ISOLATION_LEVELS.map((level) => checkIsolation(records, level, DEFAULT_BUDGET).holds);
-  expect(holds).toEqual(ISOLATION_LEVELS.map((_, i) => i < strongest));
-}
-
-describe("AWDIT's own histories", () => {
-  const given = process.env["SEEDBED_HISTORIES"];
-  const root =
-    given === undefined ? new URL("fixtures/awdit/", import.meta.url) : new URL(`file://${given}/awdit/tests/`);
-  for (const [folder, strongest] of Object.entries(STRONGEST)) {
-    for (const file of filesBelow(new URL(`${folder}/`, root))) {
-      it(`${file.pathname.slice(root.pathname.length)}: ${strongest} of three levels hold`, () =>
-        expectLevels(file, strongest));
+describe.runIf(hasPublicData)("AWDIT's own histories", () => {
+  it.each(Object.entries(STRONGEST))("in the folder %s, %i of three levels hold", (folder, strongest) => {
+    const root = publicData("histories", "awdit", "tests", folder);
+    const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".txt"));
+    expect(files).not.toEqual([]);
+    for (const file of files) {
+      const records = readAwdit([readFileSync(`${root}/${file}`, "utf8")]);
+      const holds = ISOLATION_LEVELS.map((level) => checkIsolation(records, level, DEFAULT_BUDGET).holds);
+      expect(holds, file).toEqual(ISOLATION_LEVELS.map((_, i) => i < strongest));
     }
-  }
+  });
+});
+
+it("records that are read straight from AWDIT's text show a fractured read", () => {
+  const records = readAwdit(["w 3 1\rw 4 1\r---\rw 3 2\rw 4 2\r===\rr 3 1\rr 4 2"]);
+  const holds = ISOLATION_LEVELS.map((level) => checkIsolation(records, level, DEFAULT_BUDGET).holds);
+  expect(holds).toEqual([true, false, false]);
 });
 
 function judge(text: string, level: IsolationLevel): string {

@@ -1,5 +1,5 @@
 /**
- * Reads the shorthand of fixtures/elle-cases.json into histories. Used by tests only.
+ * Reads a shorthand for transactions, that of elle-cases.json in the public test data, into histories. Used by tests only.
  */
 import type { EventType, HistoryEvent, PlainJson } from "../history.ts";
 

@@ -9,6 +9,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
+import { hasPublicData, publicData } from "../../../tests/public-data.ts";
 import { copyState, decodeState, encodeState, equalStates } from "../crdt.ts";
 import { fugueText, identifierText, type ListType, rgaText } from "./lists.ts";
 
@@ -18,7 +19,7 @@ type Transaction = { readonly parents: readonly number[]; readonly agent: number
 type Concurrent = { readonly endContent: string; readonly numAgents: number; readonly txns: readonly Transaction[] };
 
 function load<T>(name: string): T {
-  const path = new URL(`./fixtures/${name}.json.gz`, import.meta.url);
+  const path = publicData("editing-traces", `${name}.json.gz`);
   return JSON.parse(gunzipSync(readFileSync(path)).toString("utf8")) as T;
 }
 
@@ -130,7 +131,7 @@ const SLOW = { timeout: 180_000 };
 const ROADS: readonly Road[] = ["operations", "deltas", "states"];
 
 function traceTests<S, O>(type: ListType<S, O, string>): void {
-  describe(type.name, () => {
+  describe.runIf(hasPublicData)(type.name, () => {
     it.each(SEQUENTIAL)("%s ends in its content by operations, deltas and states", SLOW, (name) => {
       followSequential(type, load<Sequential>(name));
     });
