@@ -1,10 +1,14 @@
 /** From scenario arguments (names, globs, files of users) to scenarios. */
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
+import { GUEST_PACKAGES } from "../scenarios/guest-packages.ts";
 import { loadListed } from "../scenarios/index.ts";
-import { LISTED, type Listed } from "../scenarios/titles.ts";
+import { LISTED, type Listed, type ScenarioName } from "../scenarios/titles.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { isOptionalPackage, PROGRAMS_FOLDER } from "../runtime/package-table.ts";
+import { requirePackages } from "../runtime/packages.ts";
+import { toolRoot } from "../runtime/version.ts";
 import { loadUserFile } from "./load-file.ts";
 
 /** How another process finds the same scenario. */
@@ -46,7 +50,19 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
   for (const argument of selection.arguments) {
     for (const entry of await resolveArgument(argument, selection.isAll === true)) add(entry);
   }
-  return [...chosen.values()].filter(({ scenario }) => isWanted(scenario));
+  const selected = [...chosen.values()].filter(({ scenario }) => isWanted(scenario));
+  requirePackagesOf(selected.map(({ ref }) => ref).filter(({ name }) => selection.arguments.includes(name)));
+  return selected;
+}
+
+/** Throws one UsageError for all packages that these built-in scenarios lack, so that no run fails for that reason. */
+export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
+  const packagesOf = ({ name }: ScenarioRef): readonly string[] => GUEST_PACKAGES[name as ScenarioName] ?? [];
+  const guests = refs.filter((ref) => ref.file === null && packagesOf(ref).length > 0);
+  const names = [...new Set(guests.flatMap(packagesOf))].filter(isOptionalPackage);
+  requirePackages(guests.length === 1 ? guests[0]!.name : "This campaign", names, [
+    path.join(toolRoot(), PROGRAMS_FOLDER),
+  ]);
 }
 
 function load(listed: readonly Listed[]): Promise<readonly Cataloged[]> {
@@ -65,6 +81,7 @@ export async function loadScenario(ref: ScenarioRef): Promise<Scenario> {
       `There is no scenario ${quoted(ref.name)}${ref.file === null ? "" : ` in ${ref.file}`}. ${hint}`,
     );
   }
+  requirePackagesOf([ref]);
   return "node" in found ? found : loadListed(found.name);
 }
 

@@ -11,7 +11,7 @@ import type { RunInput } from "../run/result.ts";
 import { ScenarioError } from "../run/scenario-error.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
-import { type Cataloged, selectScenarios } from "./catalog.ts";
+import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import { corpusRuns } from "./corpus.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { readRepro } from "./repro.ts";
@@ -128,8 +128,14 @@ function sharedCount(scenarioCount: number): number {
   return Math.min(SEEDS_DEFAULT, Math.ceil(RUNS_DEFAULT / scenarioCount));
 }
 
-function select({ scenarios, isAll, grep }: Pick<RunChoice, "scenarios" | "isAll" | "grep">): Promise<Cataloged[]> {
-  return selectScenarios({ arguments: scenarios, isAll, ...(grep === undefined ? {} : { grep }) });
+async function select({
+  scenarios,
+  isAll,
+  grep,
+}: Pick<RunChoice, "scenarios" | "isAll" | "grep">): Promise<Cataloged[]> {
+  const selected = await selectScenarios({ arguments: scenarios, isAll, ...(grep === undefined ? {} : { grep }) });
+  requirePackagesOf(selected.map(({ ref }) => ref));
+  return selected;
 }
 
 /** The input of a run, by scenario and seed, as this choice wants it. */

@@ -65,13 +65,9 @@ export class Dashboard {
   }
 }
 
-async function view(): Promise<typeof import("../report/dashboard/view.ts")> {
-  try {
-    return await import("../report/dashboard/view.ts");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    throw new UsageError("dashboard needs two packages that are not installed: npm install ink react");
-  }
+/** Throws PackageError without ink and React. */
+function view(): Promise<typeof import("../report/dashboard/view.ts")> {
+  return import("../report/dashboard/view.ts");
 }
 
 function kept({ file }: Task): string {

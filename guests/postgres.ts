@@ -2,20 +2,20 @@
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { UsageError } from "../runtime/errors.ts";
 import { runAs } from "../runtime/guards.ts";
+import { type InstalledPackage, requirePackages } from "../runtime/packages.ts";
 import { ownProgram } from "../runtime/spawn.ts";
 import type { Program } from "../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
-import { bundleOf, isInstalled } from "./bundle/bundle.ts";
+import { bundleOf } from "./bundle/bundle.ts";
+import { firstBasesOf } from "./bundle/optional.ts";
 import { GUEST_ROOT } from "./bundle/places.ts";
 import { postgresServer } from "./emulators.ts";
 import { guest } from "./guest.ts";
 
-const PACKAGE = "@electric-sql/pglite";
-
-/** A Postgres server; `argv` has its flags (docs/guests.md). Throws UsageError when PGlite is not installed. */
+/** A Postgres server; `argv` has its flags (docs/guests.md). Throws UsageError without a supported PGlite. */
 export function postgres(options: GuestOptions = {}): Program {
   return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
 }
@@ -23,14 +23,15 @@ export function postgres(options: GuestOptions = {}): Program {
 /** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */
 function prepareImage(): string {
   const entry = fileURLToPath(postgresServer);
-  if (!isInstalled([entry, PACKAGE]))
-    throw new UsageError(`The Postgres server needs PGlite, which is not installed: npm install --save-dev ${PACKAGE}`);
-  const { root, files, hash } = bundleOf(entry);
-  const [modules] = files.find((file) => file.includes(PACKAGE))!.split(PACKAGE);
-  const image = path.join(modules!, ".cache", "seedbed", `initdb-${hash.slice(0, 16)}`);
+  const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
+  const { root, hash } = bundleOf(entry);
+  const parts = pglite.folder.split(path.sep);
+  const modules = parts.slice(0, parts.lastIndexOf("node_modules") + 1).join(path.sep) || pglite.folder;
+  const image = path.join(modules, ".cache", "seedbed", `initdb-${hash.slice(0, 16)}`);
   if (!fs.existsSync(image)) {
     const args = [...ownProgram("server", postgresServer.href), "--write-image", image];
-    const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    const env = { ...process.env, SEEDBED_PGLITE: pathToFileURL(pglite.entry).href };
+    const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8", env });
     if (!fs.existsSync(image))
       throw new UsageError(`PGlite could not make a database in ${image}: ${stderr.slice(-500)}`);
   }

@@ -1,11 +1,14 @@
 /** `await expect(scenario).toHoldFor({ seed: "7" })`: one run, in the process of the test. */
 import * as path from "node:path";
-import { expect, vi } from "vitest";
+import type {} from "vitest";
 import { run } from "../run/execute.ts";
 import type { RunInput, RunResult } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { fileOf } from "../run/scenario-file.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { vitest } from "./vitest.ts";
+
+const { expect, vi } = vitest;
 
 declare module "vitest" {
   interface Matchers<T> {

@@ -20,7 +20,7 @@ const ADVICE =
 
 /** Names a module that the scenario's file has under vitest and not in a runner; null where there is none. */
 export async function otherModule(file: string, context: ToolContext): Promise<string | null> {
-  const modules = workerState().evaluatedModules.idToModuleMap;
+  const { modules } = workerState();
   const shown = (id: string): string => (path.isAbsolute(id) ? path.relative(context.cwd, id) : id);
   const imports = importsOf(file);
   const mocked = imports.find((id) => modules.has(`mock:${id}`));
@@ -58,7 +58,7 @@ export async function otherDigest(
 
 /** All that a file imports under vitest, directly or not, but for the inside of Seedbed. */
 function importsOf(file: string): string[] {
-  const modules = workerState().evaluatedModules.idToModuleMap;
+  const { modules } = workerState();
   const found = new Set([portable(file)]);
   for (const id of found) if (!isOwn(id)) for (const next of modules.get(id)?.imports ?? []) found.add(next);
   return [...found];

@@ -1,5 +1,4 @@
 /** A campaign as a test. */
-import { test, vi } from "vitest";
 import type { Scenario } from "../run/scenario.ts";
 import { fileOf } from "../run/scenario-file.ts";
 import { callerIn } from "../runtime/caller.ts";
@@ -9,7 +8,10 @@ import { flagsOf } from "./flags.ts";
 import { freshFolder } from "./folder.ts";
 import { otherDigest, otherModule } from "./same-code.ts";
 import { runTool } from "./tool.ts";
+import { vitest } from "./vitest.ts";
 import { workerState } from "./worker-state.ts";
+
+const { test, vi } = vitest;
 
 export type SimulateOptions = {
   /**

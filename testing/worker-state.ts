@@ -6,16 +6,37 @@ import { UsageError } from "../runtime/errors.ts";
 
 export type EvaluatedModule = { readonly file: string; readonly imports: ReadonlySet<string> };
 
+type Modules = ReadonlyMap<string, EvaluatedModule>;
+
 export type WorkerState = {
   /** Of the project, where there are several. */
   readonly config: { readonly root: string; readonly maxWorkers?: number };
-  readonly evaluatedModules: { readonly idToModuleMap: ReadonlyMap<string, EvaluatedModule> };
+  readonly modules: Modules;
 };
+
+type InternalState = {
+  readonly config?: WorkerState["config"];
+  readonly filepath?: string;
+  /** Since vitest 4. */
+  readonly evaluatedModules?: { readonly idToModuleMap: Modules };
+  /** In vitest 3. */
+  readonly moduleCache?: Modules;
+};
+
+function internalState(): InternalState {
+  return (Reflect.get(globalThis, "__vitest_worker__") as InternalState | undefined) ?? {};
+}
 
 /** Throws UsageError in a vitest that keeps it elsewhere. */
 export function workerState(): WorkerState {
-  const state = Reflect.get(globalThis, "__vitest_worker__") as Partial<WorkerState> | undefined;
-  if (state?.config === undefined || state.evaluatedModules === undefined)
-    throw new UsageError("simulate needs vitest 4 or 5, with tests that run in Node.");
-  return { config: state.config, evaluatedModules: state.evaluatedModules };
+  const { config, evaluatedModules, moduleCache } = internalState();
+  const modules = evaluatedModules?.idToModuleMap ?? moduleCache;
+  if (config === undefined || modules === undefined)
+    throw new UsageError("simulate needs vitest 3, 4 or 5, with tests that run in Node.");
+  return { config, modules };
+}
+
+/** The test file that is running; undefined outside of vitest. */
+export function testFile(): string | undefined {
+  return internalState().filepath;
 }

@@ -1,6 +1,6 @@
 /** PGlite on a folder, made durable: by itself it turns fsync off, and its file system has none. */
 import * as fs from "node:fs";
-import { PGlite } from "@electric-sql/pglite";
+import type { PGlite } from "@electric-sql/pglite";
 
 /** Emscripten's file system over node:fs. */
 type NodeFs = { readonly stream_ops: object; realPath(node: unknown): string };
@@ -25,8 +25,15 @@ function addSync({ NODEFS }: { NODEFS: NodeFs }): void {
   });
 }
 
+/** The process that writes the image is not bundled, so it is given the URL of the project's PGlite. */
+function loadPglite(): Promise<typeof import("@electric-sql/pglite")> {
+  const url = process.env["SEEDBED_PGLITE"];
+  return url === undefined ? import("@electric-sql/pglite") : import(url);
+}
+
 /** Runs initdb where the folder has no database. `settings` are those of postgresql.conf, as "name=value". */
-export function openDatabase(folder: string, settings: readonly string[]): Promise<PGlite> {
+export async function openDatabase(folder: string, settings: readonly string[]): Promise<PGlite> {
+  const { PGlite } = await loadPglite();
   const setup = (_: PGlite, options: Emscripten) => ({
     emscriptenOpts: { ...options, preRun: [...options.preRun, addSync] },
   });

@@ -5,13 +5,15 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
-import { createRequire } from "node:module";
 import * as os from "node:os";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { runAs } from "../../runtime/guards.ts";
+import { isOptionalPackage } from "../../runtime/package-table.ts";
+import { findPackage, packageFolder, searchPath } from "../../runtime/packages.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 import type { LineTable } from "./lines.ts";
+import { firstBasesOf, isOwnProgram } from "./optional.ts";
 
 export type Bundle = {
   /** Where the guest believes its program to be: "/app/server.ts". */
@@ -33,22 +35,27 @@ export type BundleRecord = {
   readonly code: string;
   /** Absolute paths with the SHA-256 of what was in them. */
   readonly inputs: { readonly [file: string]: string };
-  /** Optional packages that were not installed, each with the file that asks for it. */
-  readonly absent: readonly (readonly [importer: string, specifier: string])[];
+  /**
+   * Where each imported package was; null if it was not installed. After an upgrade pnpm keeps the files of the previous
+   * version, so the inputs alone would look unchanged.
+   */
+  readonly packages: readonly (readonly [importer: string, name: string, folder: string | null])[];
   readonly lines: LineTable;
 };
 
 /** Part of the key: a cache that another way of bundling has written is not read. */
-const FORMAT = 7;
+const FORMAT = 8;
 const known = new Map<string, Bundle>();
 
 /** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
 export function bundleOf(entry: string): Bundle {
-  let bundle = known.get(entry);
+  const first = firstBasesOf(entry);
+  const key = [entry, ...first].join("\0");
+  let bundle = known.get(key);
   if (bundle === undefined) {
-    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry));
+    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, first));
     bundle = { name, root, code, hash: hashOf(code), files: Object.keys(inputs), lines };
-    known.set(entry, bundle);
+    known.set(key, bundle);
   }
   return bundle;
 }
@@ -57,26 +64,32 @@ export function hashOf(contents: string | Uint8Array): string {
   return createHash("sha256").update(contents).digest("hex");
 }
 
-function recordOf(entry: string): BundleRecord {
+function recordOf(entry: string, first: readonly string[]): BundleRecord {
   if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)}, so no guest can be made of it.`);
-  const file = path.join(cacheFolder(entry), `${hashOf(`${FORMAT}\0${process.version}\0${entry}`).slice(0, 32)}.json`);
+  // Packages of a workspace share one Seedbed, and each may have its own versions.
+  const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
+  const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
+  const file = path.join(cacheFolder(entry), `${key.slice(0, 32)}.json`);
   const cached = read(file);
-  if (cached !== null && isCurrent(cached)) return cached;
-  make(entry, file);
+  if (cached !== null && isCurrent(cached, first)) return cached;
+  make(entry, file, first);
   const made = read(file);
   if (made === null) throw new Error(`The bundle of ${entry} was not written to ${file}.`);
   return made;
 }
 
-function isCurrent({ inputs, absent }: BundleRecord): boolean {
-  return Object.entries(inputs).every(([input, hash]) => hashOfFile(input) === hash) && !absent.some(isInstalled);
+function isCurrent({ inputs, packages }: BundleRecord, first: readonly string[]): boolean {
+  return (
+    Object.entries(inputs).every(([input, hash]) => hashOfFile(input) === hash) &&
+    packages.every(([importer, name, folder]) => importedFolder(importer, name, first) === folder)
+  );
 }
 
-export function isInstalled([importer, specifier]: BundleRecord["absent"][number]): boolean {
-  const name = specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
-  const folders = createRequire(importer).resolve.paths(name);
-  // Null for a module of Node.
-  return folders?.some((folder) => fs.existsSync(path.join(folder, name))) ?? true;
+/** The directory of the package that `importer` gets for this name. */
+export function importedFolder(importer: string, name: string, first: readonly string[]): string | null {
+  if (isOwnProgram(importer) && isOptionalPackage(name))
+    return findPackage(name, searchPath(name, first))?.folder ?? null;
+  return packageFolder(name, path.dirname(importer));
 }
 
 /** With the packages of the project where there are some, so that it goes with them. */
@@ -104,11 +117,15 @@ function hashOfFile(file: string): string | null {
   }
 }
 
-function make(entry: string, out: string): void {
-  const { status, stderr } = spawnSync(process.execPath, [...ownProgram("make", import.meta.url), entry, out], {
-    encoding: "utf8",
-    stdio: ["ignore", "ignore", "pipe"],
-  });
+function make(entry: string, out: string, first: readonly string[]): void {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    [...ownProgram("make", import.meta.url), entry, out, ...first],
+    {
+      encoding: "utf8",
+      stdio: ["ignore", "ignore", "pipe"],
+    },
+  );
   if (status !== 0)
     throw new UsageError(`The guest ${path.basename(entry)} cannot be bundled: ${stderr.trim()}. It is ${entry}.`);
 }

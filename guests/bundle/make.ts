@@ -1,19 +1,22 @@
-/** The process that bundles one guest: `make.ts ENTRY OUT`. Writes a BundleRecord; what is wrong goes to stderr. */
+/** The process that bundles one guest: `make.ts ENTRY OUT [BASE...]`. Writes a BundleRecord; errors go to stderr. */
 import * as fs from "node:fs";
-import { SourceMap } from "node:module";
+import { isBuiltin, SourceMap } from "node:module";
 import * as path from "node:path";
-import type { BuildFailure } from "esbuild";
-import { type BundleRecord, hashOf, isInstalled } from "./bundle.ts";
+import type { BuildFailure, Metafile } from "esbuild";
+import { type BundleRecord, hashOf, importedFolder } from "./bundle.ts";
 import { loadEsbuild } from "./esbuild.ts";
 import { type LineTable, makeLineTable } from "./lines.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
+import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
 import { GUEST_ROOT, keepPlaces, placeIn } from "./places.ts";
+
+const [entry, out, ...first] = process.argv.slice(2) as [string, string, ...string[]];
 
 type Built = {
   readonly text: string;
   readonly map: string;
   readonly files: readonly string[];
-  readonly absent: BundleRecord["absent"];
+  readonly packages: BundleRecord["packages"];
 };
 
 /** One text, with the files that went into it. */
@@ -36,17 +39,27 @@ async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
     metafile: true,
     logLevel: "silent",
     legalComments: "none",
-    plugins: [keepPlaces],
+    plugins: [keepPlaces, ...(isOwnProgram(entry) ? [resolveOptional(first)] : [])],
   });
   const files = Object.keys(metafile.inputs).map((file) => path.resolve(path.dirname(entry), file));
   const [map, text] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
-  const absent = Object.values(metafile.inputs)
-    .flatMap(({ imports }, i) =>
-      imports.filter(({ external }) => external).map((each) => [files[i]!, each.path] as const),
-    )
-    .filter((each) => !isInstalled(each));
+  const packages = packagesOf(metafile, files);
   // The text becomes the body of a function, where the line of the interpreter is a syntax error.
-  return { text: text!.replace(/^#!.*/, ""), map: map!, files, absent };
+  return { text: text!.replace(/^#!.*/, ""), map: map!, files, packages };
+}
+
+/** Each package once for each directory that imports it. */
+function packagesOf({ inputs }: Metafile, files: readonly string[]): BundleRecord["packages"] {
+  const found = new Map<string, readonly [string, string]>();
+  for (const [i, { imports }] of Object.values(inputs).entries()) {
+    for (const { original, path: resolved } of imports) {
+      const specifier = original ?? resolved;
+      if (!/^[@\w]/.test(specifier) || isBuiltin(specifier)) continue;
+      const name = packageNameOf(specifier);
+      found.set(`${path.dirname(files[i]!)}\0${name}`, [files[i]!, name]);
+    }
+  }
+  return [...found.values()].map(([importer, name]) => [importer, name, importedFolder(importer, name, first)]);
 }
 
 function linesOf({ text, map, files }: Built, entry: string, linesBefore: number, root: string): LineTable {
@@ -75,12 +88,29 @@ async function make(entry: string): Promise<BundleRecord> {
     linesBefore = LINES_BEFORE;
     return build(entry, "esm");
   });
-  const { files, absent } = built;
+  const { files, packages } = built;
   const text = linesBefore === 0 ? built.text : asFunction(built.text);
-  const root = commonFolder(files);
+  const root = rootOf(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
   const code = placeIn(text, root);
-  return { name: guestPath(root, entry), root, code, inputs, absent, lines: linesOf(built, entry, linesBefore, root) };
+  return {
+    name: guestPath(root, entry),
+    root,
+    code,
+    inputs,
+    packages,
+    lines: linesOf(built, entry, linesBefore, root),
+  };
+}
+
+/**
+ * The directory that the guest sees as /app. It is never inside node_modules: a guest may read the files of its packages,
+ * and those are recognized by that part of their path.
+ */
+function rootOf(files: readonly string[]): string {
+  const parts = commonFolder(files).split(path.sep);
+  const at = parts.indexOf("node_modules");
+  return (at === -1 ? parts : parts.slice(0, at)).join(path.sep) || path.sep;
 }
 
 /** The folder that holds all of them. */
@@ -100,7 +130,6 @@ function describe(error: unknown): string {
     .join("\n");
 }
 
-const [entry, out] = process.argv.slice(2) as [string, string];
 try {
   const record = await make(entry);
   fs.mkdirSync(path.dirname(out), { recursive: true });

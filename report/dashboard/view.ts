@@ -1,8 +1,13 @@
 /** The dashboard in a terminal: ink draws what layout.ts has laid out, and hears the keys. */
-import { Box, render, Text, useApp, useInput, useStdout } from "ink";
-import { createElement as element, type ReactNode, useEffect, useState } from "react";
+import type { ReactNode } from "react";
+import { importPackage } from "../../runtime/packages.ts";
 import type { Board, CampaignRow, Task } from "./board.ts";
 import { headLines, itemsOf, type Line, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";
+import { findDashboardPackages } from "./packages.ts";
+
+const { ink, react } = findDashboardPackages();
+const { Box, render, Text, useApp, useInput, useStdout } = await importPackage<typeof import("ink")>(ink);
+const { createElement: element, useEffect, useState } = await importPackage<typeof import("react")>(react);
 
 export type DashboardActions = {
   /** Puts the failure into the corpus; returns what to say. */

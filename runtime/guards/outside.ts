@@ -32,7 +32,7 @@ export function guardOutside(replace: Replace): void {
 function guardModule(replace: Replace, name: string, instead: string): void {
   let module: Owner;
   try {
-    module = nodeRequire(name) as Owner;
+    module = requireQuietly(name);
   } catch {
     return;
   }
@@ -41,6 +41,17 @@ function guardModule(replace: Replace, name: string, instead: string): void {
     const { value } = Object.getOwnPropertyDescriptor(module, key)!;
     const isForbidden = typeof value === "function" ? !/^[A-Z]/.test(key) || OPENING.test(key) : OPENING.test(key);
     if (isForbidden && !isPure) replace(module, key, forbid(`${name} ${key}`, instead));
+  }
+}
+
+/** Node 22 warns that node:sqlite is experimental when it is loaded, although the user's code may never use it. */
+function requireQuietly(name: string): Owner {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  try {
+    return nodeRequire(name) as Owner;
+  } finally {
+    process.emitWarning = emitWarning;
   }
 }
 

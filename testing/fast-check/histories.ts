@@ -1,11 +1,12 @@
 /** Concurrent histories that are linearizable by construction: what a checker or a model must accept. */
-import fc from "fast-check";
+import type { Arbitrary } from "fast-check";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
+import { fastCheck } from "./library.ts";
 
 export type Invocation = { readonly f: string; readonly key?: string; readonly value: PlainJson };
 
 export type HistoriesOptions<State> = {
-  readonly invocations: fc.Arbitrary<Invocation>;
+  readonly invocations: Arbitrary<Invocation>;
   readonly initial: State;
   /** The sequential object: its next state, and the value of the completion. It must not change `state`. */
   readonly apply: (state: State, invocation: Invocation) => { readonly state: State; readonly value: PlainJson };
@@ -21,7 +22,8 @@ const MARGIN_US_MAX = 3 * STEP_US;
  * Each operation has a process of its own. One that ends with `fail` had no effect; one that ends with `info` may have
  * had it. Histories shrink to fewer operations that overlap less and succeed.
  */
-export function histories<State>(options: HistoriesOptions<State>): fc.Arbitrary<HistoryEvent[]> {
+export function histories<State>(options: HistoriesOptions<State>): Arbitrary<HistoryEvent[]> {
+  const fc = fastCheck();
   const { invocations, initial, apply, operationsMax = 20 } = options;
   const marginUs = fc.integer({ min: 1, max: MARGIN_US_MAX });
   const operation = fc.record({

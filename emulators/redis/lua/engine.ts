@@ -21,7 +21,7 @@ const FIRST_UPVALUE = -10_003;
 /** Ends the copy of a table that contains itself. */
 const DEPTH_MAX = 1_000;
 
-/** Null when the package, an optional peer, is not installed. */
+/** Null when the package is missing: this server also runs as a copy outside of Seedbed. */
 export async function loadWasm(): Promise<Wasm | null> {
   let found: typeof import("wasmoon-lua5.1");
   try {
