@@ -50,6 +50,9 @@ const source = {
   surroundings: {
     print,
     readText: readDataFile,
+    rejectFile: (message: string): never => {
+      throw new UsageError(message);
+    },
     secondsElapsed: () => Math.floor((performance.now() - startedMs) / 1000),
     environment: Object.fromEntries(Object.entries(process.env).map(([name, text]) => [name, text ?? ""])),
   },

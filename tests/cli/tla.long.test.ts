@@ -253,6 +253,13 @@ const unusable: readonly (readonly [string, string, string | undefined, RegExp])
     "",
     /^line 3, column 6 of module Bad: unknown name Nope/,
   ],
+  [
+    "data that is not JSON",
+    'EXTENDS Json\nASSUME ndJsonDeserialize("Bad.cfg") = <<>>',
+    "\n\\*",
+    /^line 2 of Bad\.cfg is not JSON/,
+  ],
+  ["data that is missing", 'EXTENDS Json\nASSUME JsonDeserialize("no.json") = 1', "", /"no\.json" cannot be read/],
   ["a constant without value", "CONSTANT N", "", /^the constant N of module Bad has no value/],
   ["no configuration", "A == 1", undefined, /^Bad\.tla needs a configuration, and there is no Bad\.cfg/],
 ];

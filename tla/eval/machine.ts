@@ -46,6 +46,8 @@ export type State = (Value | undefined)[];
 export type Surroundings = {
   readonly print: (text: string) => void;
   readonly readText: (name: string) => string | undefined;
+  /** Throws the caller's own error for a data file that is missing or invalid; without it, that is an evaluation error. */
+  readonly rejectFile?: ((message: string) => never) | undefined;
   readonly environment: Readonly<Record<string, string>>;
   /** Whole seconds since the check began, for TLCGet("duration"); without it, that is refused. */
   readonly secondsElapsed?: (() => number) | undefined;

@@ -158,12 +158,14 @@ export function fromJson(m: Machine, data: unknown): Value {
 function readJson(m: Machine, name: Value, lines: boolean): Value {
   const path = asString(name, "JsonDeserialize");
   const text = m.surroundings.readText(path);
-  if (text === undefined) return fail(`the file ${JSON.stringify(path)} cannot be read`);
+  const reject = m.surroundings.rejectFile ?? fail;
+  if (text === undefined) return reject(`the file ${JSON.stringify(path)} cannot be read`);
   const parse = (json: string, place: string): Value => {
     try {
       return fromJson(m, JSON.parse(json));
     } catch (error) {
-      if (error instanceof SyntaxError) return fail(`${place} is not JSON: ${error.message}`);
+      if (error instanceof SyntaxError) return reject(`${place} is not JSON: ${error.message}`);
+      if (error instanceof TlaError) return reject(`${place}: ${error.message}`);
       throw error;
     }
   };
