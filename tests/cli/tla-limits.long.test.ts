@@ -21,13 +21,13 @@ function stopOf({ code, stdout }: ProcessResult): readonly unknown[] {
 }
 
 test.each([[["check"]], [["check", "--simulate"]]])("--max-memory ends one long evaluation: %j", async (words) => {
-  const result = await run([...words, "--max-memory", "200"], GROWS);
-  expect(stopOf(result)).toEqual([2, "unknown", "stopped at the memory limit of 200 MiB (--max-memory)"]);
+  const result = await run([...words, "--max-memory", "128"], GROWS);
+  expect(stopOf(result)).toEqual([2, "unknown", "stopped at the memory limit of 128 MiB (--max-memory)"]);
 });
 
 test("a value too large for Node ends as out of memory", async () => {
   const doubled = String.raw`LET f[n \in Nat] == IF n = 0 THEN <<>> ELSE <<f[n - 1], f[n - 1]>> IN ToString(f[40]) = ""`;
-  expect(stopOf(await run(["check", "--max-memory", "200"], doubled))).toEqual([
+  expect(stopOf(await run(["check", "--max-memory", "128"], doubled))).toEqual([
     2,
     "unknown",
     expect.stringContaining("memory"),
