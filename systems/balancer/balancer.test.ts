@@ -207,3 +207,20 @@ test("a name that nobody serves is unknown, and an address without a route is re
     ]);
   });
 });
+
+test.each([
+  { name: "an unreachable agent that returns", steady: ["n2"], brief: [], servers: ["web9001.1@n1"] },
+  { name: "a reachable agent that leaves", steady: [], brief: ["n2"], servers: ["web9001.1@n1", "web9001.1@n2"] },
+])("$name only between two notifications changes nothing, even during a reconciliation", async (flap) => {
+  await inWorld(2, async ({ membership, control, burst }) => {
+    membership.cut("n1", flap.steady);
+    await control.run(OPTIONS.reconcileUs - 10 * MS);
+    membership.isThrottled = true;
+    membership.cut("n1", flap.brief);
+    await control.run(OPTIONS.reconcileUs + 10 * MS);
+    membership.cut("n1", flap.steady);
+    membership.isThrottled = false;
+    const servers = serversOf(await burst(WEB, { threads: 12, requests: 1 }));
+    expect([...new Set(servers)].sort()).toEqual(flap.servers);
+  });
+});

@@ -4,6 +4,8 @@
  * It stands on membership alone: entries of the replicated map become services, routes and names, in an order that is
  * safe at each step; nodes that are out of reach lose their backends' share. Each change is applied as the difference
  * to what stands; now and then all is computed again, so that nothing depends on a single notice.
+ *
+ * The reachable set is always read from `advertisedNodes`, the set that notifications are differences of.
  */
 import type { Address, Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
@@ -63,10 +65,10 @@ export function startBalancer(host: Host, parts: BalancerParts): Balancer {
     const left = new Set(removed);
     reach([...reachable, ...added].filter((node) => !left.has(node)));
   });
-  reach(membership.routes.reachableNodes());
+  reach(membership.routes.advertisedNodes());
   membership.kv.subscribe(VIP_PREFIX, ({ entries }) => listener.take(entries));
   const reconcile = (): void => {
-    reach(membership.routes.reachableNodes());
+    reach(membership.routes.advertisedNodes());
     listener.takeAll();
     forwarder.forgetBackends();
     host.timers.after(options.reconcileUs, reconcile);

@@ -21,6 +21,8 @@ export class SharedMembership {
   readonly #unreachable: Map<string, ReadonlySet<string>> = new Map();
   readonly #nodes: readonly string[];
   #version = 0;
+  /** While true, changes of reachability are not advertised. */
+  isThrottled = false;
 
   constructor(nodes: readonly string[]) {
     this.#nodes = nodes;
@@ -50,7 +52,7 @@ export class SharedMembership {
         if (isFirst || changed.length > 0)
           entry.listener({ kind: isFirst ? "present" : "changed", entries: changed.map((key) => this.#read(key)) });
       }
-      const now = reachableNodes();
+      const now = this.isThrottled ? reachable : reachableNodes();
       const added = now.filter((node) => !reachable.includes(node));
       const removed = reachable.filter((node) => !now.includes(node));
       reachable = now;
@@ -62,9 +64,11 @@ export class SharedMembership {
       routes: {
         ...UNUSED_ROUTES,
         self: host.name,
-        reachable: (node) => reachable.includes(node),
-        reachableNodes: () => reachable,
-        unreachableNodes: () => this.#nodes.filter((node) => !reachable.includes(node)),
+        // As with real routes, queries see a change at once, and notifications follow later.
+        reachable: (node) => reachableNodes().includes(node),
+        reachableNodes,
+        unreachableNodes: () => this.#nodes.filter((node) => !reachableNodes().includes(node)),
+        advertisedNodes: () => reachable,
         onReach: (listener) => void reachListeners.push(listener),
       },
       kv: {

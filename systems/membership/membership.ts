@@ -80,6 +80,11 @@ export type Routes = {
   tree(root?: string): Branch | null;
   /** Called when the set of reachable nodes changed, throttled: several changes may come as one. */
   onReach(listener: (change: ReachChange) => void): void;
+  /**
+   * The reachable nodes as of the last `onReach` notification, sorted. A listener that keeps its own set must start
+   * from this one: `reachableNodes` can include a change that is reverted before any notification reports it.
+   */
+  advertisedNodes(): readonly string[];
 };
 
 export type MulticastMessage = {

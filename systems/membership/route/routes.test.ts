@@ -6,7 +6,7 @@ import { startGm } from "../gm/gm.ts";
 import { GM_DEFAULTS } from "../gm/options.ts";
 import type { Branch, Routes } from "../membership.ts";
 import { Graph } from "./graph.ts";
-import { ROUTE_DEFAULTS } from "./options.ts";
+import { ROUTE_DEFAULTS, type RouteOptions } from "./options.ts";
 import { Reach } from "./reach.ts";
 import { startRoutes } from "./routes.ts";
 
@@ -104,12 +104,13 @@ type HostRoutes = { readonly routes: Routes; readonly reach: Set<string> };
 function simulateRoutes(
   options: SimulationOptions,
   script: (simulation: Simulation & { readonly at: (name: string) => HostRoutes }) => Promise<void>,
+  routeOptions: RouteOptions = ROUTE_DEFAULTS,
 ): Promise<void> {
   const told = new Map<string, HostRoutes>();
   return simulate(
     options,
     async (host, overlay) => {
-      const routes = startRoutes(host, await startGm(host, overlay, GM_DEFAULTS), ROUTE_DEFAULTS);
+      const routes = startRoutes(host, await startGm(host, overlay, GM_DEFAULTS), routeOptions);
       const reach = new Set<string>();
       routes.onReach(({ added, removed }) => {
         for (const name of added) reach.add(name);
@@ -182,6 +183,25 @@ describe("routes", () => {
       expect(at("n1").reach.has("n3")).toBe(true);
     }));
 
+  it("advertise the set that their notifications add up to, also while a change is throttled", () =>
+    simulateRoutes(
+      { nodes: 2 },
+      async ({ at, topology, run }) => {
+        await run(5_000_000);
+        let throttled = 0;
+        for (let i = 0; i < 12; i++) {
+          if (i % 2 === 0) topology.unlink("n1", "n2");
+          else topology.link("n1", "n2");
+          await run(1_000_000);
+          const { routes, reach } = at("n1");
+          expect(routes.advertisedNodes()).toEqual([...reach].sort());
+          if (routes.reachable("n2") !== reach.has("n2")) throttled += 1;
+        }
+        expect(throttled).toBeGreaterThan(0);
+      },
+      { ...ROUTE_DEFAULTS, advertiseBurst: 1, advertiseUs: 2_500_000 },
+    ));
+
   it("forget names that no record has any more, and go on as before", () =>
     simulateRoutes({ nodes: 2 }, async ({ at, topology, run }) => {
       await run(3_000_000);
@@ -193,6 +213,7 @@ describe("routes", () => {
         for (const stranger of strangers) topology.unlink("n2", stranger);
         await run(1_500_000);
         expect([...at("n1").reach]).toEqual(["n1", "n2"]);
+        expect(at("n1").routes.advertisedNodes()).toEqual(["n1", "n2"]);
         expect(at("n1").routes.distance("n2")).toBe(1);
       }
     }));

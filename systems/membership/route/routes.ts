@@ -102,6 +102,14 @@ class RouteTable implements Routes {
     this.#listeners.push(listener);
   }
 
+  advertisedNodes(): readonly string[] {
+    const names: string[] = [];
+    this.#told.forEach((isReachable, vertex) => {
+      if (isReachable === 1) names.push(this.#graph.nameOf(vertex));
+    });
+    return names.sort(compareNames);
+  }
+
   #names(vertices: Int32Array): string[] {
     return Array.from(vertices, (vertex) => this.#graph.nameOf(vertex));
   }
