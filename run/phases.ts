@@ -1,6 +1,7 @@
 /**
  * The phases of one run: set-up; chaos, in which the plan strikes; healing; liveness, in which every process must
- * complete operations within a bound; what must come true; final reads; the judge.
+ * complete operations within a bound; what must come true; catch-up, if the run is below its floor; final reads; the
+ * judge.
  */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -9,6 +10,7 @@ import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
+import { remainingOperations } from "./catch-up.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
@@ -80,6 +82,8 @@ const LIMITS: Limits = { eventsMax: 4_000_000, livenessUsMax: 15_000_000, checke
 const WORKLOAD_START_US = 250_000;
 /** How often `eventually` is asked after healing. */
 const EVENTUALLY_US = 50_000;
+/** How often the catch-up phase compares the completed operations with the floor. */
+const CATCH_UP_STEP_US = 20_000;
 const FINAL_READS_US_MAX = 10_000_000;
 /** Two change points over the events of a usual run (Burckhardt et al., ASPLOS 2010: most bugs need few). */
 const PCT_DEPTH = 3;
@@ -124,6 +128,8 @@ export class Run {
   readonly #bounds: { name: string; reason: string }[] = [];
   #hasFailed = false;
   #healedUs = 0;
+  /** What the chaos phase left of the workload; empty for a scenario without a catch-up phase. */
+  #remaining: readonly PlannedOperation[] = [];
   #liveness: Verdict | null = null;
   #eventually: readonly Verdict[] = [];
   readonly #hasMonitors: boolean;
@@ -205,8 +211,8 @@ export class Run {
     try {
       await this.#chaos();
       if (this.#goesOn) await this.#healAndProveLiveness();
-      if (this.#goesOn) await this.#proveEventually();
-      if (this.#goesOn) await this.#finalReads();
+      if (this.#goesOn) await this.#proveEventually(this.#healedUs);
+      if (this.#goesOn) await this.#catchUpAndRead();
     } catch (error) {
       const trouble = troubleOf(error);
       if (trouble === null) throw error;
@@ -259,6 +265,8 @@ export class Run {
     this.#workload.assign(this.#input.workload, { mustSucceed: false });
     this.#nemesis.start();
     await this.#runUntil(chaosEndUs(this.#context.settings));
+    if (this.#scenario.floors?.catchUpUsMax !== undefined)
+      this.#remaining = remainingOperations(this.#input.workload, this.#workload.history, this.#context.clients.length);
   }
 
   async #healAndProveLiveness(): Promise<void> {
@@ -276,7 +284,8 @@ export class Run {
     await this.#completeAll(operations, "liveness", this.#limits.livenessUsMax);
   }
 
-  async #proveEventually(): Promise<void> {
+  /** The bounds of the claims count from `startUs`. */
+  async #proveEventually(startUs: number): Promise<void> {
     const eventually = this.#watch.eventually ?? [];
     while (this.#goesOn) {
       const pending = eventually.flatMap((claim) => {
@@ -287,7 +296,7 @@ export class Run {
         if (this.#hasMonitors) this.#eventually = eventually.map(({ name }) => validVerdict(name, 0));
         return;
       }
-      const sinceUs = this.#control.nowUs - this.#healedUs;
+      const sinceUs = this.#control.nowUs - startUs;
       const late = pending.find(({ withinUs }) => sinceUs >= withinUs);
       if (late !== undefined && !this.#hasMonitors) return;
       if (late !== undefined) {
@@ -300,9 +309,34 @@ export class Run {
     }
   }
 
-  async #finalReads(): Promise<void> {
-    const operations = this.#scenario.finalOperations?.(this.#context) ?? [];
-    if (operations.length > 0) await this.#completeAll(operations, "final-reads", FINAL_READS_US_MAX);
+  async #catchUpAndRead(): Promise<void> {
+    const reads = this.#scenario.finalOperations?.(this.#context) ?? [];
+    const { operationsMin = 1, catchUpUsMax } = this.#scenario.floors ?? {};
+    // Final reads count towards the floor, and all of them complete in a run that holds.
+    if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, catchUpUsMax);
+    if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, "final-reads", FINAL_READS_US_MAX);
+  }
+
+  /**
+   * Continues the workload until `target` operations have completed in the whole run. It comes after liveness and
+   * `eventually`, so that it gives a system no extra time to recover.
+   */
+  async #catchUp(target: number, withinUs: number): Promise<void> {
+    const workload = this.#workload;
+    const missing = target - workload.counts.ok;
+    // A workload that is too small for the floor, such as a shrunk one, runs as it would without this phase.
+    if (missing <= 0 || this.#remaining.length < missing) return;
+    const endUs = this.#control.nowUs + withinUs;
+    const runWhile = async (isNeeded: () => boolean): Promise<void> => {
+      while (this.#goesOn && !workload.isIdle && this.#control.nowUs < endUs && isNeeded())
+        await this.#runUntil(Math.min(endUs, this.#control.nowUs + CATCH_UP_STEP_US));
+    };
+    workload.assign(this.#remaining, { mustSucceed: false });
+    await runWhile(() => workload.counts.ok < target);
+    // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
+    workload.assign([], { mustSucceed: false });
+    await runWhile(() => true);
+    await this.#proveEventually(this.#control.nowUs);
   }
 
   async #completeAll(operations: readonly PlannedOperation[], name: string, withinUs: number): Promise<void> {

@@ -81,7 +81,7 @@ const scenarioSchema = z.strictObject({
   checks: z.array(check),
   specification: specification.optional(),
   plan: anyFunction.optional(),
-  floors: z.strictObject({ operationsMin: count }).optional(),
+  floors: z.strictObject({ operationsMin: count, catchUpUsMax: count.max(US_MAX).optional() }).optional(),
   limits: z
     .strictObject({
       eventsMax: count.optional(),
@@ -179,7 +179,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
     }
     case "floors":
-      return ["operationsMin"];
+      return ["operationsMin", "catchUpUsMax"];
     case "limits":
       return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
     case "specification":

@@ -158,6 +158,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
 export type Floors = {
   /** Completed operations below which an otherwise valid run is unknown. */
   readonly operationsMin: number;
+  /**
+   * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
+   * this many microseconds of true time. Absent: the workload ends with the chaos phase.
+   */
+  readonly catchUpUsMax?: number;
 };
 
 export type Limits = {

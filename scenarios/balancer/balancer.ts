@@ -10,6 +10,7 @@ import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from ".
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
@@ -71,7 +72,7 @@ function balancerScenario(variant: {
       { name: "connection-keeps-backend", check: ({ history }) => keepsBackend(history) },
       ...(variant.isGrey ? [{ name: "slow-gets-little", check: slowGetsLittle }] : []),
     ],
-    floors: { operationsMin: 40 },
+    floors: floorsOf(40),
   });
 }
 

@@ -24,6 +24,7 @@ import {
   scenario,
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
+import { floorsOf } from "../floors.ts";
 
 const REPLICA_PORT = 7100;
 const STORE_PORT = 7101;
@@ -140,7 +141,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       return isTrimmed ? withTrimMonitor(watch, spec, control, context, options) : watch;
     },
     checks: [{ name: "crdt-spec", check: (run) => judgeClients(run, typeOf(run).spec) }],
-    floors: { operationsMin: 15 },
+    floors: floorsOf(15),
     limits: { livenessUsMax: 5_000_000 },
   });
 }

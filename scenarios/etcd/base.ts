@@ -19,6 +19,7 @@ import { etcdSpecification } from "./specification.ts";
 import type { EtcdStub } from "./stub.ts";
 import { watchEtcd } from "./watch.ts";
 import { WATCHERS } from "./workload.ts";
+import { floorsOf } from "../floors.ts";
 
 const RAFT_PORT = 7000;
 const CLIENT_PORT = 7001;
@@ -90,7 +91,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     checks: [etcdLinearizable(), etcdWatches(), etcdLeases(), etcdMembersAgree(), ...(variant.checks ?? [])],
     specification: etcdSpecification(variant.founders),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
-    floors: { operationsMin: 40 },
+    floors: floorsOf(40),
   });
 }
 

@@ -15,6 +15,7 @@ import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
 import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "./raft-specification.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
+import { floorsOf } from "../floors.ts";
 
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
@@ -95,7 +96,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     checks: [linearizable("kv"), durableWrites(), ...(variant.checks ?? [])],
     specification: specificationOf(variant),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
-    floors: { operationsMin: variant.operationsMin ?? 40 },
+    floors: floorsOf(variant.operationsMin ?? 40),
   });
 }
 

@@ -5,6 +5,7 @@ import { earlyAckLog, earlyAckLogClient } from "../../systems/lessons/early-ack-
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 export const lessonEarlyAckLog: Scenario = scenario({
   ...listed("lesson-early-ack-log"),
@@ -41,7 +42,7 @@ export const lessonEarlyAckLog: Scenario = scenario({
   },
   finalOperations: () => [{ process: 0, afterUs: 1_000, f: "read", value: null }],
   checks: [{ name: "acknowledged-entries-kept", check: ({ history }) => acknowledgedKept(history) }],
-  floors: { operationsMin: 10 },
+  floors: floorsOf(10),
 });
 
 /** Every acknowledged entry is in the final read. */

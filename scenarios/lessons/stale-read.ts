@@ -3,6 +3,7 @@ import { staleReadClient, staleReadReplica } from "../../systems/lessons/stale-r
 import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 export const lessonStaleRead: Scenario = scenario({
   ...listed("lesson-stale-read"),
@@ -42,5 +43,5 @@ export const lessonStaleRead: Scenario = scenario({
   },
   finalOperations: ({ clients }) => clients.map((_, process) => ({ process, afterUs: 1_000, f: "read", value: null })),
   checks: [linearizable("register")],
-  floors: { operationsMin: 10 },
+  floors: floorsOf(10),
 });

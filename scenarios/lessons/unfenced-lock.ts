@@ -6,6 +6,7 @@ import { type Outcome, type PlannedOperation, type Scenario, scenario } from "..
 import type { Random } from "../../sim/random.ts";
 import { counterClient, counterStorage, lockService, worker } from "../../systems/lessons/unfenced-lock.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 /** n1 is the lock service, n2 the storage. */
 const OTHERS = 2;
@@ -46,7 +47,7 @@ export const lessonUnfencedLock: Scenario = scenario({
       return { process, afterUs: random.between(1_000, 100_000), f: "add", value: null };
     }),
   checks: [{ name: "no-add-is-lost", check: ({ history }) => noAddIsLost(history) }],
-  floors: { operationsMin: 4 },
+  floors: floorsOf(4),
 });
 
 /** Longer than the lease of the lock lives. */

@@ -6,6 +6,7 @@ import { wallClockLockClient, wallClockLockServer } from "../../systems/lessons/
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type Outcome, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 export const lessonWallClockLock: Scenario = scenario({
   ...listed("lesson-wall-clock-lock"),
@@ -36,7 +37,7 @@ export const lessonWallClockLock: Scenario = scenario({
     return operations;
   },
   checks: [{ name: "mutual-exclusion", check: ({ history }) => mutualExclusion(history) }],
-  floors: { operationsMin: 4 },
+  floors: floorsOf(4),
 });
 
 type Hold = { readonly process: number; readonly from: HistoryEvent; readonly to: HistoryEvent };

@@ -31,6 +31,7 @@ import {
 } from "./workload.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
+import { floorsOf } from "../floors.ts";
 
 export const SERVICE_PORT = 7200;
 
@@ -96,7 +97,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     checks: [],
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     ...(variant.limits === undefined ? {} : { limits: variant.limits }),
-    floors: { operationsMin: variant.operationsMin ?? 10 },
+    floors: floorsOf(variant.operationsMin ?? 10),
   });
 }
 
