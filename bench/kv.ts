@@ -18,7 +18,7 @@ const LOADS = {
   kv: { ...SETTINGS, thinkUsMax: 50_000 },
   "kv-etcd": { ...SETTINGS, clients: 16, thinkUsMax: 50_000 },
 };
-const AIMS = { "kv-calm": "aim: twice 5c9f549", kv: "floor 100", "kv-etcd": "aim: half of kv-calm" };
+const AIMS = { "kv-calm": "aim: twice 5c9f549", kv: "floor 100", "kv-etcd": "no aim" };
 const WARM_UP_RUNS = 40;
 const RUNS = 100;
 const ROUNDS = 3;
@@ -33,7 +33,6 @@ export async function benchKv(against?: string): Promise<void> {
     () => (against === undefined ? [] : warmRuns(against, "kv-calm")),
     ...names.map((name) => () => warmRuns(OWN_CHECKOUT, name)),
   ]);
-  const calm = speedOf(ours[names.indexOf("kv-calm")]!);
   for (const [i, name] of names.entries()) {
     const runs = ours[i]!;
     const speed = speedOf(runs);
@@ -43,8 +42,7 @@ export async function benchKv(against?: string): Promise<void> {
     );
     const note = `median run; ${load.toFixed(0)} operations and ${short(events)} events a virtual s; ${AIMS[name]}`;
     row(`${name}: virtual seconds a second, one core`, speed.toFixed(0), note);
-    if (name !== "kv-calm") row(`${name}: as a share of kv-calm`, (speed / calm).toFixed(2));
-    else if (against !== undefined) {
+    if (name === "kv-calm" && against !== undefined) {
       const theirs = speedOf(before!);
       row(`${name}: the same of ${against}`, theirs.toFixed(0), `ours is ${(speed / theirs).toFixed(2)} times that`);
     }
