@@ -8,6 +8,7 @@ import * as path from "node:path";
 import { fromJson, type Json, toJson } from "../../systems/etcd/json.ts";
 import type { MessageName } from "../../systems/etcd/messages.ts";
 import { decode, encode } from "../../systems/etcd/protobuf.ts";
+import { gatewayAnswer } from "./gateway.ts";
 import type { Answer } from "./step.ts";
 
 const CLIENT_PORT = 23_791;
@@ -89,18 +90,19 @@ export class EtcdProcess {
     fs.rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  ask(method: string, request: Json): Promise<Answer> {
+  async ask(method: string, request: Json): Promise<Answer> {
     if (method === "maintenance/hashkv")
       return this.#askByGrpc("etcdserverpb.Maintenance/HashKV", ["HashKVRequest", request], "HashKVResponse");
-    return new Promise((resolve, reject) => {
+    const [status, text] = await new Promise<[number, string]>((resolve, reject) => {
       const onResponse = (response: http.IncomingMessage): void => {
         const chunks: Buffer[] = [];
         response.on("data", (chunk: Buffer) => chunks.push(chunk));
-        response.on("end", () => resolve(answerOf(Buffer.concat(chunks).toString())));
+        response.on("end", () => resolve([response.statusCode ?? 0, Buffer.concat(chunks).toString()]));
         response.on("error", reject);
       };
       this.#post(method, [request], onResponse, reject);
     });
+    return gatewayAnswer(status, text);
   }
 
   /** By gRPC, for what the gateway does not offer. `path`: the service and its method. */
@@ -151,7 +153,11 @@ export class EtcdProcess {
       response.on("data", (chunk: string) => {
         const lines = (rest + chunk).split("\n");
         rest = lines.pop() ?? "";
-        for (const line of lines) if (line !== "") responses.push((JSON.parse(line) as { result: Json }).result);
+        for (const line of lines.filter((each) => each !== "")) {
+          const answer = gatewayAnswer(response.statusCode ?? 0, line);
+          // A refusal is recorded as such, so that the comparison reports it.
+          responses.push("ok" in answer ? answer.ok : answer);
+        }
         lastMs = performance.now();
       });
     };
@@ -171,12 +177,4 @@ export class EtcdProcess {
     request.end(requests.map((each) => JSON.stringify(each)).join("\n"));
     return request;
   }
-}
-
-/** A stream of one answer wraps it. */
-function answerOf(text: string): Answer {
-  const json = JSON.parse(text) as { error?: unknown; result?: Json; code?: number; message?: string };
-  if (json.error === undefined) return { ok: json.result ?? (json as Json) };
-  const inner = typeof json.error === "object" ? (json.error as { grpc_code?: number; message?: string }) : {};
-  return { refused: { code: json.code ?? inner.grpc_code ?? -1, message: json.message ?? inner.message ?? "" } };
 }
