@@ -6,13 +6,13 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { EXIT, UsageError } from "../runtime/errors.ts";
-import { printable } from "../runtime/printable.ts";
+import { maskArguments, printable } from "../runtime/printable.ts";
 import { toolVersion } from "../runtime/version.ts";
 
 let isOutputLost = false;
 
 function printError(text: string): void {
-  process.stderr.write(printable(text));
+  process.stderr.write(printable(maskArguments(text, process.argv)));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { escapeCommands, printable } from "./printable.ts";
+import { escapeCommands, maskArguments, printable } from "./printable.ts";
 import { shellFlag, shellPath, shellWord } from "./shell.ts";
 
 const PIECES = ["\u001b[2J", "\u009b", "\r", "\n", "\u202e", "\u2028", " ", "\u00a0", ":", "::", "##[", "##vso["];
@@ -38,6 +38,14 @@ test.each([
   ["http://h:8080/@scope http://h:80… http://[::1]:80...", "http://h:8080/@scope http://h:80… http://[::1]:80..."],
 ])("%s is printed as %s", (text, printed) => {
   expect(printable(text)).toBe(printed);
+});
+
+test.each([
+  ["ci:s3cret@host", "ci:***@host"],
+  ["redis://ci:s3/cret@host", "redis://ci:***@host"],
+  ["redis://ci@host", "redis://ci@host"],
+])("the argument %s is repeated as %s", (word, printed) => {
+  expect(maskArguments(`Unknown argument: ${word}.`, ["work", word])).toBe(`Unknown argument: ${printed}.`);
 });
 
 test("bash reads each printed word as the original text", () => {

@@ -34,6 +34,15 @@ export function maskPasswords(text: string): string {
   return text.replace(URL_PASSWORD, "$1***").replace(QUERY_PASSWORD, "$1***");
 }
 
+/**
+ * Masks the passwords of addresses among `words` wherever the text repeats them. An address that was typed in the wrong
+ * place may have no scheme, or a password that is not percent-encoded.
+ */
+export function maskArguments(text: string, words: readonly string[]): string {
+  const passwords = words.flatMap((word) => /^(?:--[\w-]+=)?(?:\w+:\/\/)?[\w.-]*:(?!\/\/)(.+)@/.exec(word)?.[1] ?? []);
+  return passwords.reduce((masked, password) => masked.replaceAll(`:${password}@`, ":***@"), text);
+}
+
 function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
