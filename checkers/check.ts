@@ -128,7 +128,12 @@ function fromNamed(named: NamedChecker): HistoryChecker {
 export function checkerFor(history: RecordedHistory, model?: string): HistoryChecker {
   const name = model ?? guessModel(history);
   const names = CHECKERS.map((checker) => checker.name).join(", ");
-  if (name === undefined) throw new CheckUsageError(`the model cannot be detected from the file; name one of ${names}`);
+  if (name === undefined) {
+    const functions = show([...new Set(history.events.map(({ f }) => f))]);
+    throw new CheckUsageError(
+      `the model cannot be detected from the file; name one of ${names}. The file's functions are ${functions}`,
+    );
+  }
   const found = CHECKERS.find((checker) => checker.name === name);
   if (found === undefined) throw new CheckUsageError(`no model ${show(name)}; there are ${names}`);
   return found;

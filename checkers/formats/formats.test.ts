@@ -100,6 +100,15 @@ describe("history-jsonl", () => {
     );
   });
 
+  it("keeps times and results when its events are saved as one JSON array", () => {
+    const cas = { timeUs: 7, process: 0, f: "cas", value: [1, 2] };
+    const events = [
+      { ...cas, index: 0, type: "invoke" },
+      { ...cas, index: 1, type: "ok", result: false },
+    ];
+    expect(readHistory([JSON.stringify(events, null, 2)]).events).toEqual(events);
+  });
+
   it("names the line, what it expected and what it found", () => {
     const line = '{"index":0,"timeUs":1,"process":0,"type":"invoke","f":"get","value":null}';
     expect(read(`${line}\n${line}\n`)).toBe("line 2: expected an index above 0, found 0");

@@ -43,17 +43,20 @@ function toEvent(
   index: number,
   line: number,
 ): HistoryEvent {
-  const { time, key, error } = fields;
+  const { time, timeUs, key, result, error } = fields;
   const value = fields["value"] ?? null;
   const timeNs = numberOf(time);
+  // Events of history-jsonl that were saved as one array arrive here, and must keep their times and results.
+  const isOwn = typeof timeUs === "number";
   return {
     index,
-    timeUs: timeNs === undefined ? -1 : Math.floor(timeNs / 1000),
+    timeUs: timeNs === undefined ? (isOwn ? timeUs : -1) : Math.floor(timeNs / 1000),
     process,
     type: eventType(nameOf(fields["type"]) ?? fields["type"], line),
     f: functionOf(fields["f"], value, line),
     ...(key === undefined || key === null ? {} : { key: keyText(key) }),
     value,
+    ...(isOwn && result !== undefined ? { result } : {}),
     ...(error === undefined || error === null ? {} : { error: unmarked(error) }),
   };
 }
