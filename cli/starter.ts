@@ -1,5 +1,4 @@
 /** The files that `seedbed init` writes. */
-import { toolVersion } from "../runtime/version.ts";
 
 /** `npx tsc` checks types alone: seedbed runs TypeScript as it is. */
 export const COMPILER_SETTINGS = `{
@@ -124,7 +123,7 @@ export const registerScenario = scenario({
 });
 `;
 
-/** With a lock file packages are as committed and cached; without one the tool alone is fetched. */
+/** Seedbed comes from the project's package.json. It is never fetched by name: the registry has no such package. */
 function workflow(): string {
   return `name: seedbed
 on: [push, pull_request]
@@ -135,13 +134,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with: { node-version: 22, cache: "\${{ hashFiles('package-lock.json') != '' && 'npm' || '' }}" }
-      - run: if [ -f package-lock.json ]; then npm ci; else npm install --no-save seedbed@${toolVersion()}; fi
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with: { node-version: 24, cache: "\${{ hashFiles('package-lock.json') != '' && 'npm' || '' }}" }
+      # package.json must name seedbed: a git URL, or a tarball that is committed.
+      - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi
       # Repros in corpus/register.jsonl run first. Put one there: npx seedbed keep path/to/repro.json
-      - run: npx seedbed campaign register.scenario.ts --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results
-      - uses: actions/upload-artifact@v4
+      - run: npx --no-install seedbed campaign register.scenario.ts --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results
+      - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: seedbed-results, path: seedbed-results }
 `;

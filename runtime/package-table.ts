@@ -11,6 +11,8 @@ export type OptionalPackage = {
   readonly install: string;
   /** Set if Seedbed must use the same copy as the application: how to proceed when that copy cannot be changed. */
   readonly sharedAdvice?: string;
+  /** Another optional package imports this one by its name, so an alias cannot provide a second version. */
+  readonly isPeer?: true;
   /** In a clone of Seedbed, the directory whose lock file has the package. Default: the root. */
   readonly folder?: string;
 };
@@ -50,9 +52,9 @@ export type PackageName =
 export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
   "@electric-sql/pglite": { from: "0.5.0", below: "0.7.0", install: "0.6", folder: "emulators/postgres" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
-  ioredis: { from: "5.0.0", below: "7.0.0", install: "6" },
+  ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },
-  react: { from: "18.0.0", below: "20.0.0", install: "19" },
+  react: { from: "18.0.0", below: "20.0.0", install: "19", isPeer: true },
   vitest: {
     from: "3.0.0",
     below: "6.0.0",

@@ -28,9 +28,14 @@ type Manifest = { readonly version?: string; readonly main?: string; readonly ex
 const IS_CLONE = import.meta.url.endsWith(".ts");
 const IMPORT_CONDITIONS: readonly string[] = [".", "node", "import", "default"];
 
-/** The directories from which a package is looked up, in order: those given, the working directory, Seedbed's own. */
+/** Relative to the working directory: a place for packages that conflict with the project's own. */
+const PRIVATE_FOLDER = ".seedbed/packages";
+
+/** The directories from which a package is looked up, in order: those given, the project's, Seedbed's own. */
 export function searchPath(name: PackageName, first: readonly string[] = []): string[] {
-  return [...first, process.cwd(), path.join(toolRoot(), OPTIONAL_PACKAGES[name].folder ?? "")];
+  const { folder = "", sharedAdvice } = OPTIONAL_PACKAGES[name];
+  const separate = sharedAdvice === undefined ? [path.resolve(PRIVATE_FOLDER)] : [];
+  return [...first, ...separate, process.cwd(), path.join(toolRoot(), folder)];
 }
 
 /** The name under which a project can install a second version for Seedbed alone. */
@@ -107,7 +112,7 @@ export function requirePackages(
   const problems = names
     .filter((_, i) => found[i] === null)
     .map((name) => ({ name, version: copiesOf(name, searchPath(name, first))[0]?.version }));
-  throw new PackageError(`${feature} needs ${problems.map(describeProblem).join(", ")}. ${adviceFor(problems)}`);
+  throw new PackageError(`${feature} needs ${problems.map(describeProblem).join(", ")}. ${adviceFor(problems, names)}`);
 }
 
 export async function importPackage<Module>({ entry }: InstalledPackage): Promise<Module> {
@@ -122,7 +127,7 @@ export function describeProblem({ name, version }: Problem): string {
   return version === undefined ? `${name} (not installed)` : `${name} >=${from} <${below} (found ${version})`;
 }
 
-function adviceFor(problems: readonly Problem[]): string {
+function adviceFor(problems: readonly Problem[], needed: readonly PackageName[]): string {
   const rows = problems.map(({ name, version }) => ({
     name,
     isPresent: version !== undefined,
@@ -133,6 +138,7 @@ function adviceFor(problems: readonly Problem[]): string {
     const commands = rows.map(({ folder = "" }) => `npm ci --prefix ${prefixOf(folder)}`);
     return `Run: ${[...new Set(commands)].join(" && ")}`;
   }
+  if (rows.some(({ isPresent, isPeer }) => isPresent && isPeer)) return separateInstallAdvice(needed);
   const specs = rows.map(({ name, isPresent, install, sharedAdvice }) =>
     isPresent && sharedAdvice === undefined ? `${aliasOf(name)}@npm:${name}@${install}` : `${name}@${install}`,
   );
@@ -144,6 +150,11 @@ function adviceFor(problems: readonly Problem[]): string {
         : `To keep this version, ${sharedAdvice}. Otherwise change it. `,
     );
   return `${notes.join("")}Run: ${installCommand(specs)}`;
+}
+
+export function separateInstallAdvice(names: readonly PackageName[]): string {
+  const specs = names.map((name) => `${name}@${OPTIONAL_PACKAGES[name].install}`).join(" ");
+  return `A separate directory leaves the project's own versions unchanged. Run: npm install --prefix ${PRIVATE_FOLDER} ${specs}`;
 }
 
 /** For the package manager of the project in the working directory. */

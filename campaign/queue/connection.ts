@@ -9,6 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Job as QueuedJob, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";
 import { UsageError } from "../../runtime/errors.ts";
+import { importPackage, requirePackages } from "../../runtime/packages.ts";
 import { type Address, errorText, parseAddress } from "./address.ts";
 import { type Announcement, invalidData, readAnnouncement, readCampaignId } from "./messages.ts";
 import { isLoading, isReply, probe } from "./probe.ts";
@@ -105,13 +106,11 @@ export function isPermanent(error: unknown): boolean {
 }
 
 async function packages(): Promise<Pick<Connection, "bullmq"> & { readonly Redis: typeof Redis }> {
-  try {
-    const [bullmq, { Redis }] = await Promise.all([import("bullmq"), import("ioredis")]);
-    return { bullmq, Redis };
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    throw new UsageError("--queue needs two packages that are not installed: npm install bullmq ioredis");
-  }
+  const [queue, client] = requirePackages("--queue", ["bullmq", "ioredis"]);
+  const bullmq = await importPackage<typeof import("bullmq")>(queue!);
+  const { default: ioredis } = await importPackage<{ readonly default: { readonly default: typeof Redis } }>(client!);
+  // Early releases of ioredis 5 have no export named Redis.
+  return { bullmq, Redis: ioredis.default };
 }
 
 export function queueName(id: string): string {

@@ -52,6 +52,8 @@ test("the workflow installs what is locked, is bounded in time, may only read, a
     expect(workflow).toContain(part);
   expect(workflow).toContain("hashFiles('package-lock.json') != '' && 'npm' || ''");
   expect(workflow).not.toContain("--seeds 1..");
+  // Either would run whatever the registry has under that name.
+  expect(workflow).not.toMatch(/seedbed@|run: npx seedbed/);
 });
 
 test("settings of a compiler above and lines of .gitignore stay as they are", () => {

@@ -1,5 +1,4 @@
 /** Finds ink, and the copy of React that ink itself imports: hooks fail with any other. */
-import * as path from "node:path";
 import { OPTIONAL_PACKAGES, type PackageName } from "../../runtime/package-table.ts";
 import {
   describeProblem,
@@ -9,19 +8,17 @@ import {
   isSupported,
   PackageError,
   searchPath,
+  separateInstallAdvice,
 } from "../../runtime/packages.ts";
 
 export type DashboardPackages = { readonly ink: InstalledPackage; readonly react: InstalledPackage };
-
-/** Ink imports React by its name, so an alias cannot give it a second version. A directory of their own can. */
-const PRIVATE_FOLDER = ".seedbed/packages";
 
 /** Ink 5 renders with React 18, later versions with React 19. */
 const INK_FOR_REACT_18 = 5;
 
 /** Throws PackageError. */
 export function findDashboardPackages(bases: readonly string[] = searchPath("ink")): DashboardPackages {
-  for (const base of [path.join(bases[0]!, PRIVATE_FOLDER), ...bases]) {
+  for (const base of bases) {
     const ink = installedAt("ink", base);
     const react = ink === null ? null : installedAt("react", ink.folder);
     if (ink !== null && react !== null && isUsable(ink, react)) return { ink, react };
@@ -38,7 +35,7 @@ export function findDashboardPackages(bases: readonly string[] = searchPath("ink
   }
   throw new PackageError(
     `dashboard needs ${described("ink", ink)} with a matching ${described("react", react)}. ` +
-      `A separate directory leaves the project's own versions unchanged. Run: npm install --prefix ${PRIVATE_FOLDER} ${both.join(" ")}`,
+      separateInstallAdvice(["ink", "react"]),
   );
 }
 

@@ -99,11 +99,9 @@ test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
   const [install, campaign, again, merge, ...more] = linesOf("nightly.yml");
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
-  fs.mkdirSync(path.join(folder, "parts"));
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
     expect(code, log).toBe(0);
-    fs.renameSync(path.join(folder, `part-${shard}`), path.join(folder, "parts", `part-${shard}`));
   }
   const whole = job(merge!);
   expect(whole.code, whole.log).toBe(0);

@@ -1,17 +1,35 @@
+/** The tarball in a project that has none of the optional packages. */
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { collectParts } from "../../report/collect-parts.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { type PackedTool, packAndInstall, repository } from "./pack.ts";
+import { plainEnv, repository } from "../package/pack.ts";
+import { FEATURES } from "./features.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
-let packed: PackedTool;
+const project = Project.create();
+let files: readonly string[];
 
-beforeAll(() => {
-  packed = packAndInstall();
-}, 180_000);
+beforeAll(async () => {
+  await project.expect(`${NPM_INSTALL} ${tarball()} @types/node@20`);
+  files = (await project.run(`tar -tzf ${tarball()}`)).stdout
+    .trim()
+    .replace(/^package\//gm, "")
+    .split("\n");
+}, 600_000);
 
-afterAll(() => packed.remove());
+afterAll(() => project.remove(), 120_000);
+
+function run(command: string, ...args: string[]): { exitCode: number | null; stdout: string; stderr: string } {
+  const { status, stdout, stderr } = spawnSync(command, args, {
+    cwd: project.folder,
+    encoding: "utf8",
+    env: plainEnv(),
+  });
+  return { exitCode: status, stdout, stderr };
+}
 
 const SETTINGS = {
   compilerOptions: {
@@ -27,15 +45,15 @@ const SETTINGS = {
 };
 
 function seedbed(...args: string[]): { exitCode: number | null; said: string } {
-  const { exitCode, stdout, stderr } = packed.run(path.join("node_modules", ".bin", "seedbed"), ...args);
+  const { exitCode, stdout, stderr } = run(path.join("node_modules", ".bin", "seedbed"), ...args);
   return { exitCode, said: `${stdout}\n${stderr}` };
 }
 
 /** Compiles files of the user against the types in the package, its own types included. */
 function compile(...files: string[]): string {
-  const settings = path.join(packed.folder, "strict.tsconfig.json");
+  const settings = path.join(project.folder, "strict.tsconfig.json");
   fs.writeFileSync(settings, JSON.stringify({ ...SETTINGS, files }));
-  return packed.run(path.join(repository, "node_modules", ".bin", "tsc"), "-p", settings).stdout;
+  return run(path.join(repository, "node_modules", ".bin", "tsc"), "-p", settings).stdout;
 }
 
 function example(): string {
@@ -45,11 +63,11 @@ function example(): string {
 }
 
 test("the package holds what runs, and no tests or sources", () => {
-  const { files } = packed;
   expect(files).toEqual(
     expect.arrayContaining([
       "LICENSE",
       "README.md",
+      "docs/samples/register-ok.edn",
       "dist/cli/main.js",
       "dist/campaign/runner.js",
       "dist/runtime/self.mjs",
@@ -68,28 +86,23 @@ test("the package validates runs against the specifications that it brings", () 
   expect(scenarios[0]!.specification).toMatchObject({ runs: 1, mismatches: 0 });
 }, 60_000);
 
-test("every export of the package loads in plain Node, with its types next to it", () => {
+test("every entry point has its types", () => {
   const { exports } = JSON.parse(fs.readFileSync(path.join(repository, "package.json"), "utf8")) as {
     exports: { [name: string]: string | { types: string; default: string } };
   };
   const faces = Object.entries(exports).filter(([, target]) => typeof target !== "string");
-  for (const [, target] of faces) expect(packed.files).toContain((target as { types: string }).types.replace("./", ""));
-  const imports = faces.map(([name]) => `await import("seedbed${name.slice(1)}")`).join(", ");
-  const { exitCode, stdout, stderr } = packed.run(
-    process.execPath,
-    "--input-type=module",
-    "-e",
-    `console.log([${imports}].map((face) => Object.keys(face).length > 0).join())`,
-  );
-  expect({ exitCode, stdout, stderr }).toEqual({
-    exitCode: 0,
-    stdout: `${faces.map(() => "true").join()}\n`,
-    stderr: "",
-  });
+  for (const [, target] of faces) expect(files).toContain((target as { types: string }).types.replace("./", ""));
+});
+
+test("a built-in scenario holds", () => FEATURES.campaign(project));
+
+test("lesson finds, shrinks and explains a failure, and writes its page", async () => {
+  await project.expect("seedbed lesson");
+  expect(project.read(".seedbed/lesson/report.html")).toContain("<script");
 });
 
 test("the README's example compiles, and holds as written", () => {
-  fs.writeFileSync(path.join(packed.folder, "example.ts"), example());
+  fs.writeFileSync(path.join(project.folder, "example.ts"), example());
   expect(compile("example.ts")).toBe("");
   const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10");
   expect(exitCode, said).toBe(0);
@@ -97,7 +110,7 @@ test("the README's example compiles, and holds as written", () => {
 
 test("the README's example fails once it must survive kills, and its repro replays", () => {
   const wrong = example().replace('"pause"]', '"pause", "kill"]').replace("my-register", "forgetful-register");
-  fs.writeFileSync(path.join(packed.folder, "wrong.ts"), wrong);
+  fs.writeFileSync(path.join(project.folder, "wrong.ts"), wrong);
   const campaign = seedbed(
     "campaign",
     "wrong.ts",
@@ -121,9 +134,9 @@ test("the README's example fails once it must survive kills, and its repro repla
 
 test("the examples of the library page pass against the package", () => {
   const examples = blocksOf(readPage("docs/library.md")).filter(({ info }) => info.startsWith("js "));
-  for (const { info, text } of examples) fs.writeFileSync(path.join(packed.folder, info.slice("js ".length)), text);
+  for (const { info, text } of examples) fs.writeFileSync(path.join(project.folder, info.slice("js ".length)), text);
   const names = examples.map(({ info }) => info.slice("js ".length));
-  const { exitCode, stdout, stderr } = packed.run(process.execPath, "--test", "--test-reporter=tap", ...names);
+  const { exitCode, stdout, stderr } = run(process.execPath, "--test", "--test-reporter=tap", ...names);
   expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
   expect(stdout).toContain("# pass 5");
 });
@@ -131,7 +144,7 @@ test("the examples of the library page pass against the package", () => {
 test("the pages are in the package, so that links and messages lead somewhere", () => {
   const pages = [...readPage("README.md").matchAll(/\]\((?!https?:)([^)#\s]+\.md)/g)].map(([, page]) => page!);
   expect(pages.length).toBeGreaterThan(10);
-  expect(packed.files).toEqual(expect.arrayContaining(pages));
+  expect(files).toEqual(expect.arrayContaining(pages));
 });
 
 test("an example in plain JavaScript runs too", () => {
@@ -140,7 +153,7 @@ test("an example in plain JavaScript runs too", () => {
     .replace(/type (Address|PlannedOperation|Program), /g, "")
     .replace(/: (Program|Message|Address|PlannedOperation|void|string \| null)\b/g, "")
     .replace(/<Message>|nodes\[0\]!| as string \| null/g, (found) => (found.startsWith("nodes") ? "nodes[0]" : ""));
-  fs.writeFileSync(path.join(packed.folder, "plain.mjs"), plain);
+  fs.writeFileSync(path.join(project.folder, "plain.mjs"), plain);
   const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4");
   expect(exitCode, said).toBe(0);
 });
@@ -150,20 +163,66 @@ test("init writes a starter that compiles and holds", () => {
   expect(init.exitCode, init.said).toBe(0);
   expect(compile("register.ts", "register.scenario.ts")).toBe("");
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
-  expect(packed.run(compiler, "-p", "tsconfig.json").stdout).toBe("");
+  expect(run(compiler, "-p", "tsconfig.json").stdout).toBe("");
   const { exitCode, said } = seedbed("campaign", "register.scenario.ts", "--seeds", "20");
   expect(exitCode, said).toBe(0);
 });
 
-test("the starter's scenario is a test of vitest, which fails with a small failure once the register does not sync", () => {
-  const folder = path.join(packed.folder, "tested");
+test("the starter compiles with the settings of tsc --init, as a module", () => {
+  const starter = path.join(project.folder, "module");
+  fs.mkdirSync(starter);
+  for (const name of ["register.ts", "register.scenario.ts"])
+    fs.copyFileSync(path.join(project.folder, name), path.join(starter, name));
+  fs.writeFileSync(path.join(starter, "package.json"), '{ "type": "module" }');
+  const compiler = path.join(repository, "node_modules", ".bin", "tsc");
+  expect(run("sh", "-c", `cd module && ${compiler} --init > made && ${compiler} --noEmit`).stdout).toBe("");
+});
+
+test("a file that is no TypeScript is the user's error", () => {
+  fs.writeFileSync(path.join(project.folder, "broken.ts"), "export const = ;\n");
+  const { exitCode, said } = seedbed("campaign", "broken.ts", "--seeds", "2");
+  expect(exitCode, said).toBe(64);
+  expect(said).toContain("broken.ts cannot be loaded");
+  expect(said).not.toMatch(/^\s+at /m);
+});
+
+test("list shows the faults, checkers and formats that the sources have", () => {
+  const { stdout } = run(path.join("node_modules", ".bin", "seedbed"), "list", "--json");
+  const { scenarios: _scenarios, ...parts } = JSON.parse(stdout) as { scenarios: unknown; [part: string]: unknown };
+  expect(parts).toEqual(JSON.parse(JSON.stringify(collectParts())));
+});
+
+test("bugs are listed, and only the repository can build them", () => {
+  expect(seedbed("bugs").exitCode).toBe(0);
+  const { exitCode, said } = seedbed("bugs", "run", "PUB-07", "--seeds", "1", "--starts", "1");
+  expect(exitCode, said).toBe(64);
+  expect(said).toContain("clone its repository");
+});
+
+test("a little world can be driven from the package alone, and is the same each time", () => {
+  const block = blocksOf(readPage("docs/simulation.md")).find(({ info }) => info === "ts world.ts");
+  fs.writeFileSync(path.join(project.folder, "world.ts"), block!.text);
+  fs.writeFileSync(path.join(project.folder, "package.json"), '{ "type": "module" }');
+  expect(compile("world.ts")).toBe("");
+  const [first, second] = [1, 2].map(() => run(process.execPath, "--import", "tsx", "world.ts"));
+  expect(first!.exitCode, first!.stderr).toBe(0);
+  const { answers, digest } = JSON.parse(first!.stdout) as { answers: number[]; digest: string };
+  expect(answers.length).toBeGreaterThan(5);
+  expect(digest).toMatch(/^[0-9a-f]{16}$/);
+  expect(second!.stdout).toBe(first!.stdout);
+});
+
+// Last, because it adds packages to the project.
+test("the starter's scenario is a test of vitest, which fails with a small failure once the register does not sync", async () => {
+  await project.expect(`${NPM_INSTALL} vitest@4.1.11 fast-check@4.10.2`);
+  const folder = path.join(project.folder, "tested");
   expect(seedbed("init", "tested").exitCode).toBe(0);
   const examples = blocksOf(readPage("docs/testing.md")).filter(({ info }) => info.startsWith("ts "));
   for (const { info, text } of examples) fs.writeFileSync(path.join(folder, info.slice("ts ".length)), text);
-  const vitest = path.join(repository, "node_modules", "vitest", "vitest.mjs");
+  const vitest = path.join(project.folder, "node_modules", "vitest", "vitest.mjs");
   const tested = (...files: string[]): string => {
     const command = `cd tested && ${process.execPath} ${vitest} run ${files.join(" ")}`;
-    const { exitCode, stdout, stderr } = packed.run("sh", "-c", command);
+    const { exitCode, stdout, stderr } = run("sh", "-c", command);
     return `exit ${exitCode}\n${stdout}${stderr}`;
   };
   expect(tested()).toMatch(/^exit 0\n(.*\n)*.*3 passed/);
@@ -179,47 +238,3 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   // An explanation has up to 15 lines, by the seed; the rest is always the same.
   expect(said.split("\n").length).toBeLessThanOrEqual(30 + 15);
 }, 180_000);
-
-test("the starter compiles with the settings of tsc --init, as a module", () => {
-  const starter = path.join(packed.folder, "module");
-  fs.mkdirSync(starter);
-  for (const name of ["register.ts", "register.scenario.ts"])
-    fs.copyFileSync(path.join(packed.folder, name), path.join(starter, name));
-  fs.writeFileSync(path.join(starter, "package.json"), '{ "type": "module" }');
-  const compiler = path.join(repository, "node_modules", ".bin", "tsc");
-  expect(packed.run("sh", "-c", `cd module && ${compiler} --init > made && ${compiler} --noEmit`).stdout).toBe("");
-});
-
-test("a file that is no TypeScript is the user's error", () => {
-  fs.writeFileSync(path.join(packed.folder, "broken.ts"), "export const = ;\n");
-  const { exitCode, said } = seedbed("campaign", "broken.ts", "--seeds", "2");
-  expect(exitCode, said).toBe(64);
-  expect(said).toContain("broken.ts cannot be loaded");
-  expect(said).not.toMatch(/^\s+at /m);
-});
-
-test("list shows the faults, checkers and formats that the sources have", () => {
-  const { stdout } = packed.run(path.join("node_modules", ".bin", "seedbed"), "list", "--json");
-  const { scenarios: _scenarios, ...parts } = JSON.parse(stdout) as { scenarios: unknown; [part: string]: unknown };
-  expect(parts).toEqual(JSON.parse(JSON.stringify(collectParts())));
-});
-
-test("bugs are listed, and only the repository can build them", () => {
-  expect(seedbed("bugs").exitCode).toBe(0);
-  const { exitCode, said } = seedbed("bugs", "run", "PUB-07", "--seeds", "1", "--starts", "1");
-  expect(exitCode, said).toBe(64);
-  expect(said).toContain("clone its repository");
-});
-
-test("a little world can be driven from the package alone, and is the same each time", () => {
-  const block = blocksOf(readPage("docs/simulation.md")).find(({ info }) => info === "ts world.ts");
-  fs.writeFileSync(path.join(packed.folder, "world.ts"), block!.text);
-  fs.writeFileSync(path.join(packed.folder, "package.json"), '{ "type": "module" }');
-  expect(compile("world.ts")).toBe("");
-  const [first, second] = [1, 2].map(() => packed.run(process.execPath, "--import", "tsx", "world.ts"));
-  expect(first!.exitCode, first!.stderr).toBe(0);
-  const { answers, digest } = JSON.parse(first!.stdout) as { answers: number[]; digest: string };
-  expect(answers.length).toBeGreaterThan(5);
-  expect(digest).toMatch(/^[0-9a-f]{16}$/);
-  expect(second!.stdout).toBe(first!.stdout);
-});

@@ -6,10 +6,8 @@ import * as path from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { nodeOf } from "../majors/nodes.ts";
-import { packAndInstall, plainEnv } from "./pack.ts";
-
-const packed = packAndInstall();
-afterAll(() => packed.remove(), 120_000);
+import { plainEnv } from "../package/pack.ts";
+import { Project, tarball } from "./project.ts";
 
 const POOLS = ["forks", "threads", "vmThreads"];
 const VITEST = "node_modules/vitest/vitest.mjs";
@@ -68,7 +66,9 @@ describe.each([
   { version: "4.1.11", major: 20, provider: "v8" },
   { version: "5.1.2", major: 22, provider: "istanbul" },
 ])("vitest $version on Node $major", ({ version, major, provider }) => {
-  const cwd = path.join(path.dirname(packed.folder), version);
+  const project = Project.create();
+  afterAll(() => project.remove(), 120_000);
+  const cwd = project.folder;
   const { execPath } = nodeOf(major);
   const env = { ...plainEnv(), PATH: `${path.dirname(execPath)}${path.delimiter}${process.env["PATH"]}` };
   const write = (name: string, text: string): void => {
@@ -83,8 +83,8 @@ describe.each([
 
   beforeAll(async () => {
     for (const [name, text] of Object.entries(FILES)) write(name, text);
-    const packages = `../seedbed-*.tgz vitest@${version} @vitest/coverage-${provider}@${version}`;
-    expect(await shell(`npm init -y && npm install --no-audit --no-fund ${packages} && npx seedbed init`)).toContain(
+    const packages = `${tarball()} vitest@${version} @vitest/coverage-${provider}@${version}`;
+    expect(await shell(`npm install --prefer-offline --no-audit --no-fund ${packages} && npx seedbed init`)).toContain(
       "exit 0",
     );
   }, 300_000);

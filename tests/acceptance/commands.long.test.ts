@@ -1,0 +1,49 @@
+/** The commands in the `sh` blocks of every page, run with the installed package. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { blocksOf, commandsOf, pageNames, readPage, repository } from "../docs/pages.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const project = Project.create();
+beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()}`).then(() => {}), 600_000);
+afterAll(() => project.remove(), 120_000);
+
+/** A directory with the files of a page, in which its paths lead to the samples and specifications of the package. */
+function workingFolder(name: string, page: string): Project {
+  const folder = project.at(path.basename(name, ".md"));
+  for (const shipped of ["docs", "tla"])
+    fs.symlinkSync(path.join(project.folder, "node_modules/seedbed", shipped), path.join(folder.folder, shipped));
+  for (const { info, text } of blocksOf(page)) {
+    const file = /^ts (\S+)$/.exec(info)?.[1];
+    if (file !== undefined) folder.write({ [file]: text });
+  }
+  return folder;
+}
+
+const pages = pageNames().map((name) => ({ name, text: readPage(name), commands: commandsOf(readPage(name)) }));
+
+test.each(pages.filter(({ commands }) => commands.length > 0))(
+  "every command of $name exits as it says",
+  async ({ name, text, commands }) => {
+    const folder = workingFolder(name, text);
+    for (const { words, exitCode } of commands)
+      await folder.expect(`seedbed ${words.map((word) => `'${word}'`).join(" ")}`, exitCode);
+  },
+  300_000,
+);
+
+test("the README says how to call the tool", () => {
+  const { scripts } = JSON.parse(fs.readFileSync(path.join(repository, "package.json"), "utf8")) as {
+    scripts: { [name: string]: string };
+  };
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(["seedbed", "start", "test"]));
+});
+
+test("a line that is not a command, or claims another exit code, is noticed", () => {
+  expect(() => commandsOf("```sh\nseedbed list\n```\n")).toThrow("line 2");
+  expect(commandsOf("```sh\nnpm run -s seedbed -- run x --seed 'a b'   # exit 64\n```\n")).toEqual([
+    { words: ["run", "x", "--seed", "a b"], exitCode: 64, line: 2 },
+  ]);
+  expect(commandsOf("```sh long\nnpm start\n```\n")).toEqual([]);
+});

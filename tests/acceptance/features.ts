@@ -1,0 +1,89 @@
+/**
+ * The features that depend on how Seedbed and its optional packages are installed. layouts.long.test.ts runs them in each
+ * kind of project. A feature that needs no other package belongs in package.long.test.ts, or in an `sh` block of its page.
+ */
+import { spawn } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect, onTestFinished } from "vitest";
+import { FACES } from "../../runtime/rooms.ts";
+import { freePort } from "../ports.ts";
+import type { Project } from "./project.ts";
+
+export type Feature = (project: Project) => Promise<void>;
+
+/** Copies the files of fixtures/ into the project. */
+export function addFixtures(project: Project): void {
+  const folder = path.join(import.meta.dirname, "fixtures");
+  for (const name of fs.readdirSync(folder))
+    project.write({ [name]: fs.readFileSync(path.join(folder, name), "utf8") });
+}
+
+/** Runs the dashboard in a pseudo-terminal (script, of util-linux), and quits once it has drawn its keys. */
+export const DASHBOARD: string = [
+  "rm -f screen; touch screen;",
+  "(for i in $(seq 600); do grep -q 'q: quit\\|Script done' screen && break; sleep 0.1; done;",
+  "for i in $(seq 100); do grep -q 'Script done' screen && break; printf q; sleep 0.2; done)",
+  "| script -qefc 'stty cols 120 rows 30; seedbed dashboard' screen",
+].join(" ");
+
+/** Starts redis-server for the current test, and returns its URL. */
+export async function startRedis(project: Project): Promise<string> {
+  const port = await freePort();
+  const words = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
+  const server = spawn("redis-server", words, { cwd: project.folder, stdio: ["ignore", "pipe", "ignore"] });
+  onTestFinished(() => void server.kill("SIGKILL"));
+  await new Promise((resolve, reject) => {
+    server.stdout.on("data", (text: Buffer) => text.includes("Ready to accept") && resolve(null));
+    server.on("error", reject).on("exit", () => reject(new Error("redis-server has exited")));
+  });
+  return `redis://127.0.0.1:${port}`;
+}
+
+export type FeatureName =
+  | "campaign"
+  | "entries"
+  | "lua"
+  | "postgres"
+  | "builtInGuest"
+  | "vitest"
+  | "dashboard"
+  | "queue";
+
+export const FEATURES: { readonly [name in FeatureName]: Feature } = {
+  campaign: async (project) => {
+    expect(
+      await project.expect("npx --no-install seedbed campaign kv --seeds 5 --base acceptance --workers 1"),
+    ).toMatch(/held/);
+  },
+  entries: async (project) => {
+    const imports = Object.keys(FACES).map((name) => `Object.keys(await import("${name}")).length > 0`);
+    project.write({ "entries.mjs": `console.log([${imports.join()}].every(Boolean));` });
+    expect(await project.expect("node entries.mjs")).toBe("true\n");
+  },
+  lua: async (project) => {
+    expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
+  },
+  postgres: async (project) => {
+    expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
+  },
+  builtInGuest: async (project) => {
+    expect(await project.expect("seedbed campaign guest-redis --seed 1 --workers 1")).toContain("held: 1 run");
+  },
+  vitest: async (project) => {
+    project.write({ "register.test.mjs": project.read("register.vitest.mjs") });
+    expect(await project.expect("npx --no-install vitest run --maxWorkers 1 register.test")).toContain("3 passed");
+  },
+  dashboard: async (project) => {
+    await project.expect("seedbed campaign register.scenario.mjs --seeds 1 --workers 1");
+    expect(await project.expect(DASHBOARD)).toMatch(/register.*q: quit/s);
+  },
+  queue: async (project) => {
+    const url = await startRedis(project);
+    const [report] = await Promise.all([
+      project.expect(`timeout 120 seedbed campaign register.scenario.mjs --seeds 1..3 --queue ${url}`),
+      project.expect(`timeout 120 seedbed work --queue ${url} --workers 1`),
+    ]);
+    expect(report).toContain("held: 3 runs");
+  },
+};

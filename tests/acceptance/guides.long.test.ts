@@ -1,0 +1,35 @@
+/** The examples of the guides about guests, in a project that has their packages. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const project = Project.create();
+beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 ioredis@6.2.0`).then(() => {}), 600_000);
+afterAll(() => project.remove(), 120_000);
+
+/** A directory with each named block of a page as a file. */
+function filesOf(page: string, name: string): Project {
+  const folder = project.at(name);
+  for (const { info, text } of blocksOf(readPage(page))) {
+    const file = /^[jt]s (\S+)$/.exec(info)?.[1];
+    if (file !== undefined) folder.write({ [file]: text });
+  }
+  return folder;
+}
+
+test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that the page describes", async (name) => {
+  const page = `docs/${name}.md`;
+  const command = /npx (seedbed campaign \S+\.scenario\.mjs[^`\n]*)/.exec(readPage(page))![1];
+  const output = await filesOf(page, name).expect(
+    `${command} --base guide --max-failures 1 --no-shrink --workers 1`.replace(/(\.\.\d+) --base guide/, "$1"),
+    1,
+  );
+  expect(output).toContain("linearizable");
+  expect(output).not.toContain("scenario-error");
+});
+
+test("try writes a scenario for a service, and runs it", async () => {
+  const folder = filesOf("docs/guests.md", "try");
+  await folder.expect("seedbed try ./server.js --seeds 2");
+  expect(folder.read("server.scenario.mjs")).toContain("seedbed/guests");
+});

@@ -1,0 +1,97 @@
+/** Seedbed installed in each supported way, and next to other versions of the packages that its features use. */
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { nodeOf } from "../majors/nodes.ts";
+import { repository } from "../package/pack.ts";
+import { addFixtures, FEATURES, type FeatureName } from "./features.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+type Layout = {
+  readonly name: string;
+  /** The major of Node. Default: the running one. */
+  readonly node?: number;
+  /** Installs into an empty project, and returns the directory in which the user works. */
+  readonly install: (root: Project) => Promise<Project>;
+  readonly features: readonly FeatureName[];
+};
+
+const PNPM = "npx --yes --prefer-offline pnpm@12.30.1";
+const PGLITE = "@electric-sql/pglite";
+const WITH_PACKAGES: readonly FeatureName[] = [
+  "entries",
+  "lua",
+  "postgres",
+  "builtInGuest",
+  "vitest",
+  "dashboard",
+  "queue",
+];
+
+/** A repository with the files of this working tree, committed or not. */
+async function commitWorkingTree(clone: Project): Promise<void> {
+  const names = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
+    cwd: repository,
+  });
+  for (const name of String(names).split("\0")) {
+    const file = path.join(repository, name);
+    if (fs.lstatSync(file, { throwIfNoEntry: false })?.isFile()) fs.cpSync(file, path.join(clone.folder, name));
+  }
+  const settings = "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false";
+  await clone.expect(`git init -q && git add -A && git ${settings} commit -qm sources`);
+}
+
+const LAYOUTS: readonly Layout[] = [
+  {
+    name: "from a git URL",
+    install: async (root) => {
+      await commitWorkingTree(root.at("clone"));
+      await root.expect(`${NPM_INSTALL} git+file://${root.folder}/clone`);
+      return root;
+    },
+    features: ["campaign", "lua"],
+  },
+  {
+    name: "with pnpm, without hoisting, next to the newest versions",
+    node: 22,
+    install: async (root) => {
+      // pnpm refuses an install until the build script of esbuild, which is not needed, is allowed or denied.
+      root.write({
+        "pnpm-workspace.yaml": "hoist: false\nallowBuilds:\n  esbuild: false\n  msgpackr-extract: false\n",
+      });
+      const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 ${PGLITE}@0.6.4 pg@8.23.1`;
+      await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${tarball()}`);
+      return root;
+    },
+    features: WITH_PACKAGES,
+  },
+  {
+    name: "in an npm workspace, next to the oldest versions, which are not hoisted",
+    install: async (root) => {
+      root.write({
+        "package.json": '{ "private": true, "workspaces": ["packages/*"] }',
+        "packages/app/package.json": '{ "name": "app" }',
+      });
+      await root.expect(`${NPM_INSTALL} ${tarball()}`);
+      const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 ${PGLITE}@0.5.17 pg@8.23.1`;
+      await root.expect(`${NPM_INSTALL} --workspace app --install-strategy shallow ${packages}`);
+      expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
+      return root.at("packages/app");
+    },
+    features: WITH_PACKAGES,
+  },
+];
+
+describe.each(LAYOUTS)("installed $name", ({ node, install, features }) => {
+  let root: Project;
+  let project: Project;
+  beforeAll(async () => {
+    root = Project.create({}, node === undefined ? undefined : nodeOf(node).execPath);
+    project = await install(root);
+    addFixtures(project);
+  }, 600_000);
+  afterAll(() => root.remove(), 120_000);
+
+  test.each(features)("%s", (name) => FEATURES[name](project));
+});
