@@ -34,7 +34,7 @@ const PRIVATE_FOLDER = ".seedbed/packages";
 /** The directories from which a package is looked up, in order: those given, the project's, Seedbed's own. */
 export function searchPath(name: PackageName, first: readonly string[] = []): string[] {
   const { folder = "", sharedAdvice } = OPTIONAL_PACKAGES[name];
-  const separate = sharedAdvice === undefined ? [path.resolve(PRIVATE_FOLDER)] : [];
+  const separate = sharedAdvice === undefined && fs.existsSync(PRIVATE_FOLDER) ? [path.resolve(PRIVATE_FOLDER)] : [];
   return [...first, ...separate, process.cwd(), path.join(toolRoot(), folder)];
 }
 
