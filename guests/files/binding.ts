@@ -2,7 +2,7 @@
  * Node's file binding over the simulated disk. Each function can be called in three ways: with a request that hears of
  * the result later, with a mark that asks for a promise, or with neither, when it blocks.
  */
-import { systemCallsOf } from "../../sim/disk/system-calls.ts";
+import { type SystemCall, systemCallsOf } from "../../sim/disk/system-calls.ts";
 import { DiskError } from "../../sim/host.ts";
 import { GuestExit, refusing } from "../errors.ts";
 import type { Boot } from "../boot.ts";
@@ -10,17 +10,17 @@ import type { Internal } from "../internals.ts";
 import type { Assets } from "./assets.ts";
 import { Descriptors } from "./descriptors.ts";
 import { fileJobs } from "./jobs.ts";
+import { checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
 import { canonical, parentOf } from "./paths.ts";
 import { writeToStream } from "./standard-streams.ts";
 import { treeCalls } from "./trees.ts";
 
-/** What no program can ask for: module resolution, which the bundle has done, and figures of a device. */
+/** What no program can ask for: module resolution, which the bundle has done, and what the library refuses. */
 export const NOT_SIMULATED: readonly string[] = [
   "getFormatOfExtensionlessFile",
   "legacyMainResolve",
   "internalModuleReadJSON",
-  "statfs",
   "mkstemp",
 ];
 
@@ -41,6 +41,7 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
     assets,
     nowMs: () => host.clock.wallUs() / 1000,
     soon: boot.soon,
+    statfsFieldCount: real["statFsValues"].length,
     letter: () => host.random.pick([...LETTERS]),
   };
   const binding: Internal = { ...real };
@@ -102,17 +103,22 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const call = {
       ...{ name: operation.name, path, length: lengthOf(operation.name, args) },
       work: (system: Parameters<typeof work>[0]) => {
-        if (names.includes("")) throw new DiskError("ENOENT", "the path is empty");
+        names.forEach(checkPathLength);
         const result = work(system, files, ...args);
         return name === "mkdtemp" ? names[0] + String(result).slice(-6) : result;
       },
     };
-    const described = (error: unknown): Error =>
-      error instanceof DiskError ? boot.systemError(error.code, systemCall, ...names) : (error as Error);
+    const sync = operation.name === "write" && paths === 0 ? syncAfterWrite(files, args[0] as number) : null;
+    const described = (error: unknown): Error => {
+      if (!(error instanceof DiskError)) return error as Error;
+      return boot.systemError(error instanceof LinuxError ? error.linuxCode : error.code, systemCall, ...names);
+    };
     const submit = (): Promise<unknown> => {
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
-      return calls.submit(call).finally(() => boot.waiting.delete(pending));
+      const done = calls.submit(call);
+      const synced = sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
+      return synced.finally(() => boot.waiting.delete(pending));
     };
     if (request === kUsePromises && request !== undefined)
       return submit().catch((error: unknown) => {
@@ -130,7 +136,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     }
     try {
       const done = calls.block(call);
-      if (done !== null) return done.value;
+      if (done !== null && (sync === null || calls.block(sync) !== null)) return done.value;
       // The host has crashed in the call.
       boot.hasExited = true;
       throw new GuestExit(0);
@@ -139,6 +145,16 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       return failed(name, described(error), context);
     }
   };
+}
+
+/**
+ * The sync that completes a write on a descriptor with O_SYNC or O_DSYNC. It is a disk operation of its own, so it has
+ * the latency and the faults of a sync, and a power loss can tear the write before it returns.
+ */
+function syncAfterWrite({ descriptors }: FilesOfBoot, fd: number): SystemCall<void> | null {
+  const file = descriptors.synchronousFile(fd);
+  // A write in progress keeps its file open, even if the program closes the descriptor.
+  return file && { name: "sync", path: file.path, work: (system) => system.sync({ ...file, isOpen: true }) };
 }
 
 /** Bytes that a read or a write moves. */
@@ -163,7 +179,7 @@ function failed(name: string, error: Error & ErrorContext, context: unknown): un
 
 /** Files that are read or written as a whole, in one call of the library. */
 function wholeFiles(binding: Internal): Internal {
-  const { open, close, fstat, read, writeString, stat } = binding;
+  const { open, close, fstat, read, writeBuffer, writeString, stat } = binding;
   const using = <T>(file: string | number, flags: number, use: (fd: number) => T): T => {
     if (typeof file === "number") return use(file);
     const fd: number = open(file, flags, 0o666);
@@ -174,7 +190,8 @@ function wholeFiles(binding: Internal): Internal {
     }
   };
   return {
-    existsSync: (path: string) => stat(path, false, undefined, false) !== undefined,
+    // With a context, every error is recorded there and none is thrown.
+    existsSync: (path: string) => stat(path, false, undefined, {}) !== undefined,
     readFileUtf8: (file: string | number, flags: number) =>
       using(file, flags, (fd) => {
         const bytes = Buffer.alloc(Number(fstat(fd, false)[8]));
@@ -187,7 +204,11 @@ function wholeFiles(binding: Internal): Internal {
         return bytes.toString("utf8", 0, filled);
       }),
     writeFileUtf8: (file: string | number, text: string, flags: number) =>
-      using(file, flags, (fd) => void writeString(fd, text, null, "utf8")),
+      using(file, flags, (fd) => {
+        let done: number = writeString(fd, text, null, "utf8");
+        const length = Buffer.byteLength(text);
+        while (done < length) done += writeBuffer(fd, Buffer.from(text), done, length - done, null);
+      }),
   };
 }
 

@@ -1,14 +1,16 @@
 /** Open files of one boot, by number. */
 import { DiskError } from "../../sim/host.ts";
-import type { OpenFile } from "../../sim/disk/file-system.ts";
+import type { OpenDirectory, OpenFile } from "../../sim/disk/file-system.ts";
 
 export type Descriptor = {
   readonly path: string;
   /** A file of the simulated disk, the bytes of an installed one, or a directory. */
-  readonly is: { readonly file: OpenFile } | { readonly bytes: Uint8Array } | { readonly directory: true };
+  readonly is: { readonly file: OpenFile } | { readonly bytes: Uint8Array } | { readonly directory: OpenDirectory };
   readonly isAppending: boolean;
   readonly isReadable: boolean;
   readonly isWritable: boolean;
+  /** Opened with O_SYNC or O_DSYNC: a write is durable when it returns. */
+  readonly isSynchronous: boolean;
   position: number;
 };
 
@@ -37,6 +39,17 @@ export class Descriptors {
     const { is, path } = this.get(number);
     if ("file" in is) return is.file;
     throw new DiskError("directory" in is ? "EISDIR" : "EBADF", `${path} cannot be changed`);
+  }
+
+  /** The file if it was opened with O_SYNC or O_DSYNC, otherwise null. */
+  synchronousFile(number: number): OpenFile | null {
+    const found = this.#open.get(number);
+    return found?.isSynchronous && "file" in found.is ? found.is.file : null;
+  }
+
+  /** Throws DiskError EBADF unless it is open or a standard stream. */
+  require(number: number): void {
+    if (number >= FIRST) this.get(number);
   }
 
   close(number: number): Descriptor {

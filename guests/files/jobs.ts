@@ -28,7 +28,12 @@ export function fileJobs(binding: Internal, kUsePromises: unknown, { soon }: Boo
     }),
     WriteFileJob: job(async (path: string, flags: number, mode: number, bytes: ArrayBufferView) => {
       const fd = await call("open", path, flags, mode);
-      await call("writeBuffer", fd, bytes, 0, bytes.byteLength, null).finally(() => call("close", fd));
+      try {
+        for (let done = 0; done < bytes.byteLength; )
+          done += await call("writeBuffer", fd, bytes, done, bytes.byteLength - done, null);
+      } finally {
+        await call("close", fd);
+      }
       return [];
     }),
     CpDirJob: job(async (...args: unknown[]) => [binding["cpSyncCopyDir"](...args)]),

@@ -2,14 +2,16 @@
  * What each function of Node's file binding does on the simulated disk. The three ways to call them are in binding.ts.
  */
 import { constants } from "node:fs";
+import { PartialWriteError } from "../../sim/disk/file-system.ts";
 import type { OperationName } from "../../sim/disk/service-queue.ts";
 import type { FileStatus, FileTimes, SystemFiles } from "../../sim/disk/system-calls.ts";
 import { DiskError } from "../../sim/host.ts";
 import type { Assets } from "./assets.ts";
 import type { Descriptors } from "./descriptors.ts";
 import { DirectoryHandle } from "./directory-handle.ts";
+import { LinuxError } from "./linux-error.ts";
 import { parentOf } from "./paths.ts";
-import { statusNumbers } from "./status.ts";
+import { spaceNumbers, statusNumbers } from "./status.ts";
 
 export type FilesOfBoot = {
   readonly descriptors: Descriptors;
@@ -20,6 +22,8 @@ export type FilesOfBoot = {
   soon(callback: () => void): void;
   /** For names that are made up. */
   letter(): string;
+  /** How many numbers this version of Node expects from `statfs`. */
+  readonly statfsFieldCount: number;
 };
 
 export type FileOperation = {
@@ -36,6 +40,7 @@ export type FileOperation = {
 };
 
 const { O_ACCMODE = 3, O_APPEND, O_CREAT, O_EXCL, O_TRUNC } = constants as typeof constants & { O_ACCMODE?: number };
+const { O_DIRECTORY, O_DSYNC, O_SYNC } = constants;
 const DIRECTORY_TYPE = 2;
 const FILE_TYPE = 1;
 
@@ -43,28 +48,38 @@ function statusOf(files: SystemFiles, { assets }: FilesOfBoot, path: string): Fi
   try {
     return files.status(path);
   } catch (error) {
-    if (assets.list(path) !== undefined) return { isDirectory: true, size: 0, times: null };
+    if (assets.list(path) !== undefined) return { isDirectory: true, size: 0, isLinked: true, times: null };
     const bytes = assets.read(path);
     if (bytes === undefined) throw error;
-    return { isDirectory: false, size: bytes.length, times: null };
+    return { isDirectory: false, size: bytes.length, isLinked: true, times: null };
   }
 }
 
 function open(files: SystemFiles, boot: FilesOfBoot, path: string, flags: number): number {
   const { descriptors, assets } = boot;
+  const has = (flag: number): boolean => (flags & flag) !== 0;
   const isNew = isMissing(files, path);
-  const isWriting = (flags & O_ACCMODE) !== 0;
+  const isWriting = has(O_ACCMODE);
   const mode = {
-    isAppending: (flags & O_APPEND) !== 0,
+    isAppending: has(O_APPEND),
     isReadable: (flags & O_ACCMODE) !== constants.O_WRONLY,
     isWritable: isWriting,
+    isSynchronous: has(O_SYNC | O_DSYNC),
   };
+  if (has(O_DIRECTORY)) {
+    if (has(O_CREAT)) throw new DiskError("EINVAL", "O_DIRECTORY cannot create");
+    if (!statusOf(files, boot, path).isDirectory) throw new DiskError("ENOTDIR", `${path} is a file`);
+  }
   const bytes = isNew && !isWriting ? assets.read(path) : undefined;
   if (bytes !== undefined) return descriptors.add({ path, is: { bytes }, ...mode });
-  if (!isWriting && !isNew && files.status(path).isDirectory)
-    return descriptors.add({ path, is: { directory: true }, ...mode });
-  const file = files.open(path, { create: (flags & O_CREAT) !== 0, exclusive: (flags & O_EXCL) !== 0 });
-  if ((flags & O_TRUNC) !== 0) files.truncate(file, 0);
+  if (!isWriting && !has(O_CREAT | O_TRUNC) && !isNew && files.status(path).isDirectory)
+    return descriptors.add({ path, is: { directory: files.openDirectory(path) }, ...mode });
+  // Linux ignores O_EXCL without O_CREAT.
+  const file = files.open(path, { create: has(O_CREAT), exclusive: has(O_CREAT) && has(O_EXCL) });
+  if (has(O_TRUNC)) {
+    files.truncate(file, 0);
+    modified(files, boot, file);
+  }
   if (isNew) {
     files.touch(file, allTimes(boot));
     modified(files, boot, parentOf(path));
@@ -101,6 +116,7 @@ function read(files: SystemFiles, boot: FilesOfBoot, fd: number, into: Uint8Arra
   return found.length;
 }
 
+/** Returns a short count when only a part fits on the disk; the next write then fails. */
 function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Array, position: unknown): number {
   const descriptor = boot.descriptors.get(fd);
   if (!descriptor.isWritable) throw new DiskError("EBADF", `${descriptor.path} is not open for writing`);
@@ -108,10 +124,16 @@ function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Ar
   const isGiven = position !== null && position !== undefined && Number(position) >= 0;
   const end = (): number => files.status(file).size;
   const offset = descriptor.isAppending ? end() : isGiven ? Number(position) : descriptor.position;
-  files.write(file, offset, new Uint8Array(bytes));
-  if (!isGiven) descriptor.position = offset + bytes.length;
+  let count = bytes.length;
+  try {
+    files.write(file, offset, new Uint8Array(bytes));
+  } catch (error) {
+    if (!(error instanceof PartialWriteError)) throw error;
+    count = error.writtenBytes;
+  }
+  if (!isGiven) descriptor.position = offset + count;
   modified(files, boot, file);
-  return bytes.length;
+  return count;
 }
 
 function modified(files: SystemFiles, boot: FilesOfBoot, of: Parameters<SystemFiles["touch"]>[0]): void {
@@ -162,15 +184,35 @@ function readdir(files: SystemFiles, boot: FilesOfBoot, path: string, encoding: 
   return [names, plain.map(typeOf)];
 }
 
+/** Copies everything or fails. Like libuv, it leaves a file that is copied onto itself, and removes a partial copy. */
 function copyFile(files: SystemFiles, boot: FilesOfBoot, from: string, to: string, mode: number): void {
-  const source = open(files, boot, from, 0);
-  const bytes = new Uint8Array(statusOf(files, boot, from).size);
-  read(files, boot, source, bytes, 0);
-  close(files, boot, source);
+  const bytes = readAll(files, boot, from);
   const isExclusive = (mode & constants.COPYFILE_EXCL) !== 0;
+  if (from === to && !isExclusive) return;
   const target = open(files, boot, to, constants.O_WRONLY | O_CREAT | O_TRUNC | (isExclusive ? O_EXCL : 0));
-  write(files, boot, target, bytes, 0);
-  close(files, boot, target);
+  try {
+    if ((mode & constants.COPYFILE_FICLONE_FORCE) !== 0) throw new LinuxError("ENOTSUP", "files cannot be cloned");
+    for (let done = 0; done < bytes.length; ) done += write(files, boot, target, bytes.subarray(done), done);
+  } catch (error) {
+    files.unlink(to);
+    throw error;
+  } finally {
+    close(files, boot, target);
+  }
+}
+
+function readAll(files: SystemFiles, boot: FilesOfBoot, path: string): Uint8Array {
+  const fd = open(files, boot, path, constants.O_RDONLY);
+  try {
+    const bytes = new Uint8Array(statusOf(files, boot, path).size);
+    let filled = 0;
+    // At least once: reading a directory must fail.
+    do filled += read(files, boot, fd, bytes.subarray(filled), filled);
+    while (filled < bytes.length);
+    return bytes;
+  } finally {
+    close(files, boot, fd);
+  }
 }
 
 function close(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): void {
@@ -179,14 +221,15 @@ function close(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): vo
 }
 
 function sync(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): void {
-  const { is, path } = descriptors.get(fd);
-  if ("directory" in is) files.syncDir(path);
+  const { is } = descriptors.get(fd);
+  if ("directory" in is) files.syncDir(is.directory);
   else if ("file" in is) files.sync(is.file);
 }
 
 function fstat(files: SystemFiles, boot: FilesOfBoot, fd: number, isBig: boolean): unknown {
   const { is, path } = boot.descriptors.get(fd);
-  return statusNumbers(path, "file" in is ? files.status(is.file) : statusOf(files, boot, path), isBig);
+  if ("bytes" in is) return statusNumbers(path, statusOf(files, boot, path), isBig);
+  return statusNumbers(path, files.status("file" in is ? is.file : is.directory), isBig);
 }
 
 function moved(files: SystemFiles, boot: FilesOfBoot, from: string, to: string): void {
@@ -194,7 +237,7 @@ function moved(files: SystemFiles, boot: FilesOfBoot, from: string, to: string):
   for (const folder of new Set([parentOf(from), parentOf(to)])) modified(files, boot, folder);
 }
 
-const nothing = (): void => {};
+const isOpen: FileOperation["work"] = (_files, { descriptors }, fd) => descriptors.require(fd);
 const absent = (what: string) => (): never => {
   throw new DiskError("EINVAL", `${what} are not simulated`);
 };
@@ -251,6 +294,7 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
   ftruncate: {
     ...{ name: "truncate", arity: 2, paths: 0 },
     work: (files, boot, fd, length) => {
+      if (!boot.descriptors.get(fd).isWritable) throw new DiskError("EINVAL", `${fd} is not open for writing`);
       const file = boot.descriptors.file(fd);
       files.truncate(file, length ?? 0);
       modified(files, boot, file);
@@ -259,6 +303,13 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
   fstat: { name: "size", arity: 2, paths: 0, work: fstat },
   stat: { name: "size", arity: 2, paths: 1, work: stat },
   lstat: { name: "size", arity: 2, paths: 1, work: stat },
+  statfs: {
+    ...{ name: "size", arity: 2, paths: 1 },
+    work: (files, boot, path, isBig) => {
+      exists(files, boot, path);
+      return spaceNumbers(files.space(), boot.statfsFieldCount, isBig);
+    },
+  },
   access: { name: "size", arity: 2, paths: 1, work: exists },
   rename: { name: "rename", arity: 2, paths: 2, work: moved },
   unlink: {
@@ -312,14 +363,17 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
   },
   futimes: {
     ...{ name: "size", arity: 3, paths: 0, systemCall: "futime" },
-    work: (files, boot, fd, access, change) => touchFile(files, boot.descriptors.file(fd), access, change),
+    work: (files, boot, fd, access, change) => {
+      const { is } = boot.descriptors.get(fd);
+      touchFile(files, "directory" in is ? is.directory : boot.descriptors.file(fd), access, change);
+    },
   },
   copyFile: { name: "write", arity: 3, paths: 2, systemCall: "copyfile", work: copyFile },
   chmod: { name: "size", arity: 2, paths: 1, work: exists },
-  fchmod: { name: "size", arity: 2, paths: 0, work: nothing },
+  fchmod: { name: "size", arity: 2, paths: 0, work: isOpen },
   chown: { name: "size", arity: 3, paths: 1, work: exists },
   lchown: { name: "size", arity: 3, paths: 1, work: exists },
-  fchown: { name: "size", arity: 3, paths: 0, work: nothing },
+  fchown: { name: "size", arity: 3, paths: 0, work: isOpen },
   link: { name: "open", arity: 2, paths: 2, work: absent("links") },
   symlink: { name: "open", arity: 3, paths: 2, work: absent("symbolic links") },
   readlink: {

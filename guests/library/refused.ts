@@ -27,7 +27,7 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
   ["v8", "promiseHooks", TOOLING],
   [
     "fs fs/promises",
-    "openAsBlob openAsBlobSync statfs statfsSync mkstemp mkstempSync",
+    "openAsBlob openAsBlobSync mkstemp mkstempSync",
     "the simulated disk does not have it: use open, readFile and stat.",
   ],
   [

@@ -17,7 +17,7 @@ import {
   orphanDirty,
 } from "./file-data.ts";
 import type { FileSystem, OpenFile } from "./file-system.ts";
-import { diskError, eachFile } from "./names.ts";
+import { type DirectoryNode, diskError, eachFile } from "./names.ts";
 import { firstLatent, latentUnderPartialWrite, showHarm } from "./sector-harm.ts";
 import type { Operation } from "./service-queue.ts";
 import { hideWrite, landWrite, misdirectTarget, type StoredFile } from "./strikes.ts";
@@ -220,9 +220,14 @@ export class DiskEffects {
     return this.#files.names.list(path);
   }
 
-  syncDir(operation: Operation, path: string): void {
+  get capacityPages(): number {
+    return this.#context.capacityPages;
+  }
+
+  /** `opened` is the directory of a handle, which may have another path by now. */
+  syncDir(operation: Operation, path: string, opened?: DirectoryNode): void {
     this.#maybeFail(operation, path);
-    const directory = this.#files.names.directory("syncDir", path);
+    const directory = opened ?? this.#files.names.directory("syncDir", path);
     if (!this.#faults.isEmpty && directory.pending.length > 0) {
       const liar = this.#faults.striking("disk-lost-sync", path, operation.ordinal, PURPOSE.diskLostSync);
       if (liar !== null) {

@@ -4,7 +4,7 @@
  * Errors are those of POSIX on Linux, in the order in which Linux finds them; the conformance suite compares with
  * Node's fs.
  */
-import type { DiskErrorCode } from "../host.ts";
+import { DiskError, type DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
 import { Slab } from "./slab.ts";
 import { createFileData, missingPages, readCache, type Space, truncateData, writeBytes } from "./file-data.ts";
@@ -14,6 +14,20 @@ import { hashPath } from "./paths.ts";
 
 /** A handle of the running incarnation. */
 export type OpenFile = { readonly path: string; readonly pathHash: number; readonly node: FileNode; isOpen: boolean };
+
+/** A directory by identity, so that the handle follows a rename. `path` is the name under which it was opened. */
+export type OpenDirectory = { readonly path: string; readonly node: DirectoryNode };
+
+/** The ENOSPC of a write whose first `writtenBytes` bytes were stored. */
+export class PartialWriteError extends DiskError {
+  readonly writtenBytes: number;
+
+  constructor(path: string, writtenBytes: number) {
+    super("ENOSPC", "");
+    this.message = diskError("ENOSPC", "write", path).message;
+    this.writtenBytes = writtenBytes;
+  }
+}
 
 export class FileSystem {
   readonly names: NameTree;
@@ -26,6 +40,11 @@ export class FileSystem {
     this.names = new NameTree(() => kernel.mark("disk.journal-full"));
     this.space = { sectorBytes, pageBytes: sectorBytes * SECTORS_PER_PAGE, slab: new Slab(), usedPages: 0 };
     this.#pagesMax = pagesMax;
+  }
+
+  /** Pages that can still be written, under the faults that are active. */
+  get freePages(): number {
+    return Math.max(0, this.#pagesMax() - this.space.usedPages);
   }
 
   open(path: string, isCreating: boolean, isExclusive: boolean): OpenFile {
@@ -93,8 +112,9 @@ export class FileSystem {
       ) {
         end = (index + 1) * pageBytes;
       }
-      if (end > offset) writeBytes(data, offset, bytes.subarray(0, end - offset));
-      throw diskError("ENOSPC", "write", file.path);
+      if (end <= offset) throw diskError("ENOSPC", "write", file.path);
+      writeBytes(data, offset, bytes.subarray(0, end - offset));
+      throw new PartialWriteError(file.path, end - offset);
     }
     writeBytes(data, offset, bytes);
   }

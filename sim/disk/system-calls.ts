@@ -7,7 +7,7 @@
  */
 import type { Disk } from "../host.ts";
 import type { DiskEffects } from "./effects.ts";
-import type { FileSystem, OpenFile } from "./file-system.ts";
+import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import { diskError, type Node } from "./names.ts";
 import type { Operation, OperationName } from "./service-queue.ts";
 
@@ -17,9 +17,13 @@ export type FileTimes = { accessedMs: number; modifiedMs: number; changedMs: num
 export type FileStatus = {
   readonly isDirectory: boolean;
   readonly size: number;
+  /** False for an open file whose name was removed. */
+  readonly isLinked: boolean;
   /** Null for what no call has given times. */
   readonly times: FileTimes | null;
 };
+
+export type DiskSpace = { readonly pageBytes: number; readonly pages: number; readonly freePages: number };
 
 /** One operation: which it counts as (for latency, faults and triggers), on what, and what it does. */
 export type SystemCall<T> = {
@@ -46,6 +50,8 @@ export type SystemCalls = {
 /** What one call may do. Paths are absolute and canonical. */
 export type SystemFiles = {
   open(path: string, options: { readonly create: boolean; readonly exclusive: boolean }): OpenFile;
+  /** The handle holds no resources and needs no `close`. */
+  openDirectory(path: string): OpenDirectory;
   close(file: OpenFile): void;
   read(file: OpenFile, offset: number, length: number): Uint8Array;
   write(file: OpenFile, offset: number, bytes: Uint8Array): void;
@@ -56,10 +62,11 @@ export type SystemFiles = {
   mkdir(path: string): void;
   rmdir(path: string): void;
   list(path: string): readonly string[];
-  syncDir(path: string): void;
-  status(of: string | OpenFile): FileStatus;
+  syncDir(of: string | OpenDirectory): void;
+  status(of: string | OpenFile | OpenDirectory): FileStatus;
+  space(): DiskSpace;
   /** Sets the times that are given. They survive everything but the file. */
-  touch(of: string | OpenFile, times: Partial<FileTimes>): void;
+  touch(of: string | OpenFile | OpenDirectory, times: Partial<FileTimes>): void;
 };
 
 const SYSTEM_CALLS = Symbol("system calls");
@@ -76,10 +83,13 @@ export function systemCallsOf(disk: Disk): SystemCalls {
   return calls;
 }
 
-export function systemFiles(effects: DiskEffects, { names }: FileSystem, operation: Operation): SystemFiles {
-  const nodeOf = (of: string | OpenFile): Node => (typeof of === "string" ? names.node("stat", of) : of.node);
+export function systemFiles(effects: DiskEffects, system: FileSystem, operation: Operation): SystemFiles {
+  const { names } = system;
+  const nodeOf = (of: string | OpenFile | OpenDirectory): Node =>
+    typeof of === "string" ? names.node("stat", of) : of.node;
   return {
     open: (path, { create, exclusive }) => effects.open(operation, path, create, exclusive),
+    openDirectory: (path) => ({ path, node: names.directory("open", path) }),
     close: (file) => effects.close(file),
     read: (file, offset, length) => effects.read(operation, file, offset, length),
     write: (file, offset, bytes) => effects.write(operation, file, offset, bytes),
@@ -90,13 +100,17 @@ export function systemFiles(effects: DiskEffects, { names }: FileSystem, operati
     mkdir: (path) => effects.mkdir(operation, path),
     rmdir: (path) => effects.rmdir(operation, path),
     list: (path) => effects.list(operation, path),
-    syncDir: (path) => effects.syncDir(operation, path),
+    syncDir: (of) =>
+      typeof of === "string" ? effects.syncDir(operation, of) : effects.syncDir(operation, of.path, of.node),
+    space: () => ({ pageBytes: system.space.pageBytes, pages: effects.capacityPages, freePages: system.freePages }),
     status: (of) => {
       const node = nodeOf(of);
-      return { isDirectory: node.isDirectory, size: node.isDirectory ? 0 : node.data.size, times: node.times ?? null };
+      const times = node.times ?? null;
+      if (node.isDirectory) return { isDirectory: true, size: 0, isLinked: true, times };
+      return { isDirectory: false, size: node.data.size, isLinked: node.isLinked, times };
     },
     touch: (of, times) => {
-      if (typeof of !== "string" && !of.isOpen) throw diskError("EBADF", "touch", of.path);
+      if (typeof of !== "string" && "isOpen" in of && !of.isOpen) throw diskError("EBADF", "touch", of.path);
       const node = nodeOf(of);
       node.times = { accessedMs: 0, modifiedMs: 0, changedMs: 0, bornMs: 0, ...node.times, ...times };
     },

@@ -55,7 +55,20 @@ const ON_PATHS = {
   "copyFile to": (api, path) => api.copyFile("t/file", path),
 };
 
-const FLAGS = Object.fromEntries("r r+ w wx w+ a ax a+".split(" ").map((flag) => [`open ${flag}`, flag]));
+const NUMERIC_FLAGS = ["DIRECTORY", "DIRECTORY RDWR", "CREAT", "CREAT EXCL", "EXCL RDWR", "TRUNC", "DSYNC RDWR", "NOFOLLOW NONBLOCK"];
+const FLAGS = Object.fromEntries([
+  ..."r r+ rs+ w wx w+ a ax as a+ as+".split(" ").map((flag) => [`open ${flag}`, flag]),
+  ...NUMERIC_FLAGS.map((names) => [`open ${names}`, names.split(" ").reduce((all, name) => all | fs.constants[`O_${name}`], 0)]),
+]);
+
+const ON_READ_ONLY = {
+  "ftruncate of read-only": (api, fd) => api.ftruncate(fd, 1),
+  "futimes of read-only": (api, fd) => api.futimes(fd, 1, 2).then(() => fs.fstatSync(fd).mtimeMs),
+  "fsync and fstat after a rename of": async (api, fd, path) => {
+    await api.rename(path, "t/moved");
+    return [await api.fsync(fd), (await api.fstat(fd)).isDirectory()];
+  },
+};
 
 const ON_DESCRIPTORS = {
   "a write at a position keeps the offset": async (api, fd) => [await api.write(fd, "X", 3), await api.write(fd, "Y")],
@@ -67,6 +80,9 @@ const ON_DESCRIPTORS = {
   "an unlinked file stays readable": async (api, fd) => (await api.unlink("t/file"), api.readFile(fd, "utf8")),
   "a descriptor follows a rename": async (api, fd) => (await api.rename("t/file", "t/moved"), api.write(fd, "X")),
   "a descriptor that is not open": (api) => api.fstat(9_999),
+  "fchmod without a descriptor": (api) => api.fchmod(9_999, 0o600),
+  "fchown without a descriptor": (api) => api.fchown(9_999, 0, 0),
+  "nlink after unlink": async (api, fd) => [fs.fstatSync(fd).nlink, await api.unlink("t/file"), fs.fstatSync(fd).nlink],
 };
 
 const OTHERS = {
@@ -78,6 +94,14 @@ const OTHERS = {
   opendir: async (api) => {
     for await (const entry of await api.opendir("t/full")) return entry.name;
   },
+  "a name of 255 bytes": (api) => api.writeFile(`t/${"n".repeat(255)}`, ""),
+  "a name of 300 bytes": (api) => api.writeFile(`t/${"n".repeat(300)}`, ""),
+  "a name of 128 two-byte characters": (api) => api.mkdir(`t/${"é".repeat(128)}`),
+  "a path of 5,000 bytes": (api) => api.stat(`t/${"./".repeat(2_500)}file`),
+  "existsSync of a long name": () => fs.existsSync("n".repeat(300)),
+  "O_TRUNC touches the file": async (api) => (await api.utimes("t/file", 1, 1), fs.closeSync(fs.openSync("t/file", "w")), fs.statSync("t/file").mtimeMs > 1_000),
+  statfs: (api) => api.statfs("t").then((all) => [Object.keys(all), all.bsize % 512, all.blocks >= all.bavail, all.bavail > 0]),
+  "statfs of a missing name": (api) => api.statfs("t/no"),
   "an empty path": (api) => api.access(""),
   "a slash after a file": (api) => api.access("t/file/"),
   "a new file touches its folder": async (api) => (await api.utimes("t", 1, 1), await api.writeFile("t/new", ""), fs.statSync("t").mtimeMs > 1_000),
@@ -98,6 +122,7 @@ export const fsCases = {
   ...cross(FLAGS, { "a file": "t/file", "a folder": "t/empty", "a new name": "t/new" }, (flag, path) =>
     withDescriptor(path, flag, async (api, fd) => [await outcomeOf(() => api.write(fd, "X")), await outcomeOf(() => api.read(fd, Buffer.alloc(9), 0, 9, 0))]),
   ),
+  ...cross(ON_READ_ONLY, { "a file": "t/file", "a folder": "t/full" }, (use, path) => withDescriptor(path, "r", (api, fd) => use(api, fd, path))),
   ...each(ON_DESCRIPTORS, (use) => withDescriptor("t/file", "r+", use)),
   ...each(OTHERS, observe),
 };
