@@ -103,15 +103,14 @@ export class AppendOnlyFile {
 
   #write(): boolean {
     const bytes = Buffer.from(this.#text, "latin1");
-    let written = 0;
     try {
-      while (written < bytes.length) written += fs.writeSync(this.#file, bytes, written);
+      // A write that failed may have stored half of a command, which must not precede the next one.
+      if (this.trouble !== null) fs.ftruncateSync(this.#file, this.#size);
+      for (let written = 0; written < bytes.length; ) written += fs.writeSync(this.#file, bytes, written);
     } catch (error) {
       if (this.#options.appendfsync === "always") throw error;
       this.trouble = (error as Error).message;
       this.#log(`Error writing to the AOF file: ${this.trouble}`);
-      // No half of a command may stand before the next one.
-      if (written > 0) fs.ftruncateSync(this.#file, this.#size);
       return false;
     }
     this.trouble = null;
@@ -143,7 +142,7 @@ function encode(words: readonly string[]): string {
 function replaceFile(name: string, text: string): void {
   const part = `${path.dirname(name)}/temp-${path.basename(name)}`;
   const file = fs.openSync(part, "w");
-  fs.writeSync(file, text);
+  fs.writeFileSync(file, text);
   fs.fsyncSync(file);
   fs.closeSync(file);
   fs.renameSync(part, name);

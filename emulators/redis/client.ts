@@ -11,6 +11,8 @@ export class Client {
   readonly address: string;
   readonly send: (reply: Reply) => void;
   name: string = "";
+  /** False until it has sent the password, if the server has one. */
+  isAuthenticated: boolean = true;
   protocol: Protocol = 2;
   /** The number of its database. */
   selected: number = 0;

@@ -6,9 +6,9 @@ import type { Reply } from "./reply.ts";
 
 /**
  * `write`: may change data. `noscript`: no script may call it. `immediate`: runs inside of MULTI instead of being queued.
- * `subscribed`: allowed while the client listens to channels.
+ * `subscribed`: allowed while the client listens to channels. `noauth`: allowed before the client has authenticated.
  */
-export type Flag = "write" | "noscript" | "immediate" | "subscribed";
+export type Flag = "write" | "noscript" | "immediate" | "subscribed" | "noauth";
 
 export type Command = {
   /** Words with the name; negative: at least so many. */

@@ -1,6 +1,12 @@
 /** The settings that the server obeys, named and written as those of redis-server: `--port 6380 --appendonly yes`. */
+import { isIP } from "node:net";
+
 export type Options = {
   port: number;
+  /** The IP address to listen on. In a simulation, other hosts also reach a server that is bound to loopback. */
+  bind: string;
+  /** The password of the user "default". Empty: none. */
+  requirepass: string;
   /** Whether changes are kept in a file, so that a restart finds them. */
   appendonly: "yes" | "no";
   /** When that file is synced: before each answer, once a second, or whenever the operating system likes. */
@@ -16,6 +22,8 @@ export type Options = {
 
 const DEFAULTS: Options = {
   port: 6379,
+  bind: "127.0.0.1",
+  requirepass: "",
   appendonly: "no",
   appendfsync: "everysec",
   "aof-load-corrupt-tail-max-size": 0,
@@ -25,6 +33,8 @@ const DEFAULTS: Options = {
 /** What each setting may be. */
 const SETTINGS: { readonly [name in keyof Options]: (value: string) => boolean } = {
   port: (value) => /^\d+$/.test(value) && Number(value) <= 65_535,
+  bind: (value) => isIP(value) !== 0,
+  requirepass: () => true,
   appendonly: (value) => ["yes", "no"].includes(value),
   appendfsync: (value) => ["always", "everysec", "no"].includes(value),
   "aof-load-corrupt-tail-max-size": (value) => /^\d+$/.test(value),
@@ -45,8 +55,10 @@ export function parseOptions(argv: readonly string[]): Options {
     const setting = value === undefined ? undefined : parseSetting(flag.replace(/^--/, ""), value);
     if (setting === undefined || !flag.startsWith("--")) {
       const known =
-        "--port N, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
-      throw new Error(`${flag} ${value ?? ""}: there is no such setting, or no such value of it. Known: ${known}.`);
+        "--port N, --bind IP, --requirepass PASSWORD, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
+      // The value of an unknown flag, or one joined to its flag, may be a password.
+      const shown = Object.hasOwn(SETTINGS, flag.slice(2)) ? `${flag} ${value ?? ""}` : flag.replace(/[= ].*/s, "");
+      throw new Error(`${shown}: there is no such setting, or no such value of it. Known: ${known}.`);
     }
     Object.assign(options, setting);
   }

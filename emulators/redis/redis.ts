@@ -53,6 +53,7 @@ export class Redis implements Listener {
 
   connect(address: string, send: (reply: Reply) => void): Client {
     const client = new Client(++this.#clientCount, address, send);
+    client.isAuthenticated = this.options.requirepass === "";
     this.clients.add(client);
     return client;
   }
@@ -160,6 +161,8 @@ export class Redis implements Listener {
     let command: Command;
     try {
       command = this.commandOf(words);
+      if (!client.isAuthenticated && !command.flags.includes("noauth"))
+        throw new RedisError("NOAUTH Authentication required.");
       this.checkAllowed(client, command, words[0]!); // there is a first word
     } catch (error) {
       if (client.queue !== null) client.isAborted = true;

@@ -51,6 +51,7 @@ function load(): AppendOnlyFile {
     const text = encode(reply, 2);
     if (text.startsWith("-")) throw new Error(`A command of the append only file was refused: ${text.trim()}`);
   });
+  client.isAuthenticated = true;
   redis.isLoading = true;
   try {
     return AppendOnlyFile.open({
@@ -158,5 +159,7 @@ function serve(socket: Socket): void {
   });
 }
 
-createServer(serve).listen(options.port, () => log(`Redis ${VERSION} (emulator) listens on port ${options.port}.`));
+createServer(serve).listen(options.port, options.bind, () =>
+  log(`Redis ${VERSION} (emulator) listens on port ${options.port}.`),
+);
 schedule();

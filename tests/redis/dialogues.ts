@@ -24,6 +24,8 @@ export const DIALOGUES: { readonly [name: string]: string } = {
   "scripts are cached": `a script load return; a script exists 63143b6f8007b98c53ca2149822777b3566f9241 x
     a evalsha 63143B6F8007B98C53CA2149822777B3566F9241 0; a script flush; a script flush x; a eval return 1; a eval return -1
     a evalsha_ro 63143b6f8007b98c53ca2149822777b3566f9241 0; a eval_ro redis.call('del','k') 0`,
+  "the default user needs no password": `a auth default x; a auth other x; a auth a b c; a hello 3 auth other x; a ping
+    a hello 3 auth default; a hello 3 setname n nonsense; a client getname; a info nonsense`,
   "clients have names and settings": `a client getname; a client setname x; a client getname; a client nonsense; a auth x
     a hello 4; a config set appendfsync no; a config get appendfsync; a role`,
 };

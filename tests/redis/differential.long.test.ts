@@ -1,5 +1,6 @@
 /** The Redis emulator against Debian's redis-server 7.0: the same commands get the same replies and leave the same data. */
 import * as fs from "node:fs";
+import * as net from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { COMMANDS } from "../../emulators/redis/commands/index.ts";
 import { Random } from "../../sim/random.ts";
@@ -93,7 +94,49 @@ test("every command is compared, but those that describe the process or the time
   const isUsed = (name: string): boolean =>
     forms.some((form) => name.split("|").every((word, i) => form[i]?.includes(word)));
   const others = [...COMMANDS.keys()].filter((name) => !isUsed(name));
-  expect(others).toEqual(["client|id", "client|info", "client|list", "time", "info"]);
+  expect(others).toEqual(["client|id", "client|info", "client|list", "time"]);
+});
+
+test.each([
+  ["no password", []],
+  ["a password", ["--requirepass", "sésame"]],
+])("authentication with %s", async (_, flags) => {
+  const password = Buffer.from("sésame").toString("latin1");
+  const steps = `get k; nonsense; get; multi; hello 3; auth x; auth other P; hello 2 auth default x setname n; auth P; get k
+    client getname; auth x; get k; reset; ping; auth default P; eval return(redis.call('ping')) 0; reset
+    hello 3 setname n auth default P; client getname; get k`;
+  const play = async (kind: "redis" | "emulator"): Promise<string[]> => {
+    const server = await startServer(kind, ...flags);
+    onTestFinished(async () => void (await server.kill()));
+    const connection = new Connection(server);
+    const answers: string[] = [];
+    for (const step of steps.split(/; |\n */)) {
+      const answer = await connection.ask(...step.split(" ").map((word) => (word === "P" ? password : word)));
+      answers.push(`${step}: ${String(answer).replace(/\$id,:\d+/, "")}`);
+      if (step === "multi") await connection.ask("discard");
+    }
+    await connection.quit();
+    return answers;
+  };
+  expect(await play("emulator")).toEqual(await play("redis"));
+});
+
+test("INFO returns the sections that it is asked for", () =>
+  expectSame(async (connection) => {
+    const titles = async (...names: string[]) => String(await connection.ask("info", ...names)).match(/^# \w+/gm)!;
+    return [await titles("memory"), await titles("KEYSPACE", "server", "nonsense")];
+  }));
+
+test("the emulator listens on 127.0.0.1, or on the address of --bind", async () => {
+  const reaches = (host: string, { port }: Server): Promise<boolean> =>
+    new Promise((resolve) => {
+      const socket = net.connect(port, host, () => resolve(Boolean(socket.destroy())));
+      socket.on("error", () => resolve(false));
+    });
+  const bound = await startServer("emulator", "--bind", "127.0.0.2");
+  onTestFinished(async () => void (await bound.kill()));
+  expect([await reaches("127.0.0.1", emulator), await reaches("127.0.0.2", emulator)]).toEqual([true, false]);
+  expect([await reaches("127.0.0.1", bound), await reaches("127.0.0.2", bound)]).toEqual([false, true]);
 });
 
 test("BullMQ's scripts with their recorded arguments", async () => {

@@ -30,30 +30,33 @@ export const CONNECTION: Commands = {
       client.isClosing = true;
       return OK;
     },
-    ...(["noscript", "immediate", "subscribed"] as const),
+    ...(["noscript", "immediate", "subscribed", "noauth"] as const),
   ),
   reset: reads(
     1,
-    ({ client }) => {
+    ({ client, redis }) => {
       client.endTransaction();
       unsubscribeAll(client);
-      Object.assign(client, { selected: 0, protocol: 2, name: "" });
+      Object.assign(client, { selected: 0, protocol: 2, name: "", isAuthenticated: redis.options.requirepass === "" });
       return { kind: "status", text: "RESET" };
     },
-    ...(["noscript", "immediate", "subscribed"] as const),
+    ...(["noscript", "immediate", "subscribed", "noauth"] as const),
   ),
   auth: reads(
     -2,
-    (_, args) => {
+    (call, args) => {
       if (args.length > 2) throw syntaxError();
-      if (args.length === 2) throw new RedisError("WRONGPASS invalid username-password pair or user is disabled.");
-      throw new RedisError(
-        "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
-      );
+      if (args.length === 1 && call.redis.options.requirepass === "")
+        throw new RedisError(
+          "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
+        );
+      authenticate(call, args.at(-2) ?? "default", args.at(-1)!);
+      return OK;
     },
     "noscript",
+    "noauth",
   ),
-  hello: reads(-1, hello, "noscript"),
+  hello: reads(-1, hello, "noscript", "noauth"),
   "client|id": reads(2, ({ client }) => client.id, "noscript"),
   "client|getname": reads(2, ({ client }) => (client.name === "" ? null : client.name), "noscript"),
   "client|setname": reads(3, ({ client }, [name]) => setName(client, name!), "noscript"),
@@ -65,15 +68,21 @@ export const CONNECTION: Commands = {
   ),
 };
 
-function hello({ client, redis }: Call, [version, ...rest]: readonly string[]): Reply {
+function hello(call: Call, [version, ...rest]: readonly string[]): Reply {
+  const { client, redis } = call;
   const protocol = version === undefined ? client.protocol : parseInteger(version);
   if (protocol === null) throw new RedisError("ERR Protocol version is not an integer or out of range");
   if (protocol !== 2 && protocol !== 3) throw new RedisError("NOPROTO unsupported protocol version");
   for (let i = 0; i < rest.length; i++) {
-    if (rest[i]!.toLowerCase() !== "setname" || i + 1 >= rest.length)
-      throw new RedisError(`ERR Syntax error in HELLO option '${rest[i]}'`);
-    setName(client, rest[++i]!);
+    const option = rest[i]!.toLowerCase();
+    if (option === "auth" && i + 2 < rest.length) authenticate(call, rest[++i]!, rest[++i]!);
+    else if (option === "setname" && i + 1 < rest.length) setName(client, rest[++i]!);
+    else throw new RedisError(`ERR Syntax error in HELLO option '${rest[i]}'`);
   }
+  if (!client.isAuthenticated)
+    throw new RedisError(
+      "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time",
+    );
   client.protocol = protocol as Protocol;
   const facts: [string, Reply][] = [
     ["server", "redis"],
@@ -85,6 +94,15 @@ function hello({ client, redis }: Call, [version, ...rest]: readonly string[]): 
     ["modules", []],
   ];
   return redis.clients.has(client) ? { kind: "map", pairs: facts } : null;
+}
+
+/** The only user is "default". Without `requirepass` it accepts any password. */
+function authenticate({ client, redis }: Call, user: string, password: string): void {
+  // Arguments of commands have one character for each byte.
+  const expected = Buffer.from(redis.options.requirepass).toString("latin1");
+  if (user !== "default" || (expected !== "" && password !== expected))
+    throw new RedisError("WRONGPASS invalid username-password pair or user is disabled.");
+  client.isAuthenticated = true;
 }
 
 function setName(client: Client, name: string): Reply {

@@ -64,10 +64,17 @@ function setConfig({ redis }: Call, args: readonly string[]): Reply {
   return OK;
 }
 
-function info({ redis, nowMs }: Call): Reply {
+function info({ redis, nowMs }: Call, args: readonly string[]): Reply {
+  const wanted = args.map((arg) => arg.toLowerCase());
+  const wantsAll = wanted.length === 0 || wanted.some((name) => ["default", "all", "everything"].includes(name));
   const used = redis.databases.filter(({ size }) => size > 0);
   const sections = {
-    Server: { redis_version: VERSION, redis_mode: "standalone", tcp_port: redis.options.port },
+    Server: {
+      redis_version: VERSION,
+      redis_mode: "standalone",
+      tcp_port: redis.options.port,
+      uptime_in_seconds: Math.floor((nowMs - redis.startedMs) / 1000),
+    },
     Clients: { connected_clients: redis.clients.size, blocked_clients: redis.waiting.size },
     Memory: { maxmemory: 0, maxmemory_policy: "noeviction" },
     Persistence: {
@@ -75,13 +82,14 @@ function info({ redis, nowMs }: Call): Reply {
       aof_enabled: Number(redis.options.appendonly === "yes"),
       aof_last_write_status: redis.trouble === null ? "ok" : "err",
     },
-    Stats: { uptime_in_seconds: Math.floor((nowMs - redis.startedMs) / 1000) },
+    Stats: {},
     Replication: { role: "master", connected_slaves: 0 },
     Keyspace: Object.fromEntries(
       used.map(({ index, size, volatileSize }) => [`db${index}`, `keys=${size},expires=${volatileSize},avg_ttl=0`]),
     ),
   };
   const text = Object.entries(sections)
+    .filter(([title]) => wantsAll || wanted.includes(title.toLowerCase()))
     .map(([title, facts]) => [`# ${title}`, ...Object.entries(facts).map(([name, fact]) => `${name}:${fact}`)])
     .map((lines) => lines.map((line) => `${line}\r\n`).join(""))
     .join("\r\n");
