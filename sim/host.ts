@@ -225,6 +225,14 @@ export type Connection = {
 
 export type Listener = { readonly address: Address; close(): void };
 
+export type ListenOptions = {
+  /**
+   * How many connections may wait for the process to accept them. Default: 128. A `backlogMax` in the options of the
+   * network replaces that default and is an upper limit, like Linux's somaxconn.
+   */
+  readonly backlogMax?: number;
+};
+
 export type ConnectOptions = {
   readonly timeoutUs?: number;
   /** Called at once with a function that gives the attempt up; the promise then never settles. */
@@ -235,7 +243,7 @@ export type Net = {
   /** Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
   open<M>(options: DatagramOptions<M>): DatagramSocket<M>;
   /** Throws NetError EADDRINUSE when the port is taken. `accept` gives the handlers of each new connection. */
-  listen(port: number, accept: (connection: Connection) => ConnectionHandlers): Listener;
+  listen(port: number, accept: (connection: Connection) => ConnectionHandlers, options?: ListenOptions): Listener;
   /** Rejects with NetError ECONNREFUSED, ETIMEDOUT or EHOSTUNREACH. */
   connect(
     to: Address,

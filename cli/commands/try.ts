@@ -14,7 +14,7 @@ import { quoted, UsageError } from "../../runtime/errors.ts";
 import { pairs, wholeNumber } from "../arguments.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
-import { type Asked, clientText, scenarioText } from "../try/files.ts";
+import { type Asked, clientText, scenarioText, withDefaultTimeout } from "../try/files.ts";
 import { foundLines, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
 import { lookAt } from "../try/look.ts";
 import { campaignWithShrinking } from "./campaign.ts";
@@ -118,7 +118,8 @@ function relative(folder: string, file: string): string {
 
 /** Returns the paths, relative to the working folder. What is there already may have been changed by a person. */
 function write(texts: { readonly [file: string]: string }): readonly string[] {
-  const isSame = (file: string): boolean => fs.readFileSync(file, "utf8") === texts[file];
+  const isSame = (file: string): boolean =>
+    [texts[file], withDefaultTimeout(texts[file]!)].includes(fs.readFileSync(file, "utf8").replaceAll("\r\n", "\n"));
   const names = Object.keys(texts).map((file) => path.relative(process.cwd(), file));
   const changed = names.filter((file) => fs.existsSync(file) && !isSame(path.resolve(file)));
   if (changed.length > 0) {
@@ -126,7 +127,7 @@ function write(texts: { readonly [file: string]: string }): readonly string[] {
     const found = `${changed.join(" and ")} ${changed.length === 1 ? "is" : "are"} there already, with another text`;
     throw new UsageError(`${found}, and try overwrites nothing. Go on with \`${run}\`, or remove what is there.`);
   }
-  for (const [file, text] of Object.entries(texts)) writeWhole(file, text);
+  for (const [file, text] of Object.entries(texts)) if (!fs.existsSync(file)) writeWhole(file, text);
   return names;
 }
 

@@ -24,6 +24,32 @@ const KINDS = [
   ["disk-eio", "disk-full", "disk-stall", "clock-step"],
 ];
 
+/** Up to the 924.6 s of Linux (tcp_retries2): a short timeout would rescue a program that has none of its own. */
+const TIMEOUT_SETTING = `    userTimeoutUs: {
+      kind: "integer",
+      min: 1_000_000,
+      max: 924_600_000,
+      isLogarithmic: true,
+      about: "how long TCP retransmits before it fails with ETIMEDOUT",
+    },
+`;
+
+/** The link is the one that a scenario without `network` gets. */
+const NETWORK = `  network: ({ settings: { latencyUs, isSteady, userTimeoutUs } }) => ({
+    stream: { userTimeoutUs },
+    link: {
+      latency: isSteady
+        ? { shape: "constant", minUs: latencyUs, meanUs: latencyUs }
+        : { shape: "exponential", minUs: Math.ceil(latencyUs / 4), meanUs: latencyUs, tailPerMillion: 1_000, tailUsMax: 100_000 },
+    },
+  }),
+`;
+
+/** The same scenario with the default TCP timeout, as earlier versions wrote it. */
+export function withDefaultTimeout(scenario: string): string {
+  return scenario.replace(TIMEOUT_SETTING, "").replace(NETWORK, "");
+}
+
 export function scenarioText(found: Found): string {
   const { service, client, name, env, replicas, operations, remembers } = found;
   const options = [
@@ -53,8 +79,8 @@ export const service = scenario({
   settings: {
     nodes: { kind: "choice", of: [${replicas}], about: "hosts that run the service" },
     healing: { kind: "choice", of: ["all"], about: "each must be back in the end" },
-  },
-  node: () => guest(${JSON.stringify(service)}, { ${options} }),
+${TIMEOUT_SETTING}  },
+${NETWORK}  node: () => guest(${JSON.stringify(service)}, { ${options} }),
   client: guestClient(${JSON.stringify(client)}),
   operations: (random, { clients, nodes }) =>
     Array.from({ length: 200 }, (_, i) => ({

@@ -18,3 +18,21 @@ test("keep-alive finds a dead peer: ten probes after the delay, or by the defaul
     "too long ETIMEDOUT 7876",
   ]);
 });
+
+test.each([
+  ["3", 4],
+  ["default", 200],
+])("with the backlog %s, %i of 200 connections reach a paused server", async (backlog, expected) => {
+  let count = 0;
+  const client: Program = async (host) => {
+    await host.timers.sleep(200_000);
+    for (let i = 0; i < 200; i++)
+      void host.net.connect({ host: "n1", port: 80 }, () => ({ onData: () => {} })).then(() => count++);
+  };
+  await simulate({ n1: guest("../fixtures/backlog.js", { argv: [backlog] }), c1: client }, async (control) => {
+    await control.run(100_000);
+    control.pause("n1");
+    await control.run(500_000);
+  });
+  expect(count).toBe(expected);
+});

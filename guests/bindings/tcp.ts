@@ -16,6 +16,8 @@ type NodeName = { address?: string; port?: number; family?: string };
 
 /** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
 const CONNECT_US = 127_000_000;
+/** The default of net.core.somaxconn, to which Linux reduces a larger or negative backlog. */
+const BACKLOG_MAX = 4_096;
 /** MAX_TCP_KEEPIDLE of Linux. */
 const KEEP_IDLE_S_MAX = 32_767;
 /** The defaults of tcp(7). */
@@ -110,15 +112,18 @@ class TcpHandle extends Handle {
     return this.bind(address, port);
   }
 
-  listen(): number {
+  listen(backlog: number): number {
+    const accept = (connection: Connection): ConnectionHandlers => {
+      const client = this.#makeClient();
+      const handlers = client.#attach(connection);
+      this.boot.beforeAccept?.();
+      this.onconnection?.(0, client);
+      return handlers;
+    };
+    // The queue of Linux holds one connection more than the backlog.
+    const backlogMax = Math.min(backlog >>> 0, BACKLOG_MAX) + 1;
     try {
-      this.#listener = this.boot.host.net.listen(this.#local.port ?? 0, (connection) => {
-        const client = this.#makeClient();
-        const handlers = client.#attach(connection);
-        this.boot.beforeAccept?.();
-        this.onconnection?.(0, client);
-        return handlers;
-      });
+      this.#listener = this.boot.host.net.listen(this.#local.port ?? 0, accept, { backlogMax });
     } catch (error) {
       return this.boot.errno((error as NetError).code);
     }

@@ -11,7 +11,7 @@ import { Datagrams } from "./datagrams.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
 import type { RuleOptions } from "./rule.ts";
-import { STREAM_DEFAULT, type StreamOptions } from "./segment.ts";
+import type { StreamOptions } from "./segment.ts";
 import { Streams } from "./streams.ts";
 import { Topology } from "./topology.ts";
 import { Wire } from "./wire.ts";
@@ -35,7 +35,7 @@ export class Network {
     this.#topology = new Topology({ ...LINK_DEFAULT, ...options.link });
     const wire = new Wire(kernel, this.#topology);
     this.#datagrams = new Datagrams(kernel, this.#topology, wire);
-    this.#streams = new Streams(kernel, this.#topology, wire, { ...STREAM_DEFAULT, ...options.stream });
+    this.#streams = new Streams(kernel, this.#topology, wire, options.stream ?? {});
   }
 
   /** For deep checks: throws when the records of the network contradict each other. */
@@ -66,9 +66,9 @@ export class Network {
         }
         return { address: Object.freeze({ host: host.name, port: options.port }), send: () => {}, close: () => {} };
       },
-      listen: (port, accept) => {
+      listen: (port, accept, options) => {
         if (kernel.enter(incarnation))
-          return this.#streams.listen(host, incarnation, port, keepingContexts(kernel, accept));
+          return this.#streams.listen(host, incarnation, port, keepingContexts(kernel, accept), options);
         return { address: Object.freeze({ host: host.name, port }), close: () => {} };
       },
       connect: (to, handlers, options) => {

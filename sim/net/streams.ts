@@ -9,6 +9,7 @@ import {
   type Connection,
   type ConnectionHandlers,
   type Listener,
+  type ListenOptions,
   type Net,
   NetError,
   type PlainData,
@@ -19,7 +20,14 @@ import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.t
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.ts";
 import { makeProcessSide, nextTelling, takeTelling } from "./process-side.ts";
-import { HEADER_BYTES, SEGMENT_CODE, type Segment, type SegmentKind, type StreamOptions } from "./segment.ts";
+import {
+  HEADER_BYTES,
+  SEGMENT_CODE,
+  STREAM_DEFAULT,
+  type Segment,
+  type SegmentKind,
+  type StreamOptions,
+} from "./segment.ts";
 import type { Topology } from "./topology.ts";
 import type { Wire } from "./wire.ts";
 
@@ -29,6 +37,7 @@ export type ListenerState = {
   readonly accept: (connection: Connection) => ConnectionHandlers;
   /** Connections that the process has not been told of. */
   readonly pending: Set<Endpoint>;
+  readonly backlogMax: number;
 };
 
 export class Streams implements Protocol, EndpointContext {
@@ -36,25 +45,37 @@ export class Streams implements Protocol, EndpointContext {
   readonly options: StreamOptions;
   readonly #topology: Topology;
   readonly #wire: Wire;
+  /** The upper limit of what a listener may ask for. */
+  readonly #backlogLimit: number;
   #isTelling = false;
   #corked: Endpoint[] = [];
   readonly #arriveKind: EventKind = { name: "net.segment", sync: true, run: (packet: Packet) => this.#arrive(packet) };
   readonly #tellKind: EventKind = { name: "net.tell", sync: null, run: (endpoint: Endpoint) => this.#tell(endpoint) };
   readonly #failKind: EventKind = { name: "net.tell", sync: false, run: (fail: () => void) => fail() };
 
-  constructor(kernel: Kernel, topology: Topology, wire: Wire, options: StreamOptions) {
+  constructor(kernel: Kernel, topology: Topology, wire: Wire, given: Partial<StreamOptions>) {
+    const options = { ...STREAM_DEFAULT, ...given };
     for (const [name, value] of Object.entries(options)) {
       assertInteger(value, 1, Number.MAX_SAFE_INTEGER, `stream.${name}`);
     }
     this.kernel = kernel;
     this.options = options;
+    this.#backlogLimit = given.backlogMax ?? Number.MAX_SAFE_INTEGER;
     this.#topology = topology;
     this.#wire = wire;
   }
 
   // ---- For processes ----
 
-  listen(host: NetHost, incarnation: Incarnation, wanted: number, accept: ListenerState["accept"]): Listener {
+  listen(
+    host: NetHost,
+    incarnation: Incarnation,
+    wanted: number,
+    accept: ListenerState["accept"],
+    options: ListenOptions = {},
+  ): Listener {
+    const backlogMax = Math.min(options.backlogMax ?? this.options.backlogMax, this.#backlogLimit);
+    assertInteger(backlogMax, 1, Number.MAX_SAFE_INTEGER, "backlogMax");
     assertInteger(wanted, 0, PORT_MAX, "port");
     const isTaken = (port: number): boolean => host.listeners.has(port);
     if (wanted !== 0 && isTaken(wanted)) {
@@ -62,7 +83,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     const port = wanted === 0 ? freePort(PORT_DYNAMIC_MIN, isTaken) : wanted;
     if (port === null) throw new NetError("EADDRINUSE", `${host.name} has no free port`);
-    const listener: ListenerState = { incarnation, accept, pending: new Set() };
+    const listener: ListenerState = { incarnation, accept, pending: new Set(), backlogMax };
     host.listeners.set(port, listener);
     return {
       address: Object.freeze({ host: host.name, port }),
@@ -305,7 +326,7 @@ export class Streams implements Protocol, EndpointContext {
     const listener = host.listeners.get(segment.toPort);
     const link = this.#topology.linkTo(host, from.name);
     if (listener === undefined || link === undefined) return false;
-    if (listener.pending.size >= this.options.backlogMax) {
+    if (listener.pending.size >= listener.backlogMax) {
       this.kernel.mark("net.backlog-full");
       return true;
     }

@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
+import { withDefaultTimeout } from "../../cli/try/files.ts";
+import { linkOf } from "../../run/phases.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
@@ -45,6 +47,32 @@ test("the name of the file need not be that of a variable", async () => {
   const cwd = temporaryFolder();
   fs.writeFileSync(path.join(cwd, "2fa.js"), PLAIN);
   expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
+});
+
+test("the scenario draws the TCP timeout, and one without that setting is kept as it is", async () => {
+  const cwd = folderWith(PLAIN);
+  const file = path.join(cwd, "server.scenario.mjs");
+  const command = ["try", "server.js", "--seeds", "1", "--base", "a"];
+  expect((await seedbed(command, { cwd })).code).toBe(EXIT.held);
+  const text = fs.readFileSync(file, "utf8");
+  expect(text).toContain("max: 924_600_000");
+  const network = new Function(`return ${/network: (.*?^ {2}\}\)),$/ms.exec(text)![1]}`)();
+  for (const isSteady of [false, true]) {
+    const settings = { latencyUs: 1_001, isSteady, userTimeoutUs: 7 };
+    expect(network({ settings })).toEqual({ link: linkOf(settings as never), stream: { userTimeoutUs: 7 } });
+  }
+  const earlier = withDefaultTimeout(text);
+  expect(earlier).not.toContain("userTimeoutUs");
+  fs.writeFileSync(file, earlier);
+  expect((await seedbed(command, { cwd })).code).toBe(EXIT.held);
+  expect(fs.readFileSync(file, "utf8")).toBe(earlier);
+});
+
+test("a password in a URL is not printed", async () => {
+  const cwd = folderWith(`console.error("cannot reach " + process.env.DB); throw new Error(process.env.DB);`);
+  const { stdout, stderr } = await seedbed(["try", "server.js", "--env", "DB=postgres://app:hunter2@db/app"], { cwd });
+  expect(stderr).toContain("cannot reach postgres://");
+  expect(stdout + stderr).not.toContain("hunter2");
 });
 
 test("a client that cannot run is an error of usage, not a failure of the service", async () => {
