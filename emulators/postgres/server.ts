@@ -1,6 +1,6 @@
 /** A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/guests.md has its flags. */
 import { rmSync } from "node:fs";
-import { createServer } from "node:net";
+import { createServer, isIP } from "node:net";
 import { parseArgs } from "node:util";
 import { makeService } from "./connections.ts";
 import { openDatabase } from "./database.ts";
@@ -9,6 +9,7 @@ import { unpackImage, writeImage } from "./image.ts";
 const { values } = parseArgs({
   options: {
     port: { type: "string", default: "5432" },
+    bind: { type: "string", default: "127.0.0.1" },
     dir: { type: "string", default: "pgdata" },
     set: { type: "string", short: "c", multiple: true, default: [] },
     sql: { type: "string" },
@@ -25,12 +26,14 @@ function integerOf(flag: "port" | "idle-ms"): number {
 
 async function serve(): Promise<void> {
   const [port, idleMsMax] = [integerOf("port"), integerOf("idle-ms")];
+  if (isIP(values.bind) === 0) throw new Error(`--bind must be an IP address, and is ${JSON.stringify(values.bind)}.`);
   if (values.image !== undefined) unpackImage(values.image, values.dir);
   // Postgres does not start on a lock file that a power loss has torn. It locks nothing here: PGlite has no real pid.
   rmSync(`${values.dir}/postmaster.pid`, { force: true });
   const database = await openDatabase(values.dir, values.set);
   if (values.sql !== undefined) await database.exec(values.sql);
-  createServer(makeService(database, idleMsMax)).listen(port, () => console.log(`Postgres listens on port ${port}.`));
+  const service = await makeService(database, idleMsMax, values.sql ?? "");
+  createServer(service).listen(port, values.bind, () => console.log(`Postgres listens on port ${port}.`));
 }
 
 await (values["write-image"] === undefined ? serve() : writeImage(values["write-image"]));
