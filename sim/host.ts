@@ -225,14 +225,6 @@ export type Connection = {
 
 export type Listener = { readonly address: Address; close(): void };
 
-export type ListenOptions = {
-  /**
-   * How many connections may wait for the process to accept them. Default: 128. A `backlogMax` in the options of the
-   * network replaces that default and is an upper limit, like Linux's somaxconn.
-   */
-  readonly backlogMax?: number;
-};
-
 export type ConnectOptions = {
   readonly timeoutUs?: number;
   /** Called at once with a function that gives the attempt up; the promise then never settles. */
@@ -242,8 +234,15 @@ export type ConnectOptions = {
 export type Net = {
   /** Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
   open<M>(options: DatagramOptions<M>): DatagramSocket<M>;
-  /** Throws NetError EADDRINUSE when the port is taken. `accept` gives the handlers of each new connection. */
-  listen(port: number, accept: (connection: Connection) => ConnectionHandlers, options?: ListenOptions): Listener;
+  /**
+   * Throws NetError EADDRINUSE when the port is taken. `accept` gives the handlers of each new connection. `backlogMax`
+   * (default 128) is how many may wait to be accepted; that of the network's options, if set, is its default and its cap.
+   */
+  listen(
+    port: number,
+    accept: (connection: Connection) => ConnectionHandlers,
+    options?: { readonly backlogMax?: number },
+  ): Listener;
   /** Rejects with NetError ECONNREFUSED, ETIMEDOUT or EHOSTUNREACH. */
   connect(
     to: Address,

@@ -9,7 +9,6 @@ import {
   type Connection,
   type ConnectionHandlers,
   type Listener,
-  type ListenOptions,
   type Net,
   NetError,
   type PlainData,
@@ -72,7 +71,7 @@ export class Streams implements Protocol, EndpointContext {
     incarnation: Incarnation,
     wanted: number,
     accept: ListenerState["accept"],
-    options: ListenOptions = {},
+    options: { readonly backlogMax?: number } = {},
   ): Listener {
     const backlogMax = Math.min(options.backlogMax ?? this.options.backlogMax, this.#backlogLimit);
     assertInteger(backlogMax, 1, Number.MAX_SAFE_INTEGER, "backlogMax");
