@@ -50,13 +50,13 @@ export type PackageName =
   | "yjs";
 
 export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
-  "@electric-sql/pglite": { from: "0.5.0", below: "0.7.0", install: "0.6", folder: "emulators/postgres" },
+  "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "emulators/postgres" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },
   react: { from: "18.0.0", below: "20.0.0", install: "19", isPeer: true },
   vitest: {
-    from: "3.0.0",
+    from: "3.2.0",
     below: "6.0.0",
     install: "4",
     sharedAdvice: 'call run or runCampaign of "seedbed" in your tests (docs/library.md)',

@@ -32,7 +32,7 @@ export function workerState(): WorkerState {
   const { config, evaluatedModules, moduleCache } = internalState();
   const modules = evaluatedModules?.idToModuleMap ?? moduleCache;
   if (config === undefined || modules === undefined)
-    throw new UsageError("simulate needs vitest 3, 4 or 5, with tests that run in Node.");
+    throw new UsageError("simulate needs vitest 3.2, 4 or 5, with tests that run in Node.");
   return { config, modules };
 }
 

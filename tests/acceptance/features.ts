@@ -72,7 +72,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   vitest: async (project) => {
     project.write({ "register.test.mjs": project.read("register.vitest.mjs") });
-    expect(await project.expect("npx --no-install vitest run --maxWorkers 1 register.test")).toContain("3 passed");
+    expect(await project.expect("npx --no-install vitest run --no-file-parallelism register.test")).toContain(
+      "3 passed",
+    );
+    project.write({ "mocked.test.mjs": project.read("mocked.vitest.mjs") });
+    expect(await project.expect("npx --no-install vitest run mocked.test", 1)).toContain("which vi.mock replaces");
   },
   dashboard: async (project) => {
     await project.expect("seedbed campaign register.scenario.mjs --seeds 1 --workers 1");
