@@ -17,8 +17,8 @@ export type {
   PropertyResult,
   ResolvedInput,
   RunInput,
-  RunOutcome,
-  RunResult,
+  PublicRunOutcome as RunOutcome,
+  PublicRunResult as RunResult,
   RunVerdict,
   Thrown,
 } from "./run/result.ts";
@@ -64,5 +64,5 @@ export { type Setting, SettingError, type Settings, type SettingsSpec, type Sett
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";
-export type { TraceRecord } from "./sim/trace.ts";
+export type { PublicTraceRecord as TraceRecord } from "./sim/trace.ts";
 export { jsonCodec } from "./systems/kit/json-codec.ts";

@@ -40,6 +40,8 @@ export type CampaignOptions = {
   /** Which runs are validated against the specification of their scenario. Default: a sample. */
   readonly validation?: ValidationMode;
   readonly store: Store | null;
+  /** Recorded in every repro: the planted bug that the scenarios were built with. */
+  readonly bug?: { readonly id: string; readonly patch: string };
   readonly execPath?: string;
   /** Executes the runs; default: `workers` processes here. What is executed again, and for traces, always is there. */
   readonly elsewhere?: Elsewhere;

@@ -2,12 +2,15 @@
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import type { RunPlan } from "./run-plan.ts";
 
 export type CampaignReport = {
   readonly tool: "seedbed";
   readonly version: string;
+  /** The version of this document's format; absent means 1. */
+  readonly format?: number;
   readonly verdict: "held" | "failed" | "unknown";
   readonly base: string | null;
   readonly seeds: string;
@@ -72,6 +75,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const report: CampaignReport = {
     tool: "seedbed",
     version: toolVersion(),
+    format: FORMAT_VERSIONS.report,
     verdict,
     base: conclusion.base,
     seeds: conclusion.seedsText,

@@ -65,6 +65,7 @@ class Campaign {
     this.#records = new Records(
       options.store,
       scenarios.map(({ ref }) => ref.file),
+      options.bug,
     );
     const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
     this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });

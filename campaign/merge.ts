@@ -4,25 +4,26 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { z } from "zod";
 import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { TRACES_MAX } from "./campaign.ts";
 import type { CampaignReport, Conclusion, StopReason } from "./campaign-report.ts";
 import type { ChosenRuns } from "./choose.ts";
-import { demandDocument, parseJson, readTextFile } from "./document.ts";
 import { IndexSet } from "./index-set.ts";
-import { eachLine, type RunLine, shownRun } from "./run-line.ts";
+import { type RunLine, shownRun } from "./run-line.ts";
 import { nameOf, type RunPlan } from "./run-plan.ts";
 import { formatShard, isInShard, parseShard, type Shard, shardNumber } from "./shard.ts";
-import { campaignIn, failureFolderIn, type Store, type StoredCampaign } from "./store.ts";
+import type { Store } from "./store.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
+import { StoredFailure } from "./stored-failure.ts";
 
-export type Part = { readonly folder: string; readonly campaign: StoredCampaign; readonly shard: Shard };
+export type Part = { readonly folder: string; readonly campaign: CampaignConfig; readonly shard: Shard };
 
 /** The campaigns in these folders. Throws UsageError for one that is no shard, and for two that are the same. */
 export function partsOf(folders: readonly string[]): readonly [Part, ...Part[]] {
   const parts = folders.map((folder): Part => {
-    const campaign = campaignIn(folder);
+    const campaign = new StoredCampaign(folder).config();
     const text = campaign.flags["shard"];
     const shard = typeof text === "string" ? parseShard(text) : null;
     if (shard === null)
@@ -60,13 +61,14 @@ export type Merging = {
 export function demandWhole({ parts, whole, isPartial }: Merging): void {
   const seen = new IndexSet();
   for (const { folder, shard } of parts) {
-    const file = path.join(folder, "results.jsonl");
-    for (const { line, number } of eachLine(file, (message) => refuseTorn(message, isPartial))) {
+    const stored = new StoredCampaign(folder);
+    const file = stored.path("results");
+    for (const { line, number } of stored.results((message) => refuseTorn(message, isPartial))) {
       const index = whole.runs.indexOf(line);
       const why = index < 0 ? "no run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
       if (why !== null) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is ${why}.`);
       if (!seen.add(index)) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is a second result.`);
-      if (!isPartial) demandFailure(folder, line);
+      if (!isPartial) demandFailure(stored.failure(line), line);
     }
   }
   const open = isPartial ? [] : openShards(parts, whole.runs, seen);
@@ -86,11 +88,10 @@ function refuseTorn(message: string, isPartial: boolean): void {
 }
 
 /** Throws UsageError where a shard was copied without the files of a failure. */
-function demandFailure(folder: string, line: RunLine): void {
-  const file = path.join(failureFolderIn(folder, line), "repro.json");
-  if (line.repro === null || fs.existsSync(file)) return;
+function demandFailure(failure: StoredFailure, line: RunLine): void {
+  if (line.repro === null || failure.has("repro")) return;
   throw new UsageError(
-    `merge: ${file} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it by --partial.`,
+    `merge: ${failure.path("repro")} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it by --partial.`,
   );
 }
 
@@ -100,7 +101,7 @@ function openShards(parts: readonly Part[], runs: RunPlan, seen: IndexSet): read
   const stopped = parts.filter((part) => ["time", "failures", "novelty"].includes(endOf(part).stopped ?? ""));
   const ended = new Set(stopped.map(({ shard }) => shard.index));
   // Without a report it was killed, if only after its last run.
-  const killed = parts.filter(({ folder }) => !fs.existsSync(path.join(folder, "report.json")));
+  const killed = parts.filter(({ folder }) => !new StoredCampaign(folder).has("report"));
   const open = new Set(killed.map(({ shard }) => shard.index));
   for (let index = 0; index < runs.length && open.size + ended.size < shards; index++) {
     const number = seen.has(index) ? null : shardNumber(nameOf(runs.at(index)), shards);
@@ -115,16 +116,18 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   const traced: Traced[] = [];
   let hasBug = false;
   for (const { folder } of parts) {
-    for (const { line } of eachLine(path.join(folder, "results.jsonl"), () => {})) {
-      const moved = moveFailure(line, folder, store);
+    const stored = new StoredCampaign(folder);
+    for (const { line } of stored.results()) {
+      const failure = stored.failure(line);
+      const moved = moveFailure(line, failure, store);
       store.append(moved);
       aggregate.add(moved);
       hasBug ||= line.properties.some(({ name }) => name === "internal-error");
-      addTraced(traced, { index: whole.runs.indexOf(line), line, folder });
+      addTraced(traced, { index: whole.runs.indexOf(line), line, failure });
     }
   }
-  for (const { line, folder } of traced)
-    copy(path.join(failureFolderIn(folder, line), TRACE), path.join(store.failureFolder(line), TRACE));
+  for (const { line, failure } of traced)
+    copy(failure.path("trace"), new StoredFailure(store.failureFolder(line)).path("trace"));
   const ends = parts.map(endOf);
   for (const { determinism } of ends) {
     aggregate.determinism.checked += determinism.checked;
@@ -147,31 +150,16 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   };
 }
 
-const TRACE = "trace.jsonl";
-
 /** What the report of a shard says of how it went; the rest is added up from its lines. */
 type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residentMbPeak"> & {
   readonly totals: Pick<CampaignReport["totals"], "wallMs">;
 };
 
-const count = z.number().nonnegative();
-const endSchema = z.looseObject({
-  determinism: z.looseObject({ checked: count, differed: count }),
-  workers: count,
-  stopped: z.enum(["time", "failures", "novelty", "interrupted"]).optional(),
-  residentMbPeak: count,
-  totals: z.looseObject({ wallMs: count }),
-});
-
 /** A shard that was killed has no report. */
 function endOf({ folder }: Part): End {
-  const file = path.join(folder, "report.json");
+  const stored = new StoredCampaign(folder);
   const none = { determinism: { checked: 0, differed: 0 }, workers: 0, residentMbPeak: 0, totals: { wallMs: 0 } };
-  if (!fs.existsSync(file)) return { ...none, stopped: "interrupted" };
-  const next = "Expected what a campaign writes (docs/store.md).";
-  const value = parseJson(readTextFile(file), file, next);
-  demandDocument(endSchema, value, file, next);
-  return value as End;
+  return stored.has("report") ? stored.report() : { ...none, stopped: "interrupted" };
 }
 
 function worstReason(ends: readonly End[]): StopReason | null {
@@ -180,24 +168,24 @@ function worstReason(ends: readonly End[]): StopReason | null {
 }
 
 /** Copies what is on record of a run that did not hold, but for its trace. */
-function moveFailure(line: RunLine, folder: string, store: Store): RunLine {
+function moveFailure(line: RunLine, from: StoredFailure, store: Store): RunLine {
   if (line.repro === null) return line;
-  const from = failureFolderIn(folder, line);
-  if (!fs.existsSync(from)) return { ...line, repro: null };
-  const to = store.failureFolder(line);
-  for (const name of fs.readdirSync(from)) if (name !== TRACE) copy(path.join(from, name), path.join(to, name));
-  return { ...line, repro: path.join(to, "repro.json") };
+  if (!fs.existsSync(from.folder)) return { ...line, repro: null };
+  const to = new StoredFailure(store.failureFolder(line));
+  for (const name of fs.readdirSync(from.folder))
+    if (name !== FAILURE_FILES.trace) copy(path.join(from.folder, name), path.join(to.folder, name));
+  return { ...line, repro: to.path("repro") };
 }
 
 function copy(from: string, to: string): void {
   fs.cpSync(from, to, { recursive: true });
 }
 
-type Traced = { readonly index: number; readonly line: RunLine; readonly folder: string };
+type Traced = { readonly index: number; readonly line: RunLine; readonly failure: StoredFailure };
 
 /** Every shard has traces of its first failures; the whole has as many as one campaign. */
 function addTraced(traced: Traced[], one: Traced): void {
-  if (one.line.verdict !== "failed" || !fs.existsSync(path.join(failureFolderIn(one.folder, one.line), TRACE))) return;
+  if (one.line.verdict !== "failed" || !one.failure.has("trace")) return;
   traced.push(one);
   traced.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
 }

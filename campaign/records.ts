@@ -1,27 +1,30 @@
 /** What a campaign keeps of its runs: a line for each, and a folder with the details of the first that did not hold. */
-import * as fs from "node:fs";
-import * as path from "node:path";
 import type { RunInput } from "../run/result.ts";
 import type { Task } from "./crew.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
 import type { PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
-import { makeRepro, Provenance, readRepro } from "./repro.ts";
+import { makeRepro, Provenance, type Repro } from "./repro.ts";
 import type { RunLine } from "./run-line.ts";
 import type { RunName } from "./run-name.ts";
 import { nameOf, type PlannedRun } from "./run-plan.ts";
 import { describeSignature, signaturesOf } from "./signature.ts";
 import type { Store } from "./store.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+import { StoredFailure } from "./stored-failure.ts";
 
 const DETAILS_MAX = 200;
 
 export class Records {
   readonly #store: Store | null;
   readonly #provenance: Provenance = new Provenance();
+  readonly #bug: Repro["bug"];
   #detailsWritten = 0;
 
   /** The sources are hashed now: a file that is edited while the campaign runs is not what was run. */
-  constructor(store: Store | null, files: readonly (string | null)[]) {
+  constructor(store: Store | null, files: readonly (string | null)[], bug?: Repro["bug"]) {
     this.#store = store;
+    this.#bug = bug;
     for (const file of files) this.#provenance.sources(file);
   }
 
@@ -48,7 +51,7 @@ export class Records {
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
       ...corpusOf(run),
-      repro: isKept ? this.#reproOf(nameOf(run)) : null,
+      repro: isKept ? (this.#failureOf(nameOf(run))?.path("repro") ?? null) : null,
       ...signatureOf(details),
     };
   }
@@ -78,29 +81,30 @@ export class Records {
   write({ run, job }: Task, line: RunLine, details: FailureDetails | null): void {
     if (line.verdict !== "held" && details !== null && this.#hasRoomFor(run)) {
       this.#detailsWritten++;
-      const { properties } = details.result;
-      const verdict = { properties, verdicts: details.verdicts, faultWindows: details.faultWindows };
+      const { result, verdicts, faultWindows, history } = details;
+      const verdict = { format: FORMAT_VERSIONS.verdict, properties: result.properties, verdicts, faultWindows };
+      const repro = makeRepro(job.scenario, result, this.#provenance, this.#bug);
       this.#store?.writeFailure(nameOf(run), {
-        "repro.json": `${JSON.stringify(makeRepro(job.scenario, details.result, this.#provenance), null, 1)}\n`,
-        "history.jsonl": details.history.map((event) => `${JSON.stringify(event)}\n`).join(""),
-        "verdict.json": `${JSON.stringify(verdict, null, 1)}\n`,
+        [FAILURE_FILES.repro]: `${JSON.stringify(repro, null, 1)}\n`,
+        [FAILURE_FILES.history]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
+        [FAILURE_FILES.verdict]: `${JSON.stringify(verdict, null, 1)}\n`,
       });
     }
     this.#store?.append(line);
   }
 
   writeTrace({ run }: Task, { trace }: FailureDetails): void {
-    this.#store?.writeFailure(nameOf(run), { "trace.jsonl": trace.map((line) => `${line}\n`).join("") });
+    // The version is a field of the first record: a header line would break programs that expect a record on each line.
+    const lines = trace.map((line, i) => (i > 0 ? line : `${line.slice(0, -1)},"format":${FORMAT_VERSIONS.trace}}`));
+    this.#store?.writeFailure(nameOf(run), { [FAILURE_FILES.trace]: lines.map((line) => `${line}\n`).join("") });
   }
 
   /**
    * The input of a failure from before an interruption whose trace was still to be recorded; null when there is none.
    */
   inputWithoutTrace(run: RunName): RunInput | null {
-    const repro = this.#reproOf(run);
-    if (repro === null || !fs.existsSync(repro) || fs.existsSync(path.join(path.dirname(repro), "trace.jsonl")))
-      return null;
-    return readRepro(repro).input;
+    const failure = this.#failureOf(run);
+    return failure?.has("repro") === true && !failure.has("trace") ? failure.repro().input : null;
   }
 
   /** A run of a guided search cannot be made again from its name: its repro is always kept. */
@@ -108,8 +112,8 @@ export class Records {
     return this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
   }
 
-  #reproOf(run: RunName): string | null {
-    return this.#store === null ? null : path.join(this.#store.failureFolder(run), "repro.json");
+  #failureOf(run: RunName): StoredFailure | null {
+    return this.#store === null ? null : new StoredFailure(this.#store.failureFolder(run));
   }
 }
 

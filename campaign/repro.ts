@@ -5,7 +5,8 @@ import { z } from "zod";
 import type { ScenarioRef } from "./catalog.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { demandDocument, parseJson, readTextFile } from "./document.ts";
-import type { RunResult, RunVerdict } from "../run/result.ts";
+import { demandVersion, FORMAT_VERSIONS } from "./formats.ts";
+import type { PublicRunResult, RunResult, RunVerdict } from "../run/result.ts";
 import type { Signature } from "./signature.ts";
 import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../runtime/sources.ts";
 import { toolVersion } from "../runtime/version.ts";
@@ -138,12 +139,23 @@ export class Provenance {
   }
 }
 
-export function makeRepro(ref: ScenarioRef, result: RunResult, from: Provenance, bug?: Repro["bug"]): Repro {
+/** The hashes of the code that ran, by file or layer, and the commit that it belongs to. */
+export type CodeVersion = { readonly sources: Sources; readonly commit: Commit | null };
+
+/** The repro of a run. `from` describes the code that ran. */
+export function makeRepro(
+  ref: ScenarioRef,
+  result: PublicRunResult,
+  from: Provenance | CodeVersion,
+  bug?: Repro["bug"],
+): Repro {
+  const { commit, sources } =
+    from instanceof Provenance ? { commit: from.commit(), sources: from.sources(ref.file) } : from;
   const repro: Repro = {
-    format: 1,
+    format: FORMAT_VERSIONS.repro,
     tool: toolVersion(),
-    commit: from.commit(),
-    sources: from.sources(ref.file),
+    commit,
+    sources,
     node: process.versions.node,
     scenario: ref.name,
     file: ref.file === null ? null : portable(path.relative(process.cwd(), ref.file)),
@@ -208,7 +220,7 @@ export function soleOf({ shrunk }: Pick<Repro, "shrunk">): { readonly soleProper
   return shrunk === undefined ? {} : { soleProperty: shrunk.signatures[0]!.property }; // by the schema there is one
 }
 
-export function firstInvalid(result: RunResult): string | null {
+export function firstInvalid(result: Pick<RunResult, "properties">): string | null {
   return result.properties.find((property) => property.verdict === "invalid")?.name ?? null;
 }
 
@@ -220,6 +232,7 @@ export function readRepro(file: string): Repro {
 /** `where` stands before every message: the file, or the file and line. */
 export function parseRepro(text: string, where: string): Repro {
   const value = parseJson(text, where, "A repro is one JSON document; is the file cut off?");
+  demandVersion("repro", value, where);
   demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/store.md).");
   demandOnce((value as Repro).input.choices, where);
   return value as Repro;

@@ -1,23 +1,23 @@
 /** What campaign.json says was asked, and whether a campaign may be gone on with. */
-import * as path from "node:path";
 import { quoted, shownPath, UsageError } from "../runtime/errors.ts";
 import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } from "../runtime/sources.ts";
 import type { ChosenRuns } from "./choose.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
 import { IndexSet } from "./index-set.ts";
-import { eachLine, type PlacedLine, shownRun, twice } from "./run-line.ts";
+import { type PlacedLine, shownRun, twice } from "./run-line.ts";
 import type { RunPlan } from "./run-plan.ts";
-import type { StoredCampaign } from "./store.ts";
+import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 
 /**
  * `flags`: what decides which runs there are and what they do. They and the sources must be the same for a campaign to
  * be resumed.
  */
 export function configOf(
-  flags: StoredCampaign["flags"],
+  flags: CampaignConfig["flags"],
   chosen: ChosenRuns,
-): StoredCampaign & { readonly [more: string]: unknown } {
+): CampaignConfig & { readonly [more: string]: unknown } {
   return {
-    format: 1,
+    format: FORMAT_VERSIONS.config,
     startedAt: new Date().toISOString(),
     commit: gitCommit(),
     node: process.versions.node,
@@ -42,12 +42,12 @@ const SHOWN_MAX = 10;
 
 /** Throws UsageError that names what is not the same. `next`: what to do where only the flags differ. */
 export function demandSameConfig(
-  then: StoredCampaign,
-  now: StoredCampaign,
+  then: CampaignConfig,
+  now: CampaignConfig,
   folder: string,
   next: string = "Give the same ones, with --resume.",
 ): void {
-  const plain = JSON.parse(JSON.stringify(now)) as StoredCampaign;
+  const plain = JSON.parse(JSON.stringify(now)) as CampaignConfig;
   const names = [...new Set([...Object.keys(then.flags), ...Object.keys(plain.flags)])];
   const others = names.filter((name) => JSON.stringify(then.flags[name]) !== JSON.stringify(plain.flags[name]));
   if (others.length > 0) {
@@ -71,7 +71,8 @@ export function demandSameConfig(
 export function demandKnownLines(runs: RunPlan, folder: string): (placed: PlacedLine) => void {
   // Which runs a guided campaign has shows only while it learns from these lines; it checks them then.
   if (runs.rounds !== undefined) return () => {};
-  const file = path.join(folder, "results.jsonl");
+  const stored = new StoredCampaign(folder);
+  const file = stored.path("results");
   const seen = new IndexSet();
   return ({ line, number }) => {
     const index = runs.indexOf(line);
@@ -82,7 +83,7 @@ export function demandKnownLines(runs: RunPlan, folder: string): (placed: Placed
       );
     }
     if (seen.add(index)) return;
-    for (const before of eachLine(file, () => {}))
+    for (const before of stored.results())
       if (runs.indexOf(before.line) === index) throw twice(file, line, number, before.number);
   };
 }

@@ -5,10 +5,11 @@
  * must not vanish in silence. A line whose checksum fits and whose content is none of ours was written by another hand:
  * an error too.
  */
-import * as fs from "node:fs";
 import { crc32 } from "node:zlib";
 import { z } from "zod";
 import { demandDocument, parseJson } from "./document.ts";
+import { demandVersion } from "./formats.ts";
+import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunVerdict } from "../run/result.ts";
 import type { StateVisit } from "../run/states.ts";
@@ -47,6 +48,8 @@ export type RunLine = {
   /** Of a failed run: how it failed (signature.ts). Runs with one signature count as one kind of failure. */
   readonly signature?: string;
   readonly reason?: string;
+  /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
+  readonly determinism?: "same" | "differed";
 };
 
 const count = z.number().nonnegative();
@@ -120,24 +123,19 @@ export type PlacedLine = {
  * it.
  */
 export function* eachLine(file: string, notice: (message: string) => void): Generator<PlacedLine, void> {
-  let number = 0;
-  let end = 0;
-  for (const { bytes, isLast, isEnded } of rawLines(file)) {
-    number++;
-    const raw = bytes.toString("utf8");
-    const json = raw.slice(9);
-    if (!isEnded || raw[8] !== " " || checksum(json) !== raw.slice(0, 8)) {
-      if (!isLast) {
-        throw new UsageError(
-          `${file}: line ${number} is damaged (its CRC-32 does not fit). Remove that line to go on without its result.`,
-        );
-      }
-      notice(`${file}: the last line is torn and was dropped; its run is done again.`);
-      return;
-    }
-    end += bytes.length + 1;
-    yield { line: parseLine(json, `${file}: line ${number}`), number, end };
+  let damaged: RawLine | undefined;
+  for (const raw of rawLines(file)) {
+    if (damaged !== undefined)
+      throw new UsageError(
+        `${file}: line ${damaged.number} is damaged (its CRC-32 does not fit). Remove that line to go on without its result.`,
+      );
+    const { number, end } = raw;
+    const text = raw.bytes.toString("utf8");
+    const json = text.slice(9);
+    if (text[8] !== " " || checksum(json) !== text.slice(0, 8)) damaged = raw;
+    else yield { line: parseLine(json, `${file}: line ${number}`), number, end };
   }
+  if (damaged !== undefined) notice(`${file}: the last line is torn and was dropped; its run is done again.`);
 }
 
 /** Those of the lines that are wanted, by default all. Throws UsageError also for two of them about one run. */
@@ -173,63 +171,11 @@ export function twice(file: string, line: RunLine, number: number, before: numbe
   );
 }
 
-const CHUNK_BYTES = 1 << 20;
-
-type RawLine = {
-  /** Without the line feed. */
-  readonly bytes: Buffer;
-  /** Whether there is a line feed, and nothing behind it. */
-  readonly isEnded: boolean;
-  readonly isLast: boolean;
-};
-
-/** Of a file of any size; none of one that is not there. */
-function* rawLines(file: string): Generator<RawLine, void> {
-  const descriptor = open(file);
-  if (descriptor === null) return;
-  try {
-    let rest: Buffer = Buffer.alloc(0);
-    let isEnd = false;
-    while (!isEnd) {
-      const chunk = Buffer.alloc(CHUNK_BYTES);
-      const length = read(file, descriptor, chunk);
-      isEnd = length === 0;
-      const text = Buffer.concat([rest, chunk.subarray(0, length)]);
-      let start = 0;
-      // A line that ends the text waits for the next chunk: only then is it known whether it is the last one.
-      for (let end = text.indexOf(10); end >= 0 && (end + 1 < text.length || isEnd); end = text.indexOf(10, start)) {
-        yield { bytes: text.subarray(start, end), isEnded: true, isLast: end + 1 === text.length };
-        start = end + 1;
-      }
-      rest = text.subarray(start);
-    }
-    if (rest.length > 0) yield { bytes: rest, isEnded: false, isLast: true };
-  } finally {
-    fs.closeSync(descriptor);
-  }
-}
-
-function open(file: string): number | null {
-  try {
-    return fs.openSync(file, "r");
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT") return null;
-    throw new UsageError(`${file} cannot be read (${code}).`);
-  }
-}
-
-function read(file: string, descriptor: number, chunk: Buffer): number {
-  try {
-    return fs.readSync(descriptor, chunk);
-  } catch (error) {
-    throw new UsageError(`${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`);
-  }
-}
-
 function parseLine(json: string, where: string): RunLine {
   const next = "Remove the line to do its run again.";
   const value = parseJson(json, where, next);
+  demandVersion("results", value, where);
   demandDocument(lineSchema, value, where, next);
-  return value as RunLine;
+  const { format: _format, ...line } = value as RunLine & { readonly format?: number };
+  return line;
 }

@@ -2,22 +2,26 @@
  * The store of a campaign: what was asked, one checked line for each run as it comes (run-line.ts), and a folder for
  * each failure.
  */
-import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { z } from "zod";
-import { demandDocument, parseJson, readTextFile } from "./document.ts";
 import { UsageError } from "../runtime/errors.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
 import { lockFolder } from "./lock.ts";
+import { cutAfter } from "./raw-lines.ts";
 import type { RunName } from "./run-name.ts";
-import { eachLine, formatLine, type PlacedLine, type RunLine } from "./run-line.ts";
+import { formatLine, type PlacedLine, type RunLine } from "./run-line.ts";
+import { CAMPAIGN_FILES, failureFolderIn } from "./store-files.ts";
+import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 
 export { formatLine, type RunLine, readLines } from "./run-line.ts";
+export type { CampaignConfig as StoredCampaign } from "./stored-campaign.ts";
 
-/**
- * Names of folders have at most 255 bytes on most file systems; a scenario's name and a suffix stand next to the seed.
- */
-const SEED_NAME_MAX = 120;
+type Notice = (message: string) => void;
+
+/** Gets the configuration, and returns a function that gets each result. Both refuse by throwing. */
+type Demand = (campaign: CampaignConfig) => (placed: PlacedLine) => void;
+
+type Files = { readonly [name: string]: string };
 
 /** What the file system refused: told with its path, exit code 70, and what was written before is kept. */
 export class StoreError extends Error {
@@ -45,7 +49,7 @@ export class Store {
     next: string = `Go on with it by --resume ${folder}, or choose another --out.`,
   ): Store {
     const refuse = (): void => {
-      if (!fs.existsSync(path.join(folder, "campaign.json"))) return;
+      if (!StoredCampaign.isIn(folder)) return;
       throw new UsageError(`${folder} holds a campaign already. ${next}`);
     };
     refuse();
@@ -53,48 +57,64 @@ export class Store {
       makeFolder(folder);
       return locked(folder, (unlock) => {
         refuse();
-        writeWhole(path.join(folder, "campaign.json"), `${JSON.stringify(campaign, null, 2)}\n`);
-        return new Store(folder, fs.openSync(path.join(folder, "results.jsonl"), "a"), unlock);
+        writeWhole(path.join(folder, CAMPAIGN_FILES.config), `${JSON.stringify(campaign, null, 2)}\n`);
+        return new Store(folder, fs.openSync(path.join(folder, CAMPAIGN_FILES.results), "a"), unlock);
       });
     });
   }
 
   /**
-   * Opens a campaign that was interrupted. Its results are read from the file as they are asked for, each time again,
-   * up to where the file ended. Throws UsageError, also while another process is at it. `demand` makes what is called
-   * for each line and may refuse it by throwing: nothing is changed before all are heard.
+   * Opens a campaign that was interrupted. `campaign` is the JSON value that was given to `create`. Throws UsageError,
+   * also while another process has the campaign open.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: callers both cast the value and read its fields directly
+  static resume(folder: string, notice: Notice): { store: Store; campaign: any; lines: RunLine[] };
+  /**
+   * Opens a campaign of the command line, of any size: `lines` streams the results from the file on each iteration, up
+   * to where the file ended. Nothing is changed before `demand` has accepted the configuration and every result.
    */
   static resume(
     folder: string,
-    notice: (message: string) => void,
-    demand: (campaign: StoredCampaign) => (placed: PlacedLine) => void = () => () => {},
-  ): { store: Store; campaign: StoredCampaign; lines: Iterable<RunLine> } {
-    campaignIn(folder);
+    notice: Notice,
+    demand?: Demand,
+  ): { store: Store; campaign: CampaignConfig; lines: Iterable<RunLine> };
+  static resume(
+    folder: string,
+    notice: Notice,
+    demand?: Demand,
+  ): { store: Store; campaign: unknown; lines: Iterable<RunLine> } {
+    const stored = new StoredCampaign(folder);
+    const campaign = demand === undefined ? stored.rawConfig() : stored.config();
     return usable(folder, () =>
       locked(folder, (unlock) => {
-        const campaign = campaignIn(folder);
-        const results = path.join(folder, "results.jsonl");
-        const hear = demand(campaign);
+        const lines: RunLine[] = [];
+        const take = demand?.(campaign as CampaignConfig) ?? (({ line }: PlacedLine) => lines.push(line));
         let bytes = 0;
-        for (const placed of eachLine(results, notice)) {
-          hear(placed);
+        let count = 0;
+        for (const placed of stored.results(notice)) {
+          take(placed);
           bytes = placed.end;
+          count++;
         }
-        if (fs.existsSync(results)) fs.truncateSync(results, bytes);
-        const store = new Store(folder, fs.openSync(results, "a"), unlock);
-        return { store, campaign, lines: linesUpTo(results, bytes) };
+        cutAfter(stored.path("results"), bytes);
+        const store = new Store(folder, fs.openSync(stored.path("results"), "a"), unlock);
+        return { store, campaign, lines: demand === undefined ? lines : firstLines(stored, count) };
       }),
     );
   }
 
   /** Appends one result. Throws StoreError: the campaign then stops and keeps what is there. */
   append(line: RunLine): void {
+    const text = formatLine({ ...line, format: FORMAT_VERSIONS.results });
     // Unlike writeSync it writes all or throws.
-    written(path.join(this.folder, "results.jsonl"), () => fs.writeFileSync(this.#file, formatLine(line)));
+    written(path.join(this.folder, CAMPAIGN_FILES.results), () => fs.writeFileSync(this.#file, text));
   }
 
   /** Writes the files of one failure and returns the path of its folder. Throws StoreError. */
-  writeFailure(run: RunName, files: { readonly [name: string]: string }): string {
+  writeFailure(scenario: string, seed: string, files: Files): string;
+  writeFailure(run: RunName, files: Files): string;
+  writeFailure(...args: [string, string, Files] | [RunName, Files]): string {
+    const [run, files] = args.length === 3 ? [{ scenario: args[0], seed: args[1] }, args[2]] : args;
     const folder = this.failureFolder(run);
     written(folder, () => makeFolder(folder));
     for (const [name, text] of Object.entries(files))
@@ -102,8 +122,11 @@ export class Store {
     return folder;
   }
 
-  failureFolder(run: RunName): string {
-    return failureFolderIn(this.folder, run);
+  /** The folder for the files of one failure. */
+  failureFolder(scenario: string, seed: string): string;
+  failureFolder(run: RunName): string;
+  failureFolder(run: string | RunName, seed?: string): string {
+    return failureFolderIn(this.folder, typeof run === "string" ? { scenario: run, seed: seed! } : run);
   }
 
   /** Throws StoreError. */
@@ -121,87 +144,22 @@ export class Store {
   }
 }
 
-/** Where the campaign in `folder` keeps the files of a failure. */
-export function failureFolderIn(folder: string, { scenario, seed, corpusId }: RunName): string {
-  const corpus = corpusId === undefined ? "" : `@corpus-${corpusId.slice(0, 8)}`;
-  return path.join(folder, "failures", `${scenario}-${seedName(seed)}${corpus}`);
-}
-
-function linesUpTo(results: string, bytes: number): Iterable<RunLine> {
+function firstLines(stored: StoredCampaign, count: number): Iterable<RunLine> {
   return {
     *[Symbol.iterator]() {
-      if (bytes === 0) return;
-      for (const { line, end } of eachLine(results, () => {})) {
+      if (count === 0) return;
+      let left = count;
+      for (const { line } of stored.results()) {
         yield line;
-        if (end >= bytes) return;
+        if (--left === 0) return;
       }
     },
   };
 }
 
-/**
- * A seed as a part of a file name: percent-encoded; a long one, or one that is not a well-formed text, is cut and ends
- * in a hash.
- */
-function seedName(seed: string): string {
-  // Half of a surrogate pair, as JSON can hold it, has no percent-encoding.
-  const wellFormed = Buffer.from(seed, "utf8").toString("utf8");
-  const name = encodeURIComponent(wellFormed);
-  if (name.length <= SEED_NAME_MAX && wellFormed === seed) return name;
-  const hash = createHash("sha256").update(JSON.stringify(seed)).digest("hex").slice(0, 16);
-  return `${name.slice(0, SEED_NAME_MAX - 20).replace(/%[0-9A-F]?$/, "")}~${hash}`;
-}
-
-/** What campaign.json holds, as far as another command needs it. */
-export type StoredCampaign = {
-  readonly base: string | null;
-  readonly flags: StoredFlags;
-  readonly sources: { readonly [name: string]: string };
-};
-
-/** Those by which --last-failed and merge choose runs have types; the others are only compared. */
-export type StoredFlags = {
-  readonly scenarios?: readonly string[] | undefined;
-  readonly set?: readonly string[] | undefined;
-  readonly grep?: string | undefined;
-  readonly nemesis?: string | undefined;
-  readonly all?: boolean | undefined;
-  readonly seed?: readonly string[] | undefined;
-  readonly seeds?: string | undefined;
-  readonly shard?: string | undefined;
-  readonly strategy?: string | undefined;
-  readonly until?: string | undefined;
-  readonly [flag: string]: unknown;
-};
-
-/** Flags that are only compared may be anything; those that --last-failed and merge go by may not. */
-const campaignSchema = z.looseObject({
-  format: z.literal(1),
-  base: z.string().min(1).nullable(),
-  flags: z.looseObject({
-    scenarios: z.array(z.string()).optional(),
-    set: z.array(z.string()).optional(),
-    grep: z.string().optional(),
-    nemesis: z.string().optional(),
-    all: z.boolean().optional(),
-    seed: z.array(z.string()).optional(),
-    seeds: z.string().optional(),
-    shard: z.string().optional(),
-    strategy: z.string().optional(),
-    until: z.string().optional(),
-  }),
-  sources: z.record(z.string(), z.string()),
-});
-
 /** What the campaign in a folder was asked. Throws UsageError where there is none, or its file is none of ours. */
-export function campaignIn(folder: string): StoredCampaign {
-  const file = path.join(folder, "campaign.json");
-  if (!fs.existsSync(file)) throw new UsageError(`${folder} holds no campaign (there is no campaign.json).`);
-  const next = "Expected what a campaign writes (docs/store.md).";
-  const value = parseJson(readTextFile(file), file, next);
-  demandDocument(campaignSchema, value, file, next);
-  const { base, flags, sources } = value as StoredCampaign;
-  return { base, flags, sources };
+export function campaignIn(folder: string): CampaignConfig {
+  return new StoredCampaign(folder).config();
 }
 
 function locked<T>(folder: string, use: (unlock: () => void) => T): T {

@@ -119,9 +119,10 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredCampa
 export function demandResumable(args: CampaignArguments, campaign: StoredCampaign): void {
   if (args.lastFailed)
     throw new UsageError("--resume: a campaign of --last-failed cannot be gone on with. Start it again.");
-  if (args.base !== undefined && args.base !== campaign.base) {
-    const was = campaign.base === null ? "no base" : `base ${quoted(campaign.base)}`;
-    throw new UsageError(`--base ${quoted(args.base)}: the campaign in ${args.resume} has ${was}.`);
+  if (args.base !== undefined && campaign.base !== null && args.base !== campaign.base) {
+    throw new UsageError(
+      `--base ${quoted(args.base)}: the campaign in ${args.resume} has base ${quoted(campaign.base)}.`,
+    );
   }
   if (args.out !== undefined && path.resolve(args.out) !== path.resolve(args.resume!))
     throw new UsageError("--out: results go on in the folder of --resume. Leave --out away.");
@@ -132,10 +133,6 @@ export function demandFitting(args: CampaignArguments): void {
   const seeds = seedsOf(args.seed, args.seeds, 1);
   if (args.lastFailed && (args.seed.length > 0 || args.seeds !== undefined || args.base !== undefined))
     throw new UsageError("--last-failed says which seeds are run: it cannot be given with --seed, --seeds or --base.");
-  if (args.base !== undefined && seeds.kind === "exact")
-    throw new UsageError(
-      "--base: the seeds are given exactly, and no base goes into them. Leave it away, or give --seeds N.",
-    );
   if (isGuided(args.strategy)) demandOnePiece(args);
   if (args.shard !== undefined) {
     if (args.lastFailed) throw new UsageError("--shard cannot be given with --last-failed.");

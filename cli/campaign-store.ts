@@ -17,6 +17,7 @@ export function openStore(
   prepared: ChosenRuns,
   notice: (message: string) => void,
 ): OpenStore {
+  if (args.base !== undefined && prepared.base === null) notice("--base has no effect: the seeds are given exactly.");
   const config = configOf(flagsOf(args, choice), prepared);
   if (args.resume === undefined) return { store: Store.create(folderOf(args), config), lines: [] };
   const { resume } = args;

@@ -3,6 +3,7 @@ export type { FaultFamily, HarmClass } from "./kinds/record.ts";
 export { EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, isFaultKind } from "./kinds/registry.ts";
 export { type DeclaredPoints, type PlanContext, PlanError, parsePlan, undeclaredTriggers } from "./parse-plan.ts";
 export type * from "./plan.ts";
+export type { CommonFields as Shared, StrikePoint as Struck } from "./plan.ts";
 export type { MissCode } from "./strike.ts";
 export { planSchema } from "./plan-schema.ts";
 export { BUILT_IN_TARGETS, type TargetResolvers } from "./targets.ts";

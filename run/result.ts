@@ -6,7 +6,8 @@ import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
 import type { FileSize } from "../sim/disk/file-sizes.ts";
 import type { MachineState } from "../sim/machine.ts";
-import type { TraceRecord } from "../sim/trace.ts";
+import type { Omittable } from "../sim/omittable.ts";
+import type { PublicTraceRecord, TraceRecord } from "../sim/trace.ts";
 import type { FaultFates } from "../sim/fates.ts";
 import type { Choice, Print, Reseed } from "../sim/world.ts";
 import type { StateVisit } from "./states.ts";
@@ -112,6 +113,15 @@ export type RunOutcome = {
   readonly fates?: readonly FaultFates[];
   /** The nodes as the run left them; only when `untilUs` was given. */
   readonly nodes?: readonly NodeState[];
+};
+
+/** Exported as `RunResult`: the result of a run, or one that a program builds. */
+export type PublicRunResult = Omittable<RunResult, "planned" | "unstruck" | "thrown">;
+
+/** Exported as `RunOutcome`. */
+export type PublicRunOutcome = Omit<RunOutcome, "result" | "trace"> & {
+  readonly result: PublicRunResult;
+  readonly trace: readonly PublicTraceRecord[];
 };
 
 export type NodeState = {

@@ -14,7 +14,7 @@ export { Network, type NetworkOptions } from "./net/network.ts";
 export type { LinkProperties } from "./net/properties.ts";
 export { Properties, type Uncaught, type Violation } from "./properties.ts";
 export { Random } from "./random.ts";
-export { formatTraceRecord, type TraceRecord } from "./trace.ts";
+export { formatTraceRecord, type PublicTraceRecord as TraceRecord } from "./trace.ts";
 export {
   type Choice,
   type Reseed,

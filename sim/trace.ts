@@ -3,6 +3,7 @@
  * has the format.
  */
 import type { PlainData } from "./host.ts";
+import type { Omittable } from "./omittable.ts";
 
 export type TraceRecord = {
   /** The number of the event during which this happened, from 1; 0 is the set-up. */
@@ -19,6 +20,9 @@ export type TraceRecord = {
   readonly cause: number;
 };
 
+/** Exported as `TraceRecord`: a record of a run, or one that a program builds. */
+export type PublicTraceRecord = Omittable<TraceRecord, "cause">;
+
 const BYTES_SHOWN_MAX = 64;
 
 const CONTENT_MAX = 400;
@@ -34,7 +38,7 @@ export function contentText(message: unknown): string {
 }
 
 /** One line of JSON with keys in a fixed order; bytes as lower-case hexadecimal, cut at 64 bytes. */
-export function formatTraceRecord(record: TraceRecord): string {
+export function formatTraceRecord(record: PublicTraceRecord): string {
   const line: Record<string, unknown> = { event: record.event, timeUs: record.timeUs };
   if (record.host !== null) line["host"] = record.host;
   line["action"] = record.action;

@@ -8,6 +8,12 @@ import { readOneValue } from "./nested-values.ts";
 
 const FIELDS = new Set(["index", "timeUs", "process", "type", "f", "key", "value", "result", "error"]);
 
+/**
+ * The newest version that can be read. A line may state its version in the field `format`. Version 1 is written without
+ * that field, because the readers of earlier releases refuse fields that they do not know.
+ */
+const VERSION = 1;
+
 /** Checkers keep processes in 32 bits. */
 const PROCESS_MAX = 1_000_000_000;
 
@@ -45,7 +51,12 @@ export function parseObject(text: string, line: number): Record<string, PlainJso
 }
 
 function parseEvent(text: string, line: number): HistoryEvent {
-  const fields = parseObject(text, line);
+  const { format = VERSION, ...fields } = parseObject(text, line);
+  if (format !== VERSION) {
+    const isNewer = typeof format === "number" && format > VERSION;
+    const found = isNewer ? `version ${format}, which needs a newer Seedbed` : show(format);
+    throw new HistoryError(line, `version ${VERSION} as format`, found);
+  }
   for (const name of Object.keys(fields)) {
     if (!FIELDS.has(name)) throw new HistoryError(line, `only the fields ${[...FIELDS].join(", ")}`, show(name));
   }

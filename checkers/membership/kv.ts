@@ -60,7 +60,11 @@ export class KvMonitor implements Monitor<MembershipRecords> {
   readonly #hashes: Map<string, { readonly hash: number; readonly host: string }> = new Map();
 
   /** The disk of this host was wiped or harmed in this boot, or after it: what it held is not a promise any more. */
-  forgive(host: string, incarnation: number, timeUs: number): void {
+  forgive(timeUs: number, host: string, incarnation: number): void;
+  forgive(host: string, incarnation: number, timeUs: number): void;
+  forgive(...args: [number, string, number] | [string, number, number]): void {
+    const hostFirst = typeof args[0] === "string" ? args : [args[1], args[2], args[0]];
+    const [host, incarnation, timeUs] = hostFirst as [string, number, number];
     this.#promised.delete(host);
     this.#harmed.set(host, incarnation);
     this.#forgivenUs.set(host, timeUs);

@@ -29,10 +29,15 @@ export type Orders = "auto" | "none" | "process" | "realtime" | "both";
 export type AnalysisOptions = {
   /** Anomalies that make the history invalid. */
   readonly forbidden: ReadonlySet<string>;
-  /** Models that must hold, by their names in the lattice; none when only anomalies were asked for. */
-  readonly models: readonly string[];
   readonly orders: Exclude<Orders, "auto">;
-};
+} & (
+  | {
+      /** Models that must hold, by their names in the lattice; none when only anomalies were asked for. */
+      readonly models: readonly string[];
+    }
+  // Callers may leave `models` out, and still read it without a check for undefined (see Omittable in sim/).
+  | { readonly [key: `models${string}`]: readonly string[] }
+);
 
 export const ANALYSIS_OPTIONS: Readonly<Record<string, string>> = {
   "consistency-models": "models that must hold, with commas between (strict-serializable)",

@@ -128,7 +128,7 @@ export function judgeRwRegister(
   const problem = buildSerialProblem(index, options.initialValues, pairs);
   const hasPromises =
     options.wfrKeys || options.sequentialKeys || options.linearizableKeys || options.transactionOrder.size > 0;
-  const { open, findings } = decideRegisters(options.models, {
+  const { open, findings } = decideRegisters(options.models ?? [], {
     index,
     problem,
     itemProblem:

@@ -1,11 +1,12 @@
 /** `seedbed report`: one run as a page for the browser. */
-import * as fs from "node:fs";
 import * as path from "node:path";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { nearestHolding } from "../../report/comparison.ts";
 import { explanationPart } from "../../report/html/explanation-data.ts";
 import type { PageExplanation } from "../../report/html/page-data.ts";
 import { runPage } from "../../report/html/run-data.ts";
-import { readReport, writePages } from "../../report/html/stored-pages.ts";
+import { writePages } from "../../report/html/stored-pages.ts";
 import { formatPage } from "../../report/html/write-page.ts";
 import type { Terminal } from "../../report/reporters.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
@@ -33,14 +34,14 @@ const EXPLAIN_MS_MAX = 30_000;
 
 /** Writes the page, or those of a stored campaign, and prints where it is. */
 export async function reportCommand(args: ReportArguments): Promise<number> {
-  if (fs.existsSync(path.join(args.target, "campaign.json"))) return campaignReport(args);
+  if (StoredCampaign.isIn(args.target)) return campaignReport(args);
   const around = eventNumber(args.around);
   const terminal = makeTerminal(args);
   const traced = await tracedRun("report", args);
   const { outcome, replay, run } = traced;
   const { scenario, seed, verdict } = outcome.result;
   const beside = isReproFile(args.target)
-    ? path.join(path.dirname(args.target), "report.html")
+    ? new StoredFailure(path.dirname(args.target)).path("page")
     : `${scenario}-${seed.replace(/[^\w.-]/g, "_").slice(0, 60)}.html`;
   const file = args.out ?? beside;
   const comparison = outcome.result.verdict === "failed" ? await nearestHolding(outcome, run) : null;
@@ -72,7 +73,7 @@ async function campaignReport(args: ReportArguments): Promise<number> {
     (value) => value !== undefined,
   );
   if (stray) throw new UsageError(`report of the campaign in ${target} takes --open and --json alone.`);
-  const report = readReport(target);
+  const report = new StoredCampaign(target).report();
   const terminal = makeTerminal(args);
   const file = await writePages(target, report, (repro) => terminal.command(`replay ${shellPath(repro)}`));
   terminal.out(args.json ? `${JSON.stringify({ verdict: report.verdict, file })}\n` : `${file}\n`);

@@ -5,12 +5,14 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { corpusName } from "../../campaign/corpus.ts";
+import { readTextFile } from "../../campaign/document.ts";
 import { isLocked } from "../../campaign/lock.ts";
 import { thingsOf } from "../../campaign/novelty.ts";
 import { hashJson, parseRepro, readRepro } from "../../campaign/repro.ts";
-import { eachLine, type RunLine } from "../../campaign/run-line.ts";
+import type { RunLine } from "../../campaign/run-line.ts";
 import { type FailureKind, FailureKinds } from "../../campaign/shrink/failures.ts";
-import { failureFolderIn } from "../../campaign/store.ts";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { Series } from "./series.ts";
 
@@ -86,12 +88,13 @@ export class Board {
   }
 
   #campaign(folder: string): Read {
-    const file = path.join(folder, "results.jsonl");
+    const stored = new StoredCampaign(folder);
+    const file = stored.path("results");
     const { size, mtimeMs } = fs.statSync(file, { throwIfNoEntry: false }) ?? { size: 0, mtimeMs: 0 };
     const key = `${size} ${mtimeMs}`;
     const before = this.#read.get(folder);
     if (before?.key === key) return before.campaign;
-    const campaign = readCampaign(folder, file);
+    const campaign = readCampaign(stored);
     this.#read.set(folder, { key, campaign });
     return campaign;
   }
@@ -99,27 +102,28 @@ export class Board {
 
 function stateIn(folder: string): CampaignRow["state"] {
   if (isLocked(folder)) return "running";
-  return fs.existsSync(path.join(folder, "report.json")) ? "ended" : "killed";
+  return new StoredCampaign(folder).has("report") ? "ended" : "killed";
 }
 
 function foldersIn(folder: string): string[] {
-  if (fs.existsSync(path.join(folder, "campaign.json"))) return [folder];
+  if (StoredCampaign.isIn(folder)) return [folder];
   const names = fs.existsSync(folder) ? fs.readdirSync(folder) : [];
   return names
-    .filter((name) => name !== "latest" && fs.existsSync(path.join(folder, name, "campaign.json")))
+    .filter((name) => name !== "latest" && StoredCampaign.isIn(path.join(folder, name)))
     .sort()
     .reverse()
     .slice(0, CAMPAIGNS_MAX)
     .map((name) => path.join(folder, name));
 }
 
-function readCampaign(folder: string, file: string): Read {
+function readCampaign(stored: StoredCampaign): Read {
+  const { folder } = stored;
   const scenarios = new Map<string, ScenarioRow>();
   const failures = new FailureKinds();
   const corpus = new Map<string, boolean>();
   const series = emptySeries();
   const seen = new Set<string>();
-  const damage = readEach(file, (line) => {
+  const damage = readEach(stored, (line) => {
     const row = scenarios.get(line.scenario) ?? {
       name: line.scenario,
       series: emptySeries(),
@@ -132,9 +136,10 @@ function readCampaign(folder: string, file: string): Read {
     if (line.verdict !== "held") row[line.verdict]++;
     if (line.corpusId !== undefined) corpus.set(line.corpusId, line.verdict === "held");
     // The store may have been moved: an artifact of CI, say.
-    failures.add(
-      line.repro === null ? line : { ...line, repro: path.join(failureFolderIn(folder, line), "repro.json") },
-    );
+    const repro = line.repro === null ? null : stored.failure(line).path("repro");
+    // The first release wrote no signatures: the property that failed stands for the kind.
+    const signature = line.signature ?? line.properties.find(({ verdict }) => verdict === "invalid")?.name;
+    failures.add({ ...line, repro, ...(signature === undefined ? {} : { signature }) });
     addTo([series, row.series], line, seen);
   });
   const rows = [...scenarios.values()];
@@ -142,10 +147,10 @@ function readCampaign(folder: string, file: string): Read {
 }
 
 /** Returns what is wrong with the file: one damaged store must not hide the others. */
-function readEach(file: string, take: (line: RunLine) => void): string | null {
+function readEach(stored: StoredCampaign, take: (line: RunLine) => void): string | null {
   try {
     // The last line may be half written at this moment.
-    for (const { line } of eachLine(file, () => {})) take(line);
+    for (const { line } of stored.results()) take(line);
     return null;
   } catch (error) {
     if (error instanceof UsageError) return error.message;
@@ -170,7 +175,7 @@ function addTo(series: readonly RunSeries[], line: RunLine, seen: Set<string>): 
 /** The smallest first. They may have been removed. */
 function reprosOf({ first }: FailureKind): string[] {
   if (first.repro === null) return [];
-  const shrunk = path.join(path.dirname(first.repro), "shrunk.json");
+  const shrunk = new StoredFailure(path.dirname(first.repro)).path("shrunk");
   return [shrunk, first.repro].filter((file) => fs.existsSync(file));
 }
 
@@ -178,7 +183,7 @@ function reprosOf({ first }: FailureKind): string[] {
 function keptOf(scenario: string): string[] {
   const file = path.join("corpus", corpusName(scenario));
   if (!fs.existsSync(file)) return [];
-  const lines = fs.readFileSync(file, "utf8").split("\n");
+  const lines = readTextFile(file).split("\n");
   return lines.flatMap((line, i) =>
     line.trim() === "" ? [] : [hashJson(parseRepro(line, `${file}: line ${i + 1}`).input)],
   );

@@ -1,6 +1,5 @@
 /** The data of a campaign's page, from its report. */
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { StoredReport, StoredScenario } from "../../campaign/stored-campaign.ts";
 import { failureKinds } from "../kinds.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "./page-data.ts";
 
@@ -14,7 +13,7 @@ export type StoredFailures = {
   readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
 };
 
-export function campaignPage(report: CampaignReport, stored: StoredFailures): CampaignPage {
+export function campaignPage(report: StoredReport, stored: StoredFailures): CampaignPage {
   const { verdict, base, totals, scenarios, sometimesMissed } = report;
   return {
     page: "campaign",
@@ -29,7 +28,7 @@ export function campaignPage(report: CampaignReport, stored: StoredFailures): Ca
   };
 }
 
-function rowOf(scenario: ScenarioReport): CampaignPageScenario {
+function rowOf(scenario: StoredScenario): CampaignPageScenario {
   const { name, runs, corpusRuns, held, failed, unknown, operations, events, faults, marks } = scenario;
   const { ok, fail, info } = operations;
   const { wallMsMedian, completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } =
@@ -50,7 +49,7 @@ function rowOf(scenario: ScenarioReport): CampaignPageScenario {
 }
 
 /** One finding for each kind of failure: runs with one signature. */
-function failuresOf({ name, failures }: ScenarioReport, stored: StoredFailures): CampaignPageFinding[] {
+function failuresOf({ name, failures }: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
   return failureKinds({ failures }).map((of) => {
     const { property, reason } = of[0];
     return {
@@ -65,7 +64,7 @@ function failuresOf({ name, failures }: ScenarioReport, stored: StoredFailures):
   });
 }
 
-function unknownsOf({ name, unknowns }: ScenarioReport, { pageOf }: StoredFailures): CampaignPageFinding[] {
+function unknownsOf({ name, unknowns }: StoredScenario, { pageOf }: StoredFailures): CampaignPageFinding[] {
   return unknowns.map(({ property, reason, runs, seed, repro }) => ({
     scenario: name,
     property,

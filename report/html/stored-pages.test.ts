@@ -5,12 +5,13 @@ import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { makeRepro, Provenance } from "../../campaign/repro.ts";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { execute } from "../../run/execute.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
 import type { CampaignPage, RunPage } from "./page-data.ts";
-import { readReport, writePages } from "./stored-pages.ts";
+import { writePages } from "./stored-pages.ts";
 
 const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-pages-")));
 const dataOf = (file: string): unknown => {
@@ -95,8 +96,8 @@ test("the page of a campaign has each kind of failure once, with the pages of it
 });
 
 test("a folder whose campaign has not ended, or whose report is another's, is refused", () => {
-  expect(() => readReport(folder)).toThrow(UsageError);
-  expect(() => readReport(folder)).toThrow("has no report.json");
+  expect(() => new StoredCampaign(folder).report()).toThrow(UsageError);
+  expect(() => new StoredCampaign(folder).report()).toThrow("has no report.json");
   fs.writeFileSync(path.join(folder, "report.json"), '{"tool":"other"}');
-  expect(() => readReport(folder)).toThrow("is not the report of a campaign");
+  expect(() => new StoredCampaign(folder).report()).toThrow(/report.json: tool: expected "seedbed"/);
 });

@@ -5,114 +5,88 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { parseJson, readTextFile } from "../../campaign/document.ts";
-import { readRepro } from "../../campaign/repro.ts";
 import { writeWhole } from "../../campaign/store.ts";
-import type { HistoryEvent } from "../../checkers/history.ts";
-import type { RunOutcome } from "../../run/result.ts";
+import { StoredCampaign, type StoredReport } from "../../campaign/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { UsageError } from "../../runtime/errors.ts";
-import type { TraceRecord } from "../../sim/trace.ts";
 import { campaignPage } from "./campaign-data.ts";
 import type { CampaignPageFinding } from "./page-data.ts";
 import { type PageSource, runPage } from "./run-data.ts";
 import { formatPage } from "./write-page.ts";
 
-const NAME = "report.html";
+/** Returns the command that runs a repro again. */
+type ReplayOf = (repro: string) => string;
 
-/** The report of a stored campaign. Throws UsageError when there is none, or it is none. */
-export function readReport(folder: string): CampaignReport {
-  const file = path.join(folder, "report.json");
-  if (!fs.existsSync(file))
-    throw new UsageError(
-      `${folder} has no report.json: the campaign has not ended. campaign --resume ${folder} goes on with it.`,
-    );
-  const value = parseJson(readTextFile(file), file, "Is the file cut off?") as CampaignReport;
-  if (value?.tool !== "seedbed" || !Array.isArray(value.scenarios))
-    throw new UsageError(`${file} is not the report of a campaign (docs/cli.md).`);
-  return value;
-}
+/**
+ * Ends the page of a run that was made from the stored files. Only such a page is ever replaced here: the one that
+ * `report <repro>` writes to the same place also has the explanation and the comparison.
+ */
+const FROM_STORE = "<!-- made from the stored trace -->\n";
 
-/** `replayOf`: the command that runs a repro again. Returns the path of the campaign's page. */
-export async function writePages(
-  folder: string,
-  report: CampaignReport,
-  replayOf: (repro: string) => string,
-): Promise<string> {
-  const repros = report.scenarios.flatMap(({ failures, unknowns }) =>
-    [...failures, ...unknowns].map(({ repro }) => repro),
-  );
-  const pages = new Map<string, string>();
-  for (const repro of repros) {
+/** Writes the pages and returns the path of the campaign's page. Throws UsageError. */
+export async function writePages(folder: string, report: StoredReport, replayOf: ReplayOf): Promise<string> {
+  const stored = new StoredCampaign(folder);
+  const runs = report.scenarios.flatMap(({ failures, unknowns }) => [...failures, ...unknowns]);
+  const links = new Map<string | null, string>();
+  for (const { repro } of runs) {
     if (repro === null) continue;
-    // The folder may have been moved since the report was written.
-    const name = path.basename(path.dirname(repro));
-    const source = readSource(path.join(folder, "failures", name));
-    if (source === null) continue;
-    writeWhole(
-      path.join(folder, "failures", name, NAME),
-      await formatPage(runPage(source, { replay: replayOf(repro) })),
-    );
-    pages.set(repro, `failures/${encodeURIComponent(name)}/${NAME}`);
+    const failure = stored.failureOf(repro);
+    if (failure.has("trace") && !hasOwnPage(failure)) {
+      const page = await formatPage(runPage(sourceOf(failure), { replay: replayOf(repro) }));
+      writePage(failure.path("page"), page + FROM_STORE);
+    }
+    if (failure.has("page")) links.set(repro, linkTo(failure.path("page"), folder));
   }
-  const file = path.join(folder, NAME);
-  writeWhole(
-    file,
-    await formatPage({
-      page: campaignPage(report, {
-        pageOf: (repro) => (repro === null ? null : (pages.get(repro) ?? null)),
-        smallestOf: (repro) => (repro === null ? null : smallestIn(folder, repro, replayOf)),
-      }),
-    }),
-  );
-  return file;
+  const page = campaignPage(report, {
+    pageOf: (repro) => links.get(repro) ?? null,
+    smallestOf: (repro) => (repro === null ? null : smallestOf(stored.failureOf(repro), repro, replayOf)),
+  });
+  writePage(stored.path("page"), await formatPage({ page }));
+  return stored.path("page");
 }
 
-/** What the failure was shrunk to; null where it was not. */
-function smallestIn(
-  folder: string,
-  repro: string,
-  replayOf: (repro: string) => string,
-): CampaignPageFinding["smallest"] {
-  const shrunk = (parent: string): string => path.join(parent, "shrunk.json");
-  const file = shrunk(path.join(folder, "failures", path.basename(path.dirname(repro))));
-  const record = fs.existsSync(file) ? readRepro(file).shrunk : undefined;
-  if (record === undefined) return null;
-  const { messages = 0, operations } = record.after;
-  const faults = record.after.faults + messages;
-  return { faults, operations, replay: replayOf(shrunk(path.dirname(repro))) };
+function hasOwnPage(failure: StoredFailure): boolean {
+  const file = failure.path("page");
+  const isFile = fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+  return isFile && !fs.readFileSync(file).includes(FROM_STORE.trim());
 }
 
-/** Null where the run's trace was not kept. */
-function readSource(folder: string): PageSource | null {
-  const file = path.join(folder, "trace.jsonl");
-  if (!fs.existsSync(file)) return null;
-  const trace = readLines<TraceRecord>(file).map((record) => ({ ...record, host: record.host ?? null }));
-  const history = readLines<HistoryEvent>(path.join(folder, "history.jsonl"));
-  const verdict = JSON.parse(fs.readFileSync(path.join(folder, "verdict.json"), "utf8")) as Pick<
-    RunOutcome,
-    "verdicts"
-  > &
-    Pick<RunOutcome["result"], "properties">;
-  const { scenario, digest, input, verdict: judged } = readRepro(path.join(folder, "repro.json"));
+function writePage(file: string, text: string): void {
+  try {
+    writeWhole(file, text);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === undefined ? error : new UsageError(`${file} cannot be written: ${code}.`);
+  }
+}
+
+function linkTo(file: string, folder: string): string {
+  return path.relative(folder, file).split(path.sep).map(encodeURIComponent).join("/");
+}
+
+/** What the failure was shrunk to; null if it was not. */
+function smallestOf(failure: StoredFailure, repro: string, replayOf: ReplayOf): CampaignPageFinding["smallest"] {
+  const after = failure.shrunk()?.shrunk?.after;
+  if (after === undefined) return null;
+  const { faults, messages = 0, operations } = after;
+  const replay = replayOf(new StoredFailure(path.dirname(repro)).path("shrunk"));
+  return { faults: faults + messages, operations, replay };
+}
+
+function sourceOf(failure: StoredFailure): PageSource {
+  const trace = failure.trace();
+  const { properties, verdicts } = failure.verdict();
+  const { scenario, digest, input, verdict } = failure.repro();
   const last = trace.at(-1);
   const result = {
     scenario,
     seed: input.seed,
-    verdict: judged,
+    verdict,
     digest,
     events: last?.event ?? 0,
     virtualUs: last?.timeUs ?? 0,
-    properties: verdict.properties,
-    input: { settings: input.settings ?? {}, ...(input.plan === undefined ? {} : { plan: input.plan }) },
+    properties,
+    input,
   };
-  return { result, history, trace, verdicts: verdict.verdicts };
-}
-
-function readLines<T>(file: string): T[] {
-  return fs
-    .readFileSync(file, "utf8")
-    .split("\n")
-    .filter((line) => line !== "")
-    .map((line) => JSON.parse(line) as T);
+  return { result, history: failure.history(), trace, verdicts };
 }

@@ -38,4 +38,5 @@ export {
 } from "./replication/observation.ts";
 export { OpReplica, type OpReplicaOptions } from "./replication/op-replica.ts";
 export { Replica, type ReplicaOptions } from "./replication/replica.ts";
+export type { ReplicaHost } from "./replication/replica-host.ts";
 export type { TrimmingOptions } from "./replication/trimmer.ts";

@@ -73,6 +73,9 @@ export function writeAt(host: DiskHost, file: File, offset: number, bytes: Uint8
 
 /** The same, and a sync of the file, which holds nothing else that is unsynced. */
 export function writeDurably(host: DiskHost, file: File, offset: number, bytes: Uint8Array): Promise<void> {
+  // A program's own host may lack it (ReplicaHost in systems/crdt).
+  if (file.writeAndSync === undefined)
+    return waitForRoom(host, () => file.write(offset, bytes).then(() => file.sync()));
   return waitForRoom(host, () => file.writeAndSync(offset, bytes));
 }
 

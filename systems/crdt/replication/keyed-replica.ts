@@ -32,6 +32,7 @@ import { childrenOf, EMPTY, FANOUT, type KeyDigest, LEVELS } from "./merkle-tree
 import { type JoinRecord, newObject, ObjectStore } from "./object-store.ts";
 import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type UpdateId } from "./observation.ts";
 import { Peers, repeatRounds } from "./peers.ts";
+import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
 import { encodeRecord } from "./record.ts";
 
@@ -86,7 +87,8 @@ export class KeyedReplica<S, O> {
   }
 
   /** Loads the disk and joins the rounds. Throws RangeError for a budget below 1,000 bytes. */
-  static async start<S, O>(host: Host, options: KeyedReplicaOptions<S, O>): Promise<KeyedReplica<S, O>> {
+  static async start<S, O>(given: ReplicaHost, options: KeyedReplicaOptions<S, O>): Promise<KeyedReplica<S, O>> {
+    const host = given as Host;
     if (options.roundBytesMax < ROUND_BYTES_MIN)
       throw new RangeError(`roundBytesMax is ${options.roundBytesMax}, expected at least ${ROUND_BYTES_MIN}`);
     const replica = new KeyedReplica(host, options, await ObjectStore.open(host, options));

@@ -3,8 +3,10 @@
  * travel.
  */
 import type { Host } from "../../../sim/host.ts";
+import type { ModeKind } from "./mode.ts";
 import { Operations } from "./operations.ts";
 import { type CommonOptions, Replica } from "./replica.ts";
+import type { ReplicaHost } from "./replica-host.ts";
 
 export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
   /** How many operations are kept for peers that do not answer. */
@@ -13,15 +15,17 @@ export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
   readonly holdBackCountMax: number;
 };
 
-export type OpReplica<S, O> = Replica<S, O>;
-
-export const OpReplica = {
+export class OpReplica<S, O> extends Replica<S, O> {
+  /** Cannot be called. TypeScript demands one signature that is compatible with `Replica.start`. */
+  static override start(host: never, options: never): never;
   /** Loads the disk and joins the rounds. */
-  start<S, O>(host: Host, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>> {
+  static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>>;
+  static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>> {
     const { peers, operationCountMax: countMax, holdBackCountMax } = options;
-    return Replica.startIn(host, options, {
+    const kind: ModeKind<S, O> = {
       name: "operations",
       create: (parts) => new Operations(parts, { peers, countMax, holdBackCountMax }),
-    });
-  },
-} as const;
+    };
+    return Replica.load(host as Host, options, (loaded) => new OpReplica(host as Host, options, kind, loaded));
+  }
+}

@@ -25,6 +25,7 @@ import type { Mode, ModeKind } from "./mode.ts";
 import { actorOf, observeUpdate, type UpdateId } from "./observation.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
+import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
 
 /** What both modes need. */
@@ -61,7 +62,7 @@ export class Replica<S, O> {
   readonly #mode: Mode<O>;
   #waiters: Waiter[] = [];
 
-  private constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
+  protected constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
     this.actor = actorOf(host);
     this.#host = host;
     this.#options = options;
@@ -88,7 +89,7 @@ export class Replica<S, O> {
   }
 
   /** Loads the disk and joins the rounds, in deltas mode. */
-  static start<S, O>(host: Host, options: ReplicaOptions<S, O>): Promise<Replica<S, O>> {
+  static start<S, O>(host: ReplicaHost, options: ReplicaOptions<S, O>): Promise<Replica<S, O>> {
     const { peers, deltaCountMax } = options;
     return Replica.startIn(host, options, {
       name: "deltas",
@@ -97,8 +98,16 @@ export class Replica<S, O> {
   }
 
   /** Loads the disk and joins the rounds, in any mode. */
-  static async startIn<S, O>(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>): Promise<Replica<S, O>> {
-    const replica = new Replica(host, options, kind, await loadContents(host, options));
+  static startIn<S, O>(host: ReplicaHost, options: CommonOptions<S, O>, kind: ModeKind<S, O>): Promise<Replica<S, O>> {
+    return Replica.load(host as Host, options, (loaded) => new Replica(host as Host, options, kind, loaded));
+  }
+
+  protected static async load<S, O>(
+    host: Host,
+    options: CommonOptions<S, O>,
+    create: (loaded: LoadedContents<S>) => Replica<S, O>,
+  ): Promise<Replica<S, O>> {
+    const replica = create(await loadContents(host, options));
     repeatRounds(host, options.roundUs, () => replica.#round());
     return replica;
   }

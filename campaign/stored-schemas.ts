@@ -1,0 +1,88 @@
+/**
+ * What the readers of a store rely on in its files. Other fields are let through, and fields that the first release did
+ * not write are optional.
+ */
+import { z } from "zod";
+
+const count = z.number().nonnegative();
+const verdict = z.enum(["held", "failed", "unknown"]);
+const propertyVerdict = z.enum(["valid", "invalid", "unknown"]);
+
+/** Flags that are only compared may be anything; those that --last-failed and merge use have types. */
+export const configSchema: z.ZodType = z.looseObject({
+  base: z.string().min(1).nullable(),
+  flags: z.looseObject({
+    scenarios: z.array(z.string()).optional(),
+    set: z.array(z.string()).optional(),
+    grep: z.string().optional(),
+    nemesis: z.string().optional(),
+    all: z.boolean().optional(),
+    seed: z.array(z.string()).optional(),
+    seeds: z.string().optional(),
+    shard: z.string().optional(),
+    strategy: z.string().optional(),
+    until: z.string().optional(),
+  }),
+  sources: z.record(z.string(), z.string()),
+});
+
+const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };
+
+const scenario = z.looseObject({
+  name: z.string(),
+  runs: count,
+  corpusRuns: count,
+  held: count,
+  failed: count,
+  unknown: count,
+  events: count,
+  operations: z.looseObject({ ok: count, fail: count, info: count }),
+  faults: z.record(z.string(), z.looseObject({ injected: count, effective: count })),
+  marks: z.record(z.string(), z.number()),
+  floors: z.looseObject({
+    wallMsMedian: count,
+    completedMedian: count,
+    invokedInFaultWindowPerCent: count,
+    infoPerCent: count,
+    effectiveFaultsMedian: count,
+  }),
+  failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),
+  unknowns: z.array(z.looseObject({ ...run, reason: z.string(), runs: count })).optional(),
+});
+
+export const reportSchema: z.ZodType = z.looseObject({
+  tool: z.literal("seedbed"),
+  verdict,
+  base: z.string().nullable(),
+  workers: count,
+  determinism: z.looseObject({ checked: count, differed: count }),
+  sometimesMissed: z.array(z.string()),
+  stopped: z.enum(["time", "failures", "novelty", "interrupted", "shards"]).optional(),
+  scenarios: z.array(scenario),
+  totals: z.looseObject({ runs: count, wallMs: count, eventsPerSecond: count }),
+  residentMbPeak: count,
+});
+
+const evidence = z.looseObject({ proof: z.array(z.looseObject({ process: z.number(), call: z.number() })) });
+
+export const verdictSchema: z.ZodType = z.looseObject({
+  properties: z.array(z.looseObject({ name: z.string(), verdict: propertyVerdict, reason: z.string() })),
+  verdicts: z.array(
+    z.looseObject({
+      name: z.string(),
+      verdict: z.discriminatedUnion("kind", [
+        z.looseObject({ kind: z.literal("invalid"), evidence }),
+        z.looseObject({ kind: z.enum(["valid", "unknown"]) }),
+      ]),
+    }),
+  ),
+});
+
+export const traceRecordSchema: z.ZodType = z.looseObject({
+  event: z.int().nonnegative(),
+  timeUs: z.number(),
+  host: z.string().nullable().optional(),
+  action: z.string(),
+  data: z.looseObject({}).optional(),
+  cause: z.int().nonnegative().optional(),
+});
