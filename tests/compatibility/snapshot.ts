@@ -1,0 +1,50 @@
+/** The committed snapshot of the public API and the command line. */
+import * as fs from "node:fs";
+import { fileURLToPath } from "node:url";
+import { stripVTControlCharacters } from "node:util";
+import { main } from "../../cli/program.ts";
+import type { Api } from "./api-shape.ts";
+import { breakingChanges } from "./compare-api.ts";
+import { readApi } from "./read-api.ts";
+import { breakingCliChanges, type Cli, readCli } from "./read-cli.ts";
+
+export type Snapshot = Api & { readonly cli: Cli };
+
+export const REPOSITORY: string = fileURLToPath(new URL("../..", import.meta.url));
+
+const FILE = new URL("fixtures/api.json", import.meta.url);
+
+export function committedSnapshot(): Snapshot {
+  return JSON.parse(fs.readFileSync(FILE, "utf8")) as Snapshot;
+}
+
+export async function currentSnapshot(): Promise<Snapshot> {
+  return { ...readApi(REPOSITORY), cli: await readCli(helpOf) };
+}
+
+export function breakingSnapshotChanges(before: Snapshot, now: Snapshot): string[] {
+  return [...breakingChanges(before, now), ...breakingCliChanges(before.cli, now.cli)];
+}
+
+/** Writes one line for each export, type and command, so that a diff shows what was added. */
+export function writeSnapshot(snapshot: Snapshot): void {
+  const sections = Object.entries(snapshot).map(([section, entries]) => {
+    const lines = Object.entries(entries).map(([key, value]) => `${JSON.stringify(key)}:${JSON.stringify(value)}`);
+    return `"${section}":{\n${lines.join(",\n")}\n}`;
+  });
+  fs.writeFileSync(FILE, `{\n${sections.join(",\n")}\n}\n`);
+}
+
+async function helpOf(words: readonly string[]): Promise<string> {
+  const { log } = console;
+  let help = "";
+  console.log = (text: string): void => {
+    help += `${text}\n`;
+  };
+  try {
+    await main([...words, "--help"]);
+  } finally {
+    console.log = log;
+  }
+  return stripVTControlCharacters(help);
+}
