@@ -124,7 +124,7 @@ function addOthers(parser: Argv, finish: (code: number) => void): void {
           .option("model", text("model", "the model or checker, where the file does not say"))
           .option("option", list("option", "an option of the checker: name=value (repeatable)")),
       ),
-    async (args) => finish((await import("./commands/check.ts")).checkCommand(args)),
+    async (args) => finish(await (await import("./commands/check.ts")).supervisedCheckCommand(args)),
   );
   parser.command(
     "list",
