@@ -51,7 +51,7 @@ export class AdvisoryLocks {
     return this.#held.size > Number(this.#held.has(owner));
   }
 
-  /** Gives the backend the locks of `owner`, and tells the wrappers those of the others. */
+  /** Gives the backend the locks of `owner`, and passes those of the others to the wrappers. */
   async apply(owner: object): Promise<void> {
     if (this.isHeldByOthers(owner) && !this.#hasWrappers) await this.#installWrappers();
     if (this.#hasWrappers) {

@@ -34,20 +34,25 @@ async function serve(socket: Socket, shared: SharedState, idleMsMax: number): Pr
     if (socket.writable) socket.write(fatalFrame(error));
     socket.destroy();
   };
-  socket.setNoDelay().on("timeout", () => {
-    const why =
-      `terminating connection due to idle-in-transaction timeout after ${socket.timeout} ms: this server runs one ` +
-      "transaction at a time, so a transaction cannot wait for another connection (--idle-ms)";
-    terminate(new PostgresError("25P03", why));
-  });
   let session: Session | null = null;
+  const ownIdleMs = (): number => session?.settings.timeoutMs("idle_in_transaction_session_timeout") ?? Infinity;
+  socket.setNoDelay().on("timeout", () => {
+    // It is waiting for an advisory lock.
+    if (!session?.hasBackend) return;
+    if (socket.timeout === ownIdleMs())
+      return terminate(new PostgresError("25P03", "terminating connection due to idle-in-transaction timeout"));
+    console.log(
+      `A connection was closed after ${idleMsMax} ms of silence in a transaction (--idle-ms). This server runs one ` +
+        "transaction at a time, so a transaction cannot wait for a query on another connection.",
+    );
+    socket.destroy();
+  });
   for await (const message of messagesOf(socket)) {
     try {
-      session ??= new Session(shared, startupSettings(message), (notification) => socket.write(notification));
-      socket.setTimeout(0);
-      socket.write(await session.run(message));
-      const idleMs = Math.min(idleMsMax || Infinity, session.settings.timeoutMs("idle_in_transaction_session_timeout"));
-      if (session.hasBackend && idleMs !== Infinity) socket.setTimeout(idleMs);
+      session ??= new Session(shared, startupSettings(message), (bytes) => socket.write(bytes));
+      await session.run(message);
+      const idleMs = Math.min(idleMsMax || Infinity, ownIdleMs());
+      socket.setTimeout(session.hasBackend && idleMs !== Infinity ? idleMs : 0);
     } catch (error) {
       terminate(error);
       break;

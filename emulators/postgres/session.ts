@@ -24,15 +24,17 @@ export class Session {
   readonly #locks: AdvisoryLocks;
   readonly #statements: Statements;
   readonly #subscriptions: Subscriptions;
+  readonly #send: (bytes: Buffer) => void;
   /** Null between turns. */
   #release: (() => void) | null = null;
   /** The turn so far. Null if it cannot meet a held lock, or may have committed something and cannot be repeated. */
   #turn: Exchange[] | null = null;
 
-  /** `send` delivers notifications from other connections. */
+  /** `send` delivers replies, and notifications from other connections. */
   constructor(shared: SharedState, startup: SettingValues, send: (message: Buffer) => void) {
     this.#backend = shared.backend;
     this.#locks = shared.locks;
+    this.#send = send;
     this.settings = new Settings(shared.backend, shared.defaults, startup);
     this.#statements = new Statements(shared.backend);
     this.#subscriptions = new Subscriptions(shared.backend, shared.channels, send);
@@ -42,8 +44,8 @@ export class Session {
     return this.#release !== null;
   }
 
-  /** Returns the reply. Throws PostgresError when the connection has to end. */
-  async run(message: Buffer): Promise<Buffer> {
+  /** Sends the reply. Throws PostgresError when the connection has to end. */
+  async run(message: Buffer): Promise<void> {
     if (!this.hasBackend) await this.#startTurn();
     let reply = await this.#execute(message);
     let deadlineMs: number | null = null;
@@ -55,9 +57,8 @@ export class Session {
       reply = await this.#execute(message);
     }
     this.#turn?.push({ message, reply });
-    const own = this.#subscriptions.route(reply);
+    this.#send(Buffer.concat(this.#subscriptions.route(reply)));
     if (isIdle(reply)) await this.#endTurn(() => this.#locks.save(this));
-    return Buffer.concat(own);
   }
 
   /** Rolls back an open transaction, and releases all that the connection has. */
