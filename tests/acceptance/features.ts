@@ -45,6 +45,7 @@ export type FeatureName =
   | "entries"
   | "lua"
   | "postgres"
+  | "postgresFromWorkspaceRoot"
   | "builtInGuest"
   | "vitest"
   | "dashboard"
@@ -57,7 +58,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     ).toMatch(/held/);
   },
   entries: async (project) => {
-    const imports = Object.keys(FACES).map((name) => `Object.keys(await import("${name}")).length > 0`);
+    // Vitest 3 cannot be imported outside of a test run.
+    const names = Object.keys(FACES).filter((name) => name !== "seedbed/vitest");
+    const imports = names.map((name) => `Object.keys(await import("${name}")).length > 0`);
     project.write({ "entries.mjs": `console.log([${imports.join()}].every(Boolean));` });
     expect(await project.expect("node entries.mjs")).toBe("true\n");
   },
@@ -66,6 +69,10 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
+  },
+  postgresFromWorkspaceRoot: async (project) => {
+    const command = `seedbed run ${project.folder}/postgres.scenario.mjs --seed 1`;
+    expect(await project.at("../..").expect(command)).toContain("answer 42");
   },
   builtInGuest: async (project) => {
     expect(await project.expect("seedbed campaign guest-redis --seed 1 --workers 1")).toContain("held: 1 run");

@@ -79,7 +79,7 @@ const LAYOUTS: readonly Layout[] = [
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
       return root.at("packages/app");
     },
-    features: WITH_PACKAGES,
+    features: [...WITH_PACKAGES, "postgresFromWorkspaceRoot"],
   },
 ];
 

@@ -202,7 +202,7 @@ test("bugs are listed, and only the repository can build them", () => {
 test("a little world can be driven from the package alone, and is the same each time", () => {
   const block = blocksOf(readPage("docs/simulation.md")).find(({ info }) => info === "ts world.ts");
   fs.writeFileSync(path.join(project.folder, "world.ts"), block!.text);
-  fs.writeFileSync(path.join(project.folder, "package.json"), '{ "type": "module" }');
+  expect(run("npm", "pkg", "set", "type=module").exitCode).toBe(0);
   expect(compile("world.ts")).toBe("");
   const [first, second] = [1, 2].map(() => run(process.execPath, "--import", "tsx", "world.ts"));
   expect(first!.exitCode, first!.stderr).toBe(0);
