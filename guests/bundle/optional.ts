@@ -7,7 +7,8 @@ import { type InstalledPackage, requirePackages } from "../../runtime/packages.t
 import { toolRoot } from "../../runtime/version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
-const GUESTS = path.join(TOOL, "guests", path.sep);
+/** The layers between a scenario's call and this file. */
+const CARRIERS = ["guests", "runtime"].map((layer) => path.join(TOOL, layer, path.sep));
 const POSTGRES = path.join(TOOL, "emulators", "postgres");
 const PROGRAMS = path.join(TOOL, PROGRAMS_FOLDER);
 
@@ -18,7 +19,7 @@ export function firstBasesOf(entry: string): readonly string[] {
   if (folder === PROGRAMS && import.meta.url.endsWith(".ts")) return [PROGRAMS];
   if (folder !== POSTGRES) return [];
   // In a workspace the scenario may belong to another package than the working directory.
-  const caller = callerIn(new Error("where").stack ?? "", (file) => file.startsWith(GUESTS));
+  const caller = callerIn(new Error("where").stack ?? "", (file) => CARRIERS.some((layer) => file.startsWith(layer)));
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 
