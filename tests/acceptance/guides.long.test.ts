@@ -30,6 +30,9 @@ test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that 
 
 test("try writes a scenario for a service, and runs it", async () => {
   const folder = filesOf("docs/guests.md", "try");
-  await folder.expect("seedbed try ./server.js --seeds 2");
+  const { code, output } = await folder.run("seedbed try ./server.js --seeds 2 --base guide --workers 1");
+  // The service of the guide has bugs, which these seeds may or may not find.
+  expect(output).toMatch(/GET \/ +200.*2 runs/s);
+  expect(code, output).toBe(output.includes("explaining") ? 1 : 0);
   expect(folder.read("server.scenario.mjs")).toContain("seedbed/guests");
 });
