@@ -58,6 +58,7 @@ it.each(LINEARIZABLE_CHECKERS)("lists exactly the operations that $name accepts"
 });
 
 it("lists the limits", () => {
-  const listed = tableOf("Budgets and limits").map(([, limit]) => Number(limit!.replace(/\D/g, "")));
-  expect(listed).toEqual(Object.values(HISTORY_LIMITS));
+  const row = /^\| history \|.*/m.exec(readFileSync(new URL("../docs/limits.md", import.meta.url), "utf8"))![0];
+  const listed = row.replaceAll(",", "").match(/\d+/g)!.map(Number);
+  expect(listed.toSorted()).toEqual(Object.values(HISTORY_LIMITS).toSorted());
 });
