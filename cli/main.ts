@@ -59,7 +59,7 @@ function watchStrays(): void {
   const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
   const onStray = (error: unknown): void => {
     const frames = error instanceof Error ? (error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line)) : [];
-    const isOurs = frames.some((line) => line.includes(root) && !line.includes("node_modules"));
+    const isOurs = frames.some((line) => line.includes(root) && !line.replace(root, "").includes("node_modules"));
     if (isOurs) tell(error);
     else {
       const message = error instanceof Error ? error.message : String(error);

@@ -6,6 +6,7 @@
 import { ScenarioError } from "./scenario-error.ts";
 import { isEngineLimit, SimulationError } from "../sim/world.ts";
 import { describeThrown, isFromUserCode, placeOf } from "./place.ts";
+import { PackageError } from "../runtime/packages.ts";
 
 /** A function of the scenario threw, or returned what nobody can use. */
 export const SCENARIO_PROPERTY = "scenario-error";
@@ -21,6 +22,8 @@ export type Trouble = {
 
 /** Null for an error that is neither the scenario's nor its system's. */
 export function troubleOf(error: unknown): Trouble | null {
+  // A missing package is wrong with the project, not with this seed.
+  if (error instanceof ScenarioError && error.cause instanceof PackageError) throw error.cause;
   if (error instanceof ScenarioError) return { property: SCENARIO_PROPERTY, lines: describe(error), isOfSeed: true };
   if (isEngineLimit(error)) {
     const lines = [
