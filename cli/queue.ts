@@ -3,7 +3,6 @@ import { filesOf, sourcesOf } from "../campaign/resume.ts";
 import type { Coordinator, CoordinatorOptions } from "../campaign/queue/coordinator.ts";
 import type { ChosenRuns } from "../campaign/choose.ts";
 import { RUN_MS_MAX } from "../campaign/crew.ts";
-import { UsageError } from "../runtime/errors.ts";
 import { portable } from "../runtime/sources.ts";
 import { toolVersion } from "../runtime/version.ts";
 import * as path from "node:path";
@@ -25,9 +24,6 @@ export async function withQueue<Result>(
   try {
     coordinator = await coordinatorFor(url, chosen, options);
     return await use(coordinator);
-  } catch (error) {
-    if (!(error instanceof Error) || error.name !== "ReplyError") throw error;
-    throw new UsageError(`--queue: Redis refuses: ${error.message}\nResults so far are kept for --resume.`);
   } finally {
     await coordinator?.close();
   }

@@ -31,11 +31,12 @@ const USE_TCP = "let the program listen on a port.";
 /** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
 export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
   finishEarlierBoots();
+  // First, so that a result names its guests also where this Node cannot run them.
+  host.identify(bundle.name, bundle.hash);
   const internals = findInternals();
   const { machine = {} } = options;
   const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
   const boot = makeBoot(host, { ...options, dns }, internals, bundle);
-  host.identify(bundle.name, bundle.hash);
   const process = makeProcess(boot, bundle.name);
   systemCallsOf(host.disk).install(foldersOf(process.cwd()));
   shareBuiltIns();
