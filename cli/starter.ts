@@ -119,7 +119,7 @@ export const registerScenario = scenario({
     }),
   livenessOperations: (process) => [{ process, afterUs: 1_000, f: "read", value: null }],
   checks: [linearizable("register")],
-  floors: { operationsMin: 20 },
+  floors: { operationsMin: 20, catchUpUsMax: 30_000_000 },
 });
 `;
 

@@ -5,9 +5,11 @@ import { listed } from "../titles.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
 import { durableRedis } from "./redis.ts";
+import { floorsOf } from "../floors.ts";
 
 export const guestBullmq: Scenario = scenario({
   ...listed("guest-bullmq"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,

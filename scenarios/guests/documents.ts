@@ -4,9 +4,11 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
+import { floorsOf } from "../floors.ts";
 
 export const guestYjs: Scenario = scenario({
   ...listed("guest-yjs"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: SETTINGS,
   node: () => guest("./programs/yjs-server.mjs"),
@@ -17,6 +19,7 @@ export const guestYjs: Scenario = scenario({
 
 export const guestAutomerge: Scenario = scenario({
   ...listed("guest-automerge"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,

@@ -4,12 +4,14 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
+import { floorsOf } from "../floors.ts";
 
 const points = { disk: ["open", "write", "sync", "rename"] };
 
 /** NeDB appends without syncing and says so: it promises to survive the end of its process, not of its machine. */
 export const guestNedb: Scenario = scenario({
   ...listed("guest-nedb"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: SETTINGS,
   node: () => guest("./programs/nedb-server.mjs"),
@@ -21,6 +23,7 @@ export const guestNedb: Scenario = scenario({
 /** The package promises a whole file. For the newest one to survive a power loss, the service must sync the folder. */
 export const guestWriteFileAtomic: Scenario = scenario({
   ...listed("guest-write-file-atomic"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,

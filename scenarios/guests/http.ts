@@ -3,6 +3,7 @@ import { guest, guestClient } from "../../guests/index.ts";
 import { satisfies } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 const TAKE = { f: "generate", value: null } as const;
 
@@ -28,5 +29,5 @@ export const guestHttp: Scenario = scenario({
     killsClients: true,
   },
   checks: [satisfies("unique-ids")],
-  floors: { operationsMin: 10 },
+  floors: floorsOf(10),
 });

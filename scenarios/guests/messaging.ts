@@ -4,11 +4,13 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
+import { floorsOf } from "../floors.ts";
 
 const faults = { kinds: WITHOUT_CRASHES, intensityPerMille: 3000 };
 
 export const guestWs: Scenario = scenario({
   ...listed("guest-ws"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,
@@ -27,6 +29,7 @@ export const guestWs: Scenario = scenario({
 
 export const guestSocketIo: Scenario = scenario({
   ...listed("guest-socket-io"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,
@@ -50,6 +53,7 @@ export const guestSocketIo: Scenario = scenario({
 
 export const guestMqtt: Scenario = scenario({
   ...listed("guest-mqtt"),
+  floors: floorsOf(1),
   ...ADDING,
   settings: {
     ...SETTINGS,

@@ -7,6 +7,7 @@ import { campaign } from "../../tests/guests/campaign.test.help.ts";
 import { install } from "../../tests/guests/install.test.help.ts";
 import { sendEach } from "../../tests/guests/raw.test.help.ts";
 import { freePort } from "../../tests/ports.ts";
+import { expectSeparateSessions } from "../../tests/guests/pg-sessions.test.help.ts";
 
 beforeAll(() => {
   install("scenarios/guests/programs");
@@ -131,3 +132,5 @@ test("every finding replays 10 times of 10", () => {
     );
   }
 }, 600_000);
+
+test("Postgres connections have their own statements, settings, notifications and locks", expectSeparateSessions);

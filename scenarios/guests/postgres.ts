@@ -5,6 +5,7 @@ import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 import { network, SETTINGS, spread, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
+import { floorsOf } from "../floors.ts";
 
 const ACCOUNTS = 3;
 const BALANCE = 100;
@@ -26,6 +27,7 @@ const ledger: Check = {
 
 export const guestPostgres: Scenario = scenario({
   ...listed("guest-postgres"),
+  floors: floorsOf(1),
   settings: {
     ...SETTINGS,
     skipsSync: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: synchronous_commit is off" },

@@ -4,6 +4,7 @@ import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { listed } from "../titles.ts";
+import { floorsOf } from "../floors.ts";
 
 /** Redis does not start on the garbage that a power loss may leave of an unsynced append, unless it may cut it off. */
 export function durableRedis({ syncsLate }: { readonly syncsLate: boolean }): Program {
@@ -49,5 +50,5 @@ export const guestRedis: Scenario = scenario({
     points: { disk: ["write", "sync", "sync-done"] },
   },
   checks: [linearizable("counter")],
-  floors: { operationsMin: 10 },
+  floors: floorsOf(10),
 });
