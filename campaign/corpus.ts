@@ -80,7 +80,7 @@ export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
     );
 }
 
-export function corpusName(scenario: string): string {
+function corpusName(scenario: string): string {
   return `${scenario}.jsonl`;
 }
 

@@ -231,7 +231,7 @@ export function readRepro(file: string): Repro {
 
 /** `where` stands before every message: the file, or the file and line. */
 export function parseRepro(text: string, where: string): Repro {
-  const value = parseJson(text, where, "A repro is one JSON document; is the file cut off?");
+  const value = parseJson(text, where);
   demandVersion("repro", value, where);
   demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/store.md).");
   demandOnce((value as Repro).input.choices, where);

@@ -48,7 +48,7 @@ export class StoredFailure {
 
   verdict(): StoredVerdict {
     const file = this.path("verdict");
-    const value = parseJson(readTextFile(file), file, "Is the file cut off?");
+    const value = parseJson(readTextFile(file), file);
     demandStored("verdict", verdictSchema, value, file);
     return value as StoredVerdict;
   }
@@ -64,7 +64,7 @@ export class StoredFailure {
       for (const { text, number } of readLines(chunks)) {
         if (text.trim() === "") continue;
         const where = `${this.path("trace")}: line ${number}`;
-        const value = parseJson(text, where, "Is the file cut off?");
+        const value = parseJson(text, where);
         demandStored("trace", traceRecordSchema, value, where);
         const { event, timeUs, host = null, action, data, cause = 0 } = value as TraceRecord;
         records.push({ event, timeUs, host, action, ...(data === undefined ? {} : { data }), cause });

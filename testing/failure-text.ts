@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { runTool, type ToolContext } from "./tool.ts";
+import { shellPath } from "../runtime/shell.ts";
 
 /** Of the document that `campaign --json` prints, what is told here. */
 export type CampaignDocument = {
@@ -41,5 +42,10 @@ async function detailsOf(
   const smallest = path.relative(process.cwd(), fs.existsSync(shrunk) ? shrunk : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
   const told = code === 1 ? stdout.trimEnd() : `seed ${JSON.stringify(seed)}: ${reason}`;
-  return [told, "", `replay: npx seedbed replay ${smallest}`, `look:   npx seedbed report ${smallest} --open`];
+  return [
+    told,
+    "",
+    `replay: npx seedbed replay ${shellPath(smallest)}`,
+    `look:   npx seedbed report ${shellPath(smallest)} --open`,
+  ];
 }

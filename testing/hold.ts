@@ -7,6 +7,8 @@ import type { Scenario } from "../run/scenario.ts";
 import { fileOf } from "../run/scenario-file.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { vitest } from "./vitest.ts";
+import { printable } from "../runtime/printable.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
 
 const { expect, vi } = vitest;
 
@@ -42,6 +44,9 @@ function describe(scenario: Scenario, input: RunInput, { verdict, properties }: 
   const file = fileOf(scenario);
   // What else the input holds, the command line would need as files.
   if (Object.keys(input).length === 1 && file !== null)
-    lines.push("", `replay: npx seedbed replay ${path.relative(process.cwd(), file)} --seed ${quoted(input.seed)}`);
-  return lines.join("\n");
+    lines.push(
+      "",
+      `replay: npx seedbed replay ${shellPath(path.relative(process.cwd(), file))} ${shellFlag("--seed", input.seed)}`,
+    );
+  return printable(lines.join("\n"));
 }

@@ -74,7 +74,7 @@ test.each(COMMANDS)("%s says what is wrong with a repro", async (_name, run, cod
     expect(error).toBeInstanceOf(UsageError);
     return (error as UsageError).message;
   };
-  expect(await refusal(cut)).toMatch(/cut\.json is not valid JSON: .*is the file cut off\?/);
+  expect(await refusal(cut)).toMatch(/cut\.json is not valid JSON: .*Is the file cut off\?/);
   expect(await refusal(unknown)).toBe(
     `${unknown}: scenario: There is no scenario "lesson-stale-reed". Did you mean "lesson-stale-read"?`,
   );

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { corpusName } from "../../campaign/corpus.ts";
+import { corpusFileIn } from "../../campaign/corpus.ts";
 import { readTextFile } from "../../campaign/document.ts";
 import { isLocked } from "../../campaign/lock.ts";
 import { thingsOf } from "../../campaign/novelty.ts";
@@ -181,7 +181,7 @@ function reprosOf({ first }: FailureKind): string[] {
 
 /** The inputs in the corpus of a scenario. */
 function keptOf(scenario: string): string[] {
-  const file = path.join("corpus", corpusName(scenario));
+  const file = path.join("corpus", corpusFileIn("corpus", scenario));
   if (!fs.existsSync(file)) return [];
   const lines = readTextFile(file).split("\n");
   return lines.flatMap((line, i) =>

@@ -4,6 +4,7 @@ import { importPackage } from "../../runtime/packages.ts";
 import type { Board, CampaignRow, Task } from "./board.ts";
 import { headLines, itemsOf, type Line, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";
 import { findDashboardPackages } from "./packages.ts";
+import { printable } from "../../runtime/printable.ts";
 
 const { ink, react } = findDashboardPackages();
 const { Box, render, Text, useApp, useInput, useStdout } = await importPackage<typeof import("ink")>(ink);
@@ -80,7 +81,7 @@ function Dashboard({ board, actions }: { readonly board: Board; readonly actions
       column(left, windowed(treeLines(items, at < 0 ? item : undefined, left), room)),
       column(right, [...head, { text: "" }, ...windowed(failures, room - head.length - 1)]),
     ),
-    element(Box, { height: footerLines }, element(Text, null, footer)),
+    element(Box, { height: footerLines }, element(Text, null, printable(footer))),
     element(Text, { dimColor: true, wrap: "truncate" }, campaigns.length === 0 ? "no campaign yet   q: quit" : KEYS),
   );
 }

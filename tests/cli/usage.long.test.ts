@@ -160,7 +160,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   [
     "a repro cut in half",
     ["replay", write("cut.json", '{"format":1,"tool":')],
-    /cut\.json is not valid JSON.*is the file cut off\?/,
+    /cut\.json is not valid JSON.*Is the file cut off\?/,
   ],
   ["a repro of another shape", ["replay", write("shape.json", '{"format":2}')], /shape\.json: format: /],
   ["replay of a scenario without seed", ["replay", "lesson-stale-read"], /give the seed with --seed/],
