@@ -12,6 +12,7 @@ import type { RunName } from "./run-name.ts";
 import { formatLine, type PlacedLine, type RunLine } from "./run-line.ts";
 import { CAMPAIGN_FILES, failureFolderIn } from "./store-files.ts";
 import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
+import { shellFlag } from "../runtime/shell.ts";
 
 export { formatLine, type RunLine, readLines } from "./run-line.ts";
 export type { CampaignConfig as StoredCampaign } from "./stored-campaign.ts";
@@ -46,7 +47,7 @@ export class Store {
   static create(
     folder: string,
     campaign: unknown,
-    next: string = `Go on with it by --resume ${folder}, or choose another --out.`,
+    next: string = `Go on with it by ${shellFlag("--resume", folder)}, or choose another --out.`,
   ): Store {
     const refuse = (): void => {
       if (!StoredCampaign.isIn(folder)) return;

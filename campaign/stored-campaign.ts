@@ -11,6 +11,7 @@ import type { RunName } from "./run-name.ts";
 import { CAMPAIGN_FILES, FAILURES_FOLDER, failureFolderIn } from "./store-files.ts";
 import { StoredFailure } from "./stored-failure.ts";
 import { configSchema, reportSchema } from "./stored-schemas.ts";
+import { shellFlag } from "../runtime/shell.ts";
 
 /** What the campaign was asked to do, as far as other commands need it. */
 export type CampaignConfig = {
@@ -89,7 +90,7 @@ export class StoredCampaign {
   report(): StoredReport {
     if (!this.has("report"))
       throw new UsageError(
-        `${this.folder} has no ${CAMPAIGN_FILES.report}: the campaign has not ended. campaign --resume ${this.folder} goes on with it.`,
+        `${this.folder} has no ${CAMPAIGN_FILES.report}: the campaign has not ended. campaign ${shellFlag("--resume", this.folder)} goes on with it.`,
       );
     const value = this.#json("report");
     demandStored("report", reportSchema, value, this.path("report"));

@@ -10,6 +10,7 @@ import { otherDigest, otherModule } from "./same-code.ts";
 import { runTool } from "./tool.ts";
 import { vitest } from "./vitest.ts";
 import { workerState } from "./worker-state.ts";
+import { printable } from "../runtime/printable.ts";
 
 const { test, vi } = vitest;
 
@@ -65,7 +66,7 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
       );
     const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
     const text = isReport ? await failureText(JSON.parse(stdout) as CampaignDocument, context) : stderr.trim();
-    throw failureAt(place, text);
+    throw failureAt(place, printable(text));
   });
 }
 

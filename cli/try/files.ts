@@ -59,13 +59,14 @@ export function scenarioText(found: Found): string {
   const own = remembers === null ? "" : "remembers, ";
   const checks = remembers === null ? "" : `remembers(${literal(remembers)})`;
   return `/**
- * What must hold of ${service} under every fault: it never ends by itself, is
+ * What must hold of ${inComment(service)} under every fault: it never ends by itself, is
  * back after a crash, answers again when all is well, and then comes to rest.
  * \`seedbed try\` wrote this file; it is yours from here on. What only you know
  * belongs into \`checks\`, and a fault that it need not survive out of \`kinds\`.
  */
 import { ${own}scenario } from "seedbed";
 import { comesToRest, guest, guestClient } from "seedbed/guests";
+import { escapeControls } from "../../runtime/printable.ts";
 
 /** What clients ask for. */
 const requests = [
@@ -106,7 +107,7 @@ ${KINDS.map((kinds) => `      ${kinds.map((kind) => `"${kind}"`).join(", ")},\n`
 
 /** A client for what the port speaks. */
 export function clientText(service: string, port: number, spoken: Spoken): string {
-  const head = `/** Uses ${service}, as \`seedbed try\` found it. "key" is the host that is asked. */\n`;
+  const head = `/** Uses ${inComment(service)}, as \`seedbed try\` found it. "key" is the host that is asked. */\n`;
   if (spoken.speaks === "websocket") return `${head}${socketClient(port)}`;
   return `${head}${spoken.speaks === "http" ? httpClient(port, spoken.requests) : tcpClient(port)}`;
 }
@@ -201,4 +202,9 @@ export function invoke({ key }) {
 function literal(value: object): string {
   const members = Object.entries(value).map(([name, each]) => `${name}: ${JSON.stringify(each)}`);
   return `{ ${members.join(", ")} }`;
+}
+
+/** A path must not end the comment that names it. */
+function inComment(file: string): string {
+  return escapeControls(file).replaceAll("*/", "*\\/");
 }
