@@ -1,4 +1,5 @@
 /** The files that `seedbed try` writes: a scenario for the service as it was found, and a client that uses it. */
+import { escapeControls } from "../../runtime/printable.ts";
 import type { Known, Spoken } from "../../guests/look/looked.ts";
 
 export type Found = {
@@ -66,7 +67,6 @@ export function scenarioText(found: Found): string {
  */
 import { ${own}scenario } from "seedbed";
 import { comesToRest, guest, guestClient } from "seedbed/guests";
-import { escapeControls } from "../../runtime/printable.ts";
 
 /** What clients ask for. */
 const requests = [
