@@ -1,6 +1,6 @@
 /** The store of one member of any root, with a watch: what the museum's scripts of the etcd store stand on. */
 import type { Host } from "../../sim/host.ts";
-import type { InstantEngine } from "../../systems/etcd/engine.ts";
+import type { InstantEngine } from "../../systems/storage/engine.ts";
 import type { Group, Handler } from "../../systems/etcd/handler.ts";
 import type { Command, make, Message } from "../../systems/etcd/messages.ts";
 import type { Replica } from "../../systems/etcd/replica.ts";

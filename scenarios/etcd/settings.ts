@@ -1,16 +1,6 @@
 /** The settings of the scenarios of the etcd store: those of a Raft group, and its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
-import { KV_SETTINGS } from "../kv/settings.ts";
-
-type Shared = Omit<
-  typeof KV_SETTINGS,
-  "sessionTtlUs" | "sessions" | "transferEveryUs" | "transferDraw" | "hasFollowerReads"
->;
-
-function sharedSettings(): Shared {
-  const { sessionTtlUs, sessions, transferEveryUs, transferDraw, hasFollowerReads, ...shared } = KV_SETTINGS;
-  return shared;
-}
+import { RAFT_SETTINGS } from "../raft/settings.ts";
 
 const OWN_SETTINGS = {
   compactions: {
@@ -90,6 +80,6 @@ const OWN_SETTINGS = {
   hasLeases: { kind: "boolean", about: "some keys have a lease, which clients keep alive or forget" },
 } as const;
 
-export const ETCD_SETTINGS: Shared & typeof OWN_SETTINGS = { ...sharedSettings(), ...OWN_SETTINGS };
+export const ETCD_SETTINGS: typeof RAFT_SETTINGS & typeof OWN_SETTINGS = { ...RAFT_SETTINGS, ...OWN_SETTINGS };
 
 export type EtcdContext = ScenarioContext<typeof ETCD_SETTINGS>;

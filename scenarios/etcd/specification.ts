@@ -2,8 +2,8 @@
 import { listenTo } from "../../run/monitors.ts";
 import type { Specification } from "../../run/scenario.ts";
 import type { RaftStep } from "../../systems/raft/step.ts";
-import { membershipSpecification } from "../kv/membership-specification.ts";
-import { RAFT_SPECIFICATION } from "../kv/raft-specification.ts";
+import { membershipSpecification } from "../raft/membership-specification.ts";
+import { RAFT_SPECIFICATION } from "../raft/specification.ts";
 
 type Records = { readonly "raft.step": RaftStep; readonly "raft.repaired": object; readonly "etcd.waiting": object };
 

@@ -8,7 +8,7 @@ import type { RaftRecords } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { RunEnd, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { watchRaft } from "../kv/watch.ts";
+import { watchRaft } from "../raft/watch.ts";
 import { witnessVerdict } from "./checks.ts";
 import { coverageOf } from "./coverage.ts";
 import type { EtcdContext } from "./settings.ts";

@@ -6,14 +6,14 @@ import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
 import { type KvMember, kvServer } from "../../systems/kv/server.ts";
 import { durableWrites, linearizable } from "../../run/checks.ts";
-import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "./watch.ts";
-import { membershipSpecification } from "./membership-specification.ts";
+import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "../raft/watch.ts";
+import { membershipSpecification } from "../raft/membership-specification.ts";
 import { operate } from "./operator.ts";
-import { raftOptions } from "./raft-options.ts";
+import { raftOptions } from "../raft/options.ts";
 import { KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
-import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "./raft-specification.ts";
+import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "../raft/specification.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
 

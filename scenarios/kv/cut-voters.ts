@@ -12,7 +12,7 @@ import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.t
 import { listenTo } from "../../run/monitors.ts";
 import { kvScenario } from "./base.ts";
 import { type KvContext, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
-import { watchRaft } from "./watch.ts";
+import { watchRaft } from "../raft/watch.ts";
 import { kvOperations, kvPace } from "./workload.ts";
 import { atPace, type Stretch } from "../pace.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";

@@ -8,7 +8,7 @@
 import { Random } from "../../sim/random.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { createKvAdmin, type GroupView, type KvAdmin } from "../../systems/kv/admin.ts";
-import { hostOf } from "../../systems/kv/identities.ts";
+import { hostOf } from "../../systems/raft/identities.ts";
 import type { MembershipChange } from "../../systems/raft/changes.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
 import { CLIENT_PORT } from "./base.ts";

@@ -9,9 +9,9 @@ import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { listed } from "../titles.ts";
 import { kvScenario } from "./base.ts";
-import { raftOptions } from "./raft-options.ts";
+import { raftOptions } from "../raft/options.ts";
 import type { KvContext } from "./settings.ts";
-import { watchRaft } from "./watch.ts";
+import { watchRaft } from "../raft/watch.ts";
 
 const LATE_US = 1_000_000;
 const ELECTION_TIMEOUT_US = 150_000;

@@ -11,7 +11,7 @@ import { listed } from "../titles.ts";
 import { kvScenario } from "./base.ts";
 import { operateGroup } from "./group-operator.ts";
 import type { KvContext, KvSettingsOverride } from "./settings.ts";
-import { watchRaft } from "./watch.ts";
+import { watchRaft } from "../raft/watch.ts";
 
 const FOUNDERS = 3;
 /** An election, and two entries. */

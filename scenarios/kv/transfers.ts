@@ -13,7 +13,7 @@ import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { kvScenario } from "./base.ts";
 import { type KvContext, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
-import { watchRaft } from "./watch.ts";
+import { watchRaft } from "../raft/watch.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import { listed } from "../titles.ts";
 

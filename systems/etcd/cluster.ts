@@ -2,10 +2,10 @@
  * etcd's Cluster service: lists, adds, promotes and removes members.
  *
  * The hosts that may have a member are known from the start, and an id says on which of them its member runs
- * (kv/identities.ts). Every member begins as a learner; one that was added as a voter is promoted once it has caught up.
+ * (systems/raft/identities.ts). Every member begins as a learner; one that was added as a voter is promoted once it has caught up.
  * So an addition never costs the quorum.
  */
-import { hostOf, newIdAt } from "../kv/identities.ts";
+import { hostOf, newIdAt } from "../raft/identities.ts";
 import type { ChangeRefusal } from "../raft/changes.ts";
 import { isVoter, membersOf } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";

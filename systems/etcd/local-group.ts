@@ -5,7 +5,8 @@
 import { type MembershipChange, planChange } from "../raft/changes.ts";
 import { type Configuration, configurationOf } from "../raft/configuration.ts";
 import { CHANGE_ERRORS } from "./cluster.ts";
-import { type Engine, run, type Work } from "./engine.ts";
+import type { Engine } from "../storage/engine.ts";
+import { run, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Group, GroupStatus } from "./handler.ts";
 import type { Command, Message } from "./messages.ts";

@@ -1,7 +1,7 @@
 /** An engine in memory: a map, and its keys in order. */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { type Bytes, bytesOfArray } from "./bytes.ts";
-import type { Engine, EngineEntry, EngineRange, EngineWrite, InstantEngine } from "./engine.ts";
+import type { Engine, EngineEntry, EngineRange, EngineWrite, InstantEngine } from "../storage/engine.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
 /** Of a checkpoint, about. */

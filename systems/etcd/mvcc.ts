@@ -8,7 +8,8 @@
 import { crc32 } from "../kit/checksum.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { arrayOfBytes, type Bytes } from "./bytes.ts";
-import { ask, type EngineWrite, type Work } from "./engine.ts";
+import type { EngineWrite } from "../storage/engine.ts";
+import { ask, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { KeyIndex, type KeyRange, type KeyState, type Revision } from "./key-index.ts";
 import { type Event, type KeyValue, make } from "./messages.ts";

@@ -8,7 +8,7 @@
  */
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
 import type { Address, Host, Program } from "../../sim/host.ts";
-import { hostOf } from "../kv/identities.ts";
+import { hostOf } from "../raft/identities.ts";
 import type { Entry } from "../raft/message.ts";
 import { startRaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";

@@ -5,7 +5,8 @@
  * An answer's header has the revision; who the member is, the handler adds.
  */
 import { Alarms } from "./alarms.ts";
-import { ask, type EngineWrite, type Work } from "./engine.ts";
+import type { EngineWrite } from "../storage/engine.ts";
+import { ask, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Lessor, type LessorOptions, NO_LEASE } from "./lessor.ts";
 import { writeMember } from "./members.ts";

@@ -1,6 +1,7 @@
 /** Runs the works of one store, one after another, on an engine that answers at once or on one that takes time. */
 import type { Host } from "../../sim/host.ts";
-import { type Engine, type InstantEngine, run, runNow, type Work } from "./engine.ts";
+import type { Engine, InstantEngine } from "../storage/engine.ts";
+import { run, runNow, type Work } from "./engine.ts";
 
 export type WorkQueue = {
   /** True: `run` never returns a promise. */

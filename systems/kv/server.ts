@@ -13,7 +13,7 @@ import type { Admission } from "../raft/boot.ts";
 import type { Entry, NodeId } from "../raft/message.ts";
 import { type RaftNode, startRaftNode } from "../raft/node.ts";
 import { isAdminMessage, type KvAdminMessage } from "./admin-protocol.ts";
-import { hostOf, newIdAt } from "./identities.ts";
+import { hostOf, newIdAt } from "../raft/identities.ts";
 import { type Command, encodeCommand } from "./command.ts";
 import type { KvServerSettings } from "./options.ts";
 import {

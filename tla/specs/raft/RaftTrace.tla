@@ -1,7 +1,7 @@
 ------------------------------ MODULE RaftTrace ------------------------------
 (***************************************************************************)
 (* What simulated runs of systems/raft are validated against: Raft with    *)
-(* its extensions. scenarios/kv/raft-specification.ts maps a run to it.    *)
+(* its extensions. scenarios/raft/specification.ts maps a run to it.    *)
 (*                                                                         *)
 (* Here a few steps are named that change no variable, such as sending: a  *)
 (* recorded run can be asked whether it kept to their guards.              *)

@@ -1,11 +1,11 @@
 /** How a store's scenario sets up its Raft group. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { RAFT_DEFAULTS, type RaftOptions } from "../../systems/raft/options.ts";
-import type { KV_SETTINGS } from "./settings.ts";
+import type { RAFT_SETTINGS } from "./settings.ts";
 
 /** The settings by which any store on Raft has its group drawn. */
 type GroupSettings = Pick<
-  typeof KV_SETTINGS,
+  typeof RAFT_SETTINGS,
   | "electionTimeoutUsMin"
   | "hasPreVote"
   | "hasCheckQuorum"

@@ -1,6 +1,6 @@
 /**
  * How a run is read in which members come and go, as a behaviour of tla/specs/raft/RaftMembershipTrace.tla: as
- * raft-specification.ts reads the others, and changes of the group.
+ * specification.ts reads the others, and changes of the group.
  *
  * A host whose disk was lost comes back under an id of its own, and ids are far apart. Here members are numbered as they
  * turn up, up to MEMBERS_MAX: the specification has to know how many there may be.
@@ -13,7 +13,7 @@ import type { FollowerMatch } from "../../systems/raft/leader.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
 import { type RaftStep, STEP_ARGUMENTS } from "../../systems/raft/step.ts";
 import type { Observation } from "../../tla/index.ts";
-import { groupOf, RAFT_MAPPING, raftConfig, stepReader } from "./raft-specification.ts";
+import { groupOf, RAFT_MAPPING, raftConfig, stepReader } from "./specification.ts";
 
 /** More than a run has room for: a host has to be replaced in its group before its disk is lost again. */
 const MEMBERS_MAX = 16;

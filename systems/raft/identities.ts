@@ -2,7 +2,7 @@
  * Ids of members where they come and go: a disk has an id of its own, so that a host whose disk was lost comes back as
  * a member that there never was.
  */
-import type { NodeId } from "../raft/message.ts";
+import type { NodeId } from "./message.ts";
 
 type Place = { readonly id: NodeId };
 

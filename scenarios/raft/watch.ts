@@ -8,7 +8,7 @@ import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
 import { readDurableLog } from "../../systems/raft/durable-log.ts";
 import { dueIndex } from "./due-index.ts";
-import type { KV_SETTINGS } from "./settings.ts";
+import type { RAFT_SETTINGS } from "./settings.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** Beyond what the liveness phase may take: an election, and snapshots in small pieces. */
@@ -21,7 +21,7 @@ export const RAFT_TARGETS = ["leader", "follower", "laggard", "candidate"] as co
 export const RAFT_STATES = ["leader", "candidate", "snapshot-installed"] as const;
 
 /** What this file reads of a scenario: any store on Raft may use it. */
-type RaftContext = ScenarioContext<Pick<typeof KV_SETTINGS, "isWatchedClosely">>;
+type RaftContext = ScenarioContext<Pick<typeof RAFT_SETTINGS, "isWatchedClosely">>;
 
 type LastState = { record: RaftStateRecord };
 

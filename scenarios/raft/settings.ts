@@ -1,0 +1,78 @@
+/** The settings that every store on Raft has. */
+import { PACE_SETTING } from "../pace.ts";
+
+/** Small limits drawn at random make rare paths common: snapshots, segment changes, back-tracking, expiry. */
+const OWN_SETTINGS = {
+  nodes: { kind: "choice", of: [3, 3, 3, 3, 5, 5, 5, 5, 5, 1], about: "members of the group" },
+  clients: { kind: "integer", min: 5, max: 8, about: "client processes" },
+  keys: { kind: "integer", min: 1, max: 5, about: "keys; the first takes half of the operations" },
+  thinkUsMax: {
+    kind: "integer",
+    min: 25_000,
+    max: 100_000,
+    isLogarithmic: true,
+    about: "longest pause of a process between operations",
+  },
+  chaosUs: { kind: "integer", min: 3_000_000, max: 4_500_000, about: "length of the chaos phase, true microseconds" },
+  latencyUs: { kind: "integer", min: 200, max: 10_000, isLogarithmic: true, about: "mean one-way latency of a link" },
+  electionTimeoutUsMin: {
+    kind: "integer",
+    min: 60_000,
+    max: 180_000,
+    isLogarithmic: true,
+    about: "a follower waits from this to twice this; heartbeats come three times as often, at least every 50 ms",
+  },
+  hasPreVote: { kind: "boolean", truePerMillion: 500_000, about: "ask before raising the term" },
+  hasCheckQuorum: { kind: "boolean", truePerMillion: 700_000, about: "a leader without a quorum steps down" },
+  transport: {
+    kind: "choice",
+    of: ["datagrams", "datagrams", "datagrams", "connections"],
+    about: "what Raft's messages travel on",
+  },
+  inflightMax: {
+    kind: "integer",
+    min: 1,
+    max: 16,
+    isLogarithmic: true,
+    about: "append messages under way to one follower",
+  },
+  batchEntriesMax: { kind: "integer", min: 1, max: 64, isLogarithmic: true, about: "entries in one append message" },
+  snapshotThresholdEntries: {
+    kind: "integer",
+    min: 5,
+    max: 20,
+    isLogarithmic: true,
+    about: "entries between snapshots",
+  },
+  snapshotKeepEntries: {
+    kind: "integer",
+    min: 0,
+    max: 3,
+    about: "entries kept behind a snapshot; with none the log is empty until the next command",
+  },
+  segmentBytes: { kind: "integer", min: 2_048, max: 16_384, isLogarithmic: true, about: "length of a log segment" },
+  chunkBytes: { kind: "integer", min: 128, max: 16_384, isLogarithmic: true, about: "snapshot bytes in one message" },
+  attemptTimeoutUs: {
+    kind: "integer",
+    min: 60_000,
+    max: 400_000,
+    isLogarithmic: true,
+    about: "a client asks the next server after this",
+  },
+  operationTimeoutUs: {
+    kind: "integer",
+    min: 1_000_000,
+    max: 3_000_000,
+    about: "a client gives an operation up after this",
+  },
+  isWatchedClosely: {
+    kind: "boolean",
+    truePerMillion: 200_000,
+    about: "monitors compare each acknowledgement with what the disk durably holds",
+  },
+} as const;
+
+export const RAFT_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SETTING } = {
+  ...OWN_SETTINGS,
+  pace: PACE_SETTING,
+};
