@@ -1,12 +1,11 @@
 import { defineConfig, type ViteUserConfig } from "vitest/config";
-import { runsGuests } from "./guests/majors.ts";
-import { ROOMS, type Room } from "./runtime/rooms.ts";
+import { runsGuests } from "./runtime/guests/majors.ts";
+import { SOURCE_FOLDERS } from "./runtime/layers.ts";
 import { engineFlags } from "./runtime/spawn.ts";
 
 const HEAP_MB = 4_096;
 
-const folders = (rooms: readonly Room[]): string => `{${rooms.map(({ name }) => name).join(",")}}`;
-const rooms = folders(ROOMS);
+const folders = `{${SOURCE_FOLDERS.join(",")},tests}`;
 /** `npm run test:long`: what takes many seconds and seldom guards a change. Everything else is `npm test`. */
 const long = "**/*.long.test.ts";
 /** Packages bring tests of their own. */
@@ -14,16 +13,17 @@ const foreign = "**/node_modules/**";
 /** Elsewhere there is nothing that these could test (docs/guests.md). */
 const guests = runsGuests(process.versions.node)
   ? []
-  : ["guests/**", "emulators/**/server.test.ts", "scenarios/guests/**", "tests/guests/*.long.test.ts"];
+  : ["runtime/guests/**", "runtime/emulators/**/server.test.ts", "scenarios/guests/**", "tests/guests/*.long.test.ts"];
 
 /**
  * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of
  * the time of a short test.
  */
 const sharing = [
-  `${folders(ROOMS.filter(({ usesNode }) => !usesNode))}/**/*.test.ts`,
-  "{run,bugs,campaign/*,report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
-  "{campaign,report}/!(catalog).test.ts",
+  "{sim,checkers,systems,nemesis,scenarios,tla/!(runner)}/**/*.test.ts",
+  "{run,tla}/*.test.ts",
+  "{campaign/*,cli/report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
+  "{campaign,cli/report}/!(catalog).test.ts",
   "tests/neutrality.test.ts",
 ];
 
@@ -48,7 +48,7 @@ const config: ViteUserConfig = defineConfig({
         extends: true,
         test: {
           name: "isolated",
-          include: [`${folders(ROOMS.filter(({ usesNode }) => usesNode))}/**/*.test.ts`, "tests/**/*.test.ts"],
+          include: [`${folders}/**/*.test.ts`],
           exclude: [foreign, long, ...sharing, ...guests],
           testTimeout: 120_000,
         },
@@ -57,7 +57,7 @@ const config: ViteUserConfig = defineConfig({
         extends: true,
         test: {
           name: "long",
-          include: [`{${rooms.slice(1, -1)},tests}/${long}`],
+          include: [`${folders}/${long}`],
           exclude: [foreign, ...guests],
           globalSetup: ["tests/cli/compiled.ts"],
           testTimeout: 300_000,

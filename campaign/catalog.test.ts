@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { LISTED } from "../scenarios/titles.ts";
+import { LISTED } from "../scenarios/index.ts";
 import { type Selection, selectScenarios } from "./catalog.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { loadUserFile } from "./load-file.ts";

@@ -1,9 +1,10 @@
 /** From scenario arguments (names, globs, files of users) to scenarios. */
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
-import { GUEST_PACKAGES } from "../scenarios/guest-packages.ts";
+import { GUEST_PACKAGES } from "../scenarios/guests/packages.ts";
 import { loadListed } from "../scenarios/index.ts";
-import { LISTED, type Listed, type ScenarioName } from "../scenarios/titles.ts";
+import type { Listed } from "../scenarios/listed.ts";
+import { LISTED } from "../scenarios/index.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { isOptionalPackage, PROGRAMS_FOLDER } from "../runtime/package-table.ts";
@@ -57,7 +58,7 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
 
 /** Throws one UsageError for all packages that these built-in scenarios lack, so that no run fails for that reason. */
 export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
-  const packagesOf = ({ name }: ScenarioRef): readonly string[] => GUEST_PACKAGES[name as ScenarioName] ?? [];
+  const packagesOf = ({ name }: ScenarioRef): readonly string[] => GUEST_PACKAGES[name] ?? [];
   const guests = refs.filter((ref) => ref.file === null && packagesOf(ref).length > 0);
   const names = [...new Set(guests.flatMap(packagesOf))].filter(isOptionalPackage);
   requirePackages(guests.length === 1 ? guests[0]!.name : "This campaign", names, [

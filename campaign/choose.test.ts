@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LISTED } from "../scenarios/titles.ts";
+import { LISTED } from "../scenarios/index.ts";
 import type { Plan } from "../nemesis/index.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { chooseRuns } from "./choose.ts";

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
 import type { PlannedRun } from "./run-plan.ts";
-import { LISTED } from "../scenarios/titles.ts";
+import { LISTED } from "../scenarios/index.ts";
 import type { Cataloged } from "./catalog.ts";
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { readTextFile } from "./document.ts";

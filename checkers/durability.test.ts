@@ -4,8 +4,8 @@ import { isLinearizable } from "./linearizability/brute-force.ts";
 import { checkDurability } from "./durability.ts";
 import type { Operation, PlainJson } from "./history.ts";
 import { kvModel } from "./linearizability/models/register.ts";
-import { CASES } from "./linearizability/random-cases.test.help.ts";
-import { randomHistory } from "./linearizability/random-history.test.help.ts";
+import { CASES } from "./linearizability/random-cases.fixture.ts";
+import { randomHistory } from "./linearizability/random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });

@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { hasPublicData } from "../tests/public-data.ts";
 import { checkHistory } from "./check.ts";
 import { readHistory } from "./formats/read-history.ts";
-import { AWDIT_ROWS, GENERATED_ROWS, JEPSEN_ROWS, KNOSSOS_ROWS, PORCUPINE_ROWS } from "./histories-table.test.help.ts";
+import { AWDIT_ROWS, GENERATED_ROWS, JEPSEN_ROWS, KNOSSOS_ROWS, PORCUPINE_ROWS } from "./histories-table.fixture.ts";
 import { operationsOf } from "./formats/read-history.ts";
 import { findFault } from "./linearizability/witness.ts";
 import { Meter } from "./budget.ts";
 import { casRegisterModel } from "./linearizability/models/register.ts";
-import { checkRow, publicText } from "./public-histories.test.help.ts";
+import { checkRow, publicText } from "./public-histories.fixture.ts";
 
 describe("recorded histories", () => {
   it.runIf(hasPublicData)("porcupine's etcd logs and key-value files get their published verdicts", () => {

@@ -7,7 +7,7 @@ import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/shard.ts";
 import { newRunFolder, type StoredCampaign } from "../campaign/store.ts";
 import { EVERY_KIND, type FaultKind } from "../nemesis/index.ts";
-import { REPORTERS, type ReporterName } from "../report/reporters.ts";
+import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import {
   duration,

@@ -5,7 +5,7 @@ import type { ChosenRuns, RunChoice } from "../campaign/choose.ts";
 import { configOf, demandKnownLines, demandSameConfig } from "../campaign/resume.ts";
 import type { RunLine } from "../campaign/run-line.ts";
 import { Store } from "../campaign/store.ts";
-import { formatJunit } from "../report/junit.ts";
+import { formatJunit } from "./report/junit.ts";
 import { type CampaignArguments, flagsOf, folderOf } from "./campaign-arguments.ts";
 
 export type OpenStore = { readonly store: Store; readonly lines: Iterable<RunLine> };

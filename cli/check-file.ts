@@ -4,7 +4,7 @@ import { CheckUsageError } from "../checkers/checker.ts";
 import { operationsOf, readHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
-import type { CheckedHistory } from "../report/check.ts";
+import type { CheckedHistory } from "./report/check.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { chunksOf } from "./history-file.ts";
 

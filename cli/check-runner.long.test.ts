@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, afterEach, expect, it, vi } from "vitest";
-import { SAMPLES } from "../checkers/formats/samples.test.help.ts";
+import { SAMPLES } from "../checkers/formats/samples.fixture.ts";
 import { type CommandResult, expectRefusal, told } from "../tests/broken/project.ts";
 import { temporaryFolder } from "../tests/cli/seedbed.ts";
 import { checkCommand, supervisedCheckCommand } from "./commands/check.ts";

@@ -2,9 +2,9 @@
 import * as path from "node:path";
 import type { CampaignEvent } from "../campaign/campaign-options.ts";
 import { addToCorpus } from "../campaign/corpus-add.ts";
-import { corpusLines } from "../report/corpus.ts";
-import { Board, type Task } from "../report/dashboard/board.ts";
-import type { Terminal } from "../report/reporters.ts";
+import { corpusLines } from "./report/corpus.ts";
+import { Board, type Task } from "./report/dashboard/board.ts";
+import type { Terminal } from "./report/reporters.ts";
 import { UsageError } from "../runtime/errors.ts";
 
 type OnEvent = (event: CampaignEvent) => void;
@@ -66,8 +66,8 @@ export class Dashboard {
 }
 
 /** Throws PackageError without ink and React. */
-function view(): Promise<typeof import("../report/dashboard/view.ts")> {
-  return import("../report/dashboard/view.ts");
+function view(): Promise<typeof import("./report/dashboard/view.ts")> {
+  return import("./report/dashboard/view.ts");
 }
 
 function kept({ file }: Task): string {

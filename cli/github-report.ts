@@ -5,10 +5,10 @@ import type { CampaignReport } from "../campaign/campaign-report.ts";
 import type { Cataloged } from "../campaign/catalog.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
 import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
-import { failureOf, formatFailure } from "../report/failure.ts";
-import { githubAnnotations, githubSummary, type GithubWish } from "../report/github.ts";
-import type { Terminal } from "../report/reporters.ts";
-import { makeStyle } from "../report/style.ts";
+import { failureOf, formatFailure } from "./report/failure.ts";
+import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
+import type { Terminal } from "./report/reporters.ts";
+import { makeStyle } from "./report/style.ts";
 import { portable } from "../runtime/sources.ts";
 
 export type GithubOptions = {

@@ -45,7 +45,7 @@ function watchSignals(): void {
   }
 }
 
-/** Started by a test (testing/tool.ts): when the test runner is gone, nobody waits for the verdict. */
+/** Started by a test (cli/vitest/tool.ts): when the test runner is gone, nobody waits for the verdict. */
 function watchParent(): void {
   // It may have gone while this process was starting.
   if (process.connected === false) process.exit(EXIT.interrupted);

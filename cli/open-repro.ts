@@ -2,9 +2,9 @@
  * Opens a repro: finds its scenario, builds its bug of the museum again where it has one, and says what is not as it
  * was.
  */
-import { BUGS } from "../bugs/entries.ts";
-import { buildMutant, demandSources, loadMutant, type Mutant } from "../bugs/mutant.ts";
-import { PatchError } from "../bugs/patch.ts";
+import { BUGS } from "../scenarios/bugs.ts";
+import { buildMutant, demandSources, loadMutant, type Mutant } from "../campaign/bugs/mutant.ts";
+import { PatchError } from "../campaign/bugs/patch.ts";
 import { type Cataloged, loadScenario } from "../campaign/catalog.ts";
 import { changedCode, locateScenario } from "../campaign/locate.ts";
 import { editedParts, readRepro, type Repro, soleOf } from "../campaign/repro.ts";

@@ -1,6 +1,6 @@
 /** One seed of a scenario, run and told: what `run` does, and `replay` where it is given no repro. */
 import { triggerWarnings } from "../campaign/choose.ts";
-import { printRun, warningsOf } from "../report/run.ts";
+import { printRun, warningsOf } from "./report/run.ts";
 import { isValidated } from "../run/validation.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
 import { validationMode } from "./arguments.ts";

@@ -4,9 +4,9 @@
  */
 import type { Cataloged } from "../campaign/catalog.ts";
 import { type FailureKinds, type ShrunkFailure, shrinkFailures } from "../campaign/shrink/failures.ts";
-import type { Terminal } from "../report/reporters.ts";
-import { shrunkFailureText } from "../report/shrunk.ts";
-import { counted } from "../report/style.ts";
+import type { Terminal } from "./report/reporters.ts";
+import { shrunkFailureText } from "./report/shrunk.ts";
+import { counted } from "./report/style.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { duration, wholeNumber, workerCount } from "./arguments.ts";
 

@@ -1,6 +1,6 @@
 /** `replay --until`: runs up to a virtual time, and prints where each node stands then. */
-import { nodeLines, nodeReports } from "../report/node-states.ts";
-import { printTrace } from "../report/run.ts";
+import { nodeLines, nodeReports } from "./report/node-states.ts";
+import { printTrace } from "./report/run.ts";
 import type { RunOptions } from "../run/phases.ts";
 import type { RunOutcome } from "../run/result.ts";
 import { EXIT, quoted, UsageError } from "../runtime/errors.ts";

@@ -1,7 +1,7 @@
 /** The terminal of a command. All text passes through `printable`, so no caller has to escape what it prints. */
 import * as path from "node:path";
-import type { Terminal } from "../report/reporters.ts";
-import { makeStyle } from "../report/style.ts";
+import type { Terminal } from "./report/reporters.ts";
+import { makeStyle } from "./report/style.ts";
 import { escapeCommands, printable } from "../runtime/printable.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { markedStyle, restoreMarked } from "./marked-style.ts";

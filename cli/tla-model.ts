@@ -1,8 +1,8 @@
 /** A TLA+ model from the flags of a command, and its check. */
-import { type EngineRun, runEngine } from "../tla-runner/engine.ts";
-import type { ModelArguments, ModelFiles } from "../tla-runner/model-files.ts";
-import type { CheckMode, SimulateMode } from "../tla-runner/protocol.ts";
-import { progressLine } from "../report/tla/progress.ts";
+import { type EngineRun, runEngine } from "../tla/runner/engine.ts";
+import type { ModelArguments, ModelFiles } from "../tla/runner/model-files.ts";
+import type { CheckMode, SimulateMode } from "../tla/runner/protocol.ts";
+import { progressLine } from "./report/tla/progress.ts";
 import { MIB } from "../runtime/text-file.ts";
 import { duration, wholeNumber } from "./arguments.ts";
 import { makeTerminal } from "./terminal.ts";

@@ -2,14 +2,10 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { showValue } from "../nemesis/issue.ts";
-import { ROOMS } from "../runtime/rooms.ts";
+import { layerOf } from "../runtime/layers.ts";
 
 /** Where the tool is: what lies outside is the user's. */
 const TOOL = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-/** Rooms of the tool that only carry the calls of a scenario. */
-const CARRIERS = [...ROOMS.filter(({ carries }) => carries).map(({ name }) => name), "node_modules"].map((room) =>
-  path.join(TOOL, room, path.sep),
-);
 const FRAME = /(?:\(|^at (?:async )?)([^()]+):(\d+):(\d+)\)?$/;
 
 type Frame = { readonly file: string; readonly line: string; readonly column: string };
@@ -88,7 +84,8 @@ function isOfUser({ file }: Frame): boolean {
 
 /** A scenario, system or checker that comes with the tool. */
 function isOfContent({ file }: Frame): boolean {
-  return !CARRIERS.some((room) => file.startsWith(room));
+  const name = path.relative(TOOL, file).split(path.sep).join("/");
+  return layerOf(name)?.carries !== true && !name.startsWith("node_modules/");
 }
 
 function framesOf(error: Error): Frame[] {

@@ -2,8 +2,8 @@
 // tsx. Compiled packages do not come through here. (Node 20 refuses --import tsx for workers; this works on 20 to 26.)
 import { fileURLToPath, pathToFileURL } from "node:url";
 import * as path from "node:path";
-import { buildOf } from "./build.mjs";
-import { registerTypeScript } from "./typescript.mjs";
+import { buildOf } from "./loader/build.mjs";
+import { registerTypeScript } from "./loader/typescript.mjs";
 
 const [, , named] = process.argv;
 const entry = named.startsWith("file:") ? fileURLToPath(named) : path.resolve(named);

@@ -17,7 +17,7 @@ export type EventHooks = {
   needsTurn: boolean;
 };
 
-/** How a run is examined beyond its verdict (guests/scrutiny.ts). Neither changes a digest. */
+/** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). Neither changes a digest. */
 export type Scrutiny = { readonly isDisturbed: boolean; readonly isDeepChecking: boolean };
 
 /** Begins the marks that name what a guest has changed of the state that all hosts share. */

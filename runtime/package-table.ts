@@ -50,7 +50,7 @@ export type PackageName =
   | "yjs";
 
 export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
-  "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "emulators/postgres" },
+  "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "runtime/emulators/postgres" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },

@@ -1,5 +1,5 @@
 /**
- * What the code was: a SHA-256 for each room and each file of a user's scenario, the version of the tool, the commit
+ * What the code was: a SHA-256 for each layer and each file of a user's scenario, the version of the tool, the commit
  * where there is one.
  */
 import { execFileSync } from "node:child_process";
@@ -7,10 +7,10 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { importsOf } from "./imports.ts";
-import { ROOMS_OF_RUNS } from "./rooms.ts";
+import { LAYERS, type Layer, runLayerOf } from "./layers.ts";
 import { toolRoot } from "./version.ts";
 
-export type Sources = { readonly [roomOrFile: string]: string };
+export type Sources = { readonly [layerOrFile: string]: string };
 
 /** What an entry says of an import that nobody could follow, instead of a hash. */
 const NOT_HASHED = "not hashed";
@@ -18,18 +18,19 @@ const NOT_HASHED = "not hashed";
 let hashed: Sources | null = null;
 
 /**
- * A hash for each room of the tool: tests and documents do not count. Made once, since a process runs the code that it
+ * A hash for each layer of the tool: tests and documents do not count. Made once, since a process runs the code that it
  * began with.
  */
 export function hashSources(): Sources {
-  hashed ??= hashRooms();
+  hashed ??= hashLayers();
   return hashed;
 }
 
-function hashRooms(): Sources {
+function hashLayers(): Sources {
   const root = toolRoot();
   const sources: Record<string, string> = {};
-  for (const room of ROOMS_OF_RUNS) sources[room] = hashFolder(path.join(root, room));
+  for (const layer of LAYERS.filter(({ changesRuns }) => changesRuns))
+    sources[layer.name] = hashFiles(codeOf(layer, root, layer.path), path.join(root, layer.path));
   return sources;
 }
 
@@ -51,18 +52,19 @@ export function portable(file: string): string {
   return file.split(path.sep).join("/");
 }
 
-function hashFolder(folder: string): string {
-  const files = fs
-    .readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && isCode(entry.name))
-    .map((entry) => path.join(entry.parentPath ?? entry.path, entry.name))
-    .filter((file) => !file.includes(`${path.sep}fixtures${path.sep}`));
-  return hashFiles(files, folder);
+/** The code of a layer below `folder`, which is relative to `root`. */
+function codeOf(layer: Layer, root: string, folder: string): string[] {
+  return fs.readdirSync(path.join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const name = `${folder}/${entry.name}`;
+    if (runLayerOf(name) !== layer) return [];
+    if (entry.isDirectory()) return codeOf(layer, root, name);
+    return entry.isFile() && isCode(entry.name) ? [path.join(root, name)] : [];
+  });
 }
 
-/** Specifications are code: runs are judged by them. */
+/** Specifications are code: runs are checked against them. */
 function isCode(name: string): boolean {
-  return (/(?<!\.d)\.[cm]?[jt]s$/.test(name) && !/\.test\.[jt]s$/.test(name)) || name.endsWith(".tla");
+  return /(?<!\.d)\.[cm]?[jt]s$/.test(name) || name.endsWith(".tla");
 }
 
 function hashFiles(files: readonly string[], base: string): string {

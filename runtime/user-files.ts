@@ -5,11 +5,11 @@
  * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx at the first such
  * file only.
  */
-import { builtUrl, isBuilt } from "./build.mjs";
+import { builtUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
-import { registerHooks } from "./hooks.mjs";
-import { FACES } from "./rooms.ts";
-import { registerTypeScript } from "./typescript.mjs";
+import { registerHooks } from "./loader/hooks.mjs";
+import { ENTRY_POINTS } from "./layers.ts";
+import { registerTypeScript } from "./loader/typescript.mjs";
 
 let ready: Promise<void> | null = null;
 
@@ -27,7 +27,7 @@ async function prepare(): Promise<void> {
   if (isCompiled || isBuilt()) await registerTypeScript();
   const extension = isCompiled ? "js" : "ts";
   const faces: Record<string, string> = {};
-  for (const [specifier, folder] of Object.entries(FACES))
+  for (const [specifier, folder] of Object.entries(ENTRY_POINTS))
     faces[specifier] = builtUrl(new URL(`../${folder}/index.${extension}`, import.meta.url).href);
-  await registerHooks(new URL("./self.mjs", import.meta.url), faces);
+  await registerHooks(new URL("./loader/self.mjs", import.meta.url), faces);
 }

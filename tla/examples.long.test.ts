@@ -1,7 +1,7 @@
 /** Conformance with TLC, as examples.test.ts: the published models that take up to two seconds each. */
 import { describe, it } from "vitest";
 import { hasPublicData } from "../tests/public-data.ts";
-import { agree, publishedModels, publishedSource } from "./examples.test.help.ts";
+import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
 
 describe.runIf(hasPublicData)("published models that take longer", () => {

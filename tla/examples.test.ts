@@ -6,9 +6,9 @@
  */
 import { describe, expect, it } from "vitest";
 import { hasPublicData } from "../tests/public-data.ts";
-import { agree, publishedModels, publishedSource } from "./examples.test.help.ts";
+import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
-import { checkEntry, expectations } from "./specs/specs.test.help.ts";
+import { checkEntry, expectations } from "./specs/specs.fixture.ts";
 
 const isFullRun = process.env["npm_lifecycle_event"] === "test:tla";
 

@@ -4,7 +4,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { checkText } from "./testing.test.help.ts";
+import { checkText } from "./testing.fixture.ts";
 
 const PLAIN = "INIT Init NEXT Next CHECK_DEADLOCK FALSE";
 

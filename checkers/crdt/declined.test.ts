@@ -8,7 +8,7 @@ import { listSpec } from "./lists.ts";
 import { mapOfMapsSpec, mapOfSetsSpec } from "./maps.ts";
 import { type CrdtSpec, UpdateIndex, type UpdateRecord } from "./record.ts";
 import { gSetSpec, orSetSpec, twoPhaseSetSpec } from "./sets.ts";
-import { held, update } from "./shorthand.test.help.ts";
+import { held, update } from "./shorthand.fixture.ts";
 import { moveTreeSpec } from "./tree.ts";
 
 type More = {

@@ -1,7 +1,7 @@
 /** What disks must hold when replicas speak about them. */
 import { expect, it } from "vitest";
 import { type DiskImage, DiskMonitor, type DiskState } from "./disk-monitor.ts";
-import { held, sentencesOf } from "./shorthand.test.help.ts";
+import { held, sentencesOf } from "./shorthand.fixture.ts";
 
 const disk = (holds: string, states: readonly DiskState[] = []): DiskImage => ({ holds: held(holds), states });
 const state = (holds: string, hash: string, key = ""): DiskState => ({ key, holds: held(holds), state: hash });

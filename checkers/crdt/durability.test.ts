@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { covers, firstMissing, keyOfContents, parseContents, sizeOfContents, uniteInto } from "./contents.ts";
 import { DurabilityMonitor } from "./durability.ts";
 import { ReplicaMonitor } from "./replica-monitor.ts";
-import { held, sentencesOf } from "./shorthand.test.help.ts";
+import { held, sentencesOf } from "./shorthand.fixture.ts";
 
 const a1 = { actor: "a", counter: 1 };
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { NameMonitor } from "./name-monitor.ts";
-import { sentencesOf } from "./shorthand.test.help.ts";
+import { sentencesOf } from "./shorthand.fixture.ts";
 
 it("rejects a name that is given twice, by another boot or by the same", () => {
   const monitor = new NameMonitor();

@@ -14,7 +14,7 @@ import {
   orSetSpec,
   twoPhaseSetSpec,
 } from "./sets.ts";
-import { judge, ofRead, read, tell, update } from "./shorthand.test.help.ts";
+import { judge, ofRead, read, tell, update } from "./shorthand.fixture.ts";
 import { moveTreeSpec } from "./tree.ts";
 
 const counter = counterSpec("counter");

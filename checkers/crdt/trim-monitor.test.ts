@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { sentencesOf, held } from "./shorthand.test.help.ts";
+import { sentencesOf, held } from "./shorthand.fixture.ts";
 import { TrimMonitor } from "./trim-monitor.ts";
 
 const a1 = { actor: "a", counter: 1 };

@@ -4,12 +4,12 @@ import { hasPublicData } from "../../tests/public-data.ts";
 import { checkHistory } from "../check.ts";
 import { CheckUsageError } from "../checker.ts";
 import { type HistoryEvent, HistoryError, pairOperations, type PlainJson } from "../history.ts";
-import { publicText } from "../public-histories.test.help.ts";
+import { publicText } from "../public-histories.fixture.ts";
 import { marked } from "../marked-values.ts";
 import { readHistoryJsonl, writeHistoryJsonl } from "./history-jsonl.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
 import { detectFormat, operationsOf, readHistory } from "./read-history.ts";
-import { SAMPLES } from "./samples.test.help.ts";
+import { SAMPLES } from "./samples.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });

@@ -4,7 +4,7 @@ import { checkHistory } from "../check.ts";
 import { HISTORY_LIMITS } from "./limits.ts";
 import { normalizeText } from "./lines.ts";
 import { FORMATS, readHistory } from "./read-history.ts";
-import { SAMPLES } from "./samples.test.help.ts";
+import { SAMPLES } from "./samples.fixture.ts";
 
 describe("text that a program passes to the readers", () => {
   it("has a sample in every format", () => {

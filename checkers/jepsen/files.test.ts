@@ -3,7 +3,7 @@ import { hasPublicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import { readHistory } from "../formats/read-history.ts";
 import type { CheckerOptions } from "../named-checker.ts";
-import { publicText } from "../public-histories.test.help.ts";
+import { publicText } from "../public-histories.fixture.ts";
 import { jepsenCheckers } from "./registry.ts";
 
 type Case = readonly [file: string, model: string, options: CheckerOptions, kind: string];

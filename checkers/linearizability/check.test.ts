@@ -5,8 +5,8 @@ import { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import { checkLinearizability } from "./check.ts";
 import { findFault } from "./witness.ts";
-import { CASES, type Case } from "./random-cases.test.help.ts";
-import { randomHistory } from "./random-history.test.help.ts";
+import { CASES, type Case } from "./random-cases.fixture.ts";
+import { randomHistory } from "./random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });

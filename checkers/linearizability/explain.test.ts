@@ -6,8 +6,8 @@ import type { Operation } from "../history.ts";
 import { checkLinearizability } from "./check.ts";
 import type { Model } from "./model.ts";
 import { casRegisterModel } from "./models/register.ts";
-import { CASES } from "./random-cases.test.help.ts";
-import { randomHistory } from "./random-history.test.help.ts";
+import { CASES } from "./random-cases.fixture.ts";
+import { randomHistory } from "./random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import { prepareProblem } from "./problem.ts";
-import { CASES, type Case } from "./random-cases.test.help.ts";
-import { randomHistory } from "./random-history.test.help.ts";
+import { CASES, type Case } from "./random-cases.fixture.ts";
+import { randomHistory } from "./random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });

@@ -10,7 +10,7 @@ import { type CheckerOptions, OptionError } from "../named-checker.ts";
 import { generateTransactions } from "./generate.ts";
 import { anomaliesForbiddenBy, boundaryOf, impossibleModels, MODELS, modelName } from "./lattice.ts";
 import { transactionCheckers } from "./registry.ts";
-import { asked, parseShorthand } from "./shorthand.test.help.ts";
+import { asked, parseShorthand } from "./shorthand.fixture.ts";
 
 type Model = "list-append" | "rw-register";
 /**

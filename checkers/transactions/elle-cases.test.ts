@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { hasPublicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
-import { publicText } from "../public-histories.test.help.ts";
+import { publicText } from "../public-histories.fixture.ts";
 import { type Analysis, readAnalysisOptions } from "./analysis.ts";
-import { caseEvents, type ElleCase } from "./shorthand.test.help.ts";
+import { caseEvents, type ElleCase } from "./shorthand.fixture.ts";
 import { analyseListAppend } from "./list-append.ts";
 import { analyseRwRegister, readRegisterOptions } from "./rw-register.ts";
 

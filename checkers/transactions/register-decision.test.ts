@@ -6,7 +6,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
-import { build, drawnTxn, isPossible, MODELS } from "./register-orders.test.help.ts";
+import { build, drawnTxn, isPossible, MODELS } from "./register-orders.fixture.ts";
 import { transactionCheckers } from "./registry.ts";
 
 const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? 150);

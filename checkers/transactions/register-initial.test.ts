@@ -6,16 +6,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { HistoryEvent, PlainJson } from "../history.ts";
-import {
-  build,
-  drawnTxn,
-  isPossible,
-  KEYS,
-  type Kind,
-  MODELS,
-  type Op,
-  type Txn,
-} from "./register-orders.test.help.ts";
+import { build, drawnTxn, isPossible, KEYS, type Kind, MODELS, type Op, type Txn } from "./register-orders.fixture.ts";
 import { transactionCheckers } from "./registry.ts";
 
 const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? 30);

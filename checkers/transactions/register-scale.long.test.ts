@@ -1,4 +1,4 @@
-import { describeScale } from "./register-scale.test.help.ts";
+import { describeScale } from "./register-scale.fixture.ts";
 
 describeScale(1000, 100);
 describeScale(2000, 20);

@@ -1,3 +1,3 @@
-import { describeScale } from "./register-scale.test.help.ts";
+import { describeScale } from "./register-scale.fixture.ts";
 
 describeScale(400, 8);

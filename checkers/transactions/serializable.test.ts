@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { EventType, HistoryEvent, PlainJson } from "../history.ts";
 import { transactionCheckers } from "./registry.ts";
-import { asked } from "./shorthand.test.help.ts";
+import { asked } from "./shorthand.fixture.ts";
 
 type Op = ["append", string, number] | ["r", string, number[] | null];
 type Txn = { readonly operations: Op[]; readonly type: EventType; readonly overlaps: boolean };

@@ -1,11 +1,11 @@
 /** `seedbed bugs run`: builds bugs of the museum, and counts what a campaign needs to find each. */
-import type { Bug } from "../../bugs/bug.ts";
-import { BUGS, bugById } from "../../bugs/entries.ts";
-import { type HuntJudge, hunt } from "../../bugs/hunt.ts";
-import { keepRepros, type KeptHunt, REPROS_FOLDER } from "../../bugs/keep.ts";
-import { buildMutant, demandSources } from "../../bugs/mutant.ts";
-import { PatchError } from "../../bugs/patch.ts";
-import { huntJson, huntLines } from "../../report/bugs.ts";
+import type { Bug } from "../../scenarios/bug.ts";
+import { BUGS, bugById } from "../../scenarios/bugs.ts";
+import { type HuntJudge, hunt } from "../../campaign/bugs/hunt.ts";
+import { keepRepros, type KeptHunt, REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
+import { buildMutant, demandSources } from "../../campaign/bugs/mutant.ts";
+import { PatchError } from "../../campaign/bugs/patch.ts";
+import { huntJson, huntLines } from "../report/bugs.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { duration, searchStrategyOf, wholeNumber, workerCount } from "../arguments.ts";
 import { makeTerminal } from "../terminal.ts";

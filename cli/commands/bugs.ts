@@ -1,7 +1,7 @@
 /** `seedbed bugs`: the museum. */
-import { BUGS } from "../../bugs/entries.ts";
-import { demandSources, patchText } from "../../bugs/mutant.ts";
-import { museumLines } from "../../report/bugs.ts";
+import { BUGS } from "../../scenarios/bugs.ts";
+import { demandSources, patchText } from "../../campaign/bugs/mutant.ts";
+import { museumLines } from "../report/bugs.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 

@@ -6,7 +6,7 @@ import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { chooseLastFailed, chooseRuns } from "../../campaign/choose.ts";
 import { FailureKinds, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { campaignIn, linkLatest } from "../../campaign/store.ts";
-import { makeReporters, type Reporter, type Terminal } from "../../report/reporters.ts";
+import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import {
   type CampaignArguments,
@@ -127,7 +127,7 @@ export async function campaignWithShrinking(
 }
 
 async function writeHtml(folder: string, report: CampaignReport, { err, command }: Terminal): Promise<void> {
-  const { writePages } = await import("../../report/html/stored-pages.ts");
+  const { writePages } = await import("../report/html/stored-pages.ts");
   const file = await writePages(folder, report, (repro) => command(`replay ${shellPath(repro)}`));
   err(`report: ${path.relative(process.cwd(), file)}\n`);
 }

@@ -1,7 +1,7 @@
 /** `seedbed check`: recorded histories, in any known format, judged by a checker. */
 import { EXIT, UsageError, worstExit } from "../../runtime/errors.ts";
 import { unmarked } from "../../checkers/marked-values.ts";
-import { type CheckedHistory, checkLines } from "../../report/check.ts";
+import { type CheckedHistory, checkLines } from "../report/check.ts";
 import { pairs } from "../arguments.ts";
 import { type CheckRequest, type FileResult, type Refusal, tryFile } from "../check-file.ts";
 import { checkInChild } from "../check-runner.ts";

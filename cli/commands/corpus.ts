@@ -1,6 +1,6 @@
 /** `seedbed corpus add`: puts repros into the corpus of the working folder, one a line. */
 import { addToCorpus } from "../../campaign/corpus-add.ts";
-import { corpusLines } from "../../report/corpus.ts";
+import { corpusLines } from "../report/corpus.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 

@@ -1,5 +1,5 @@
 /** `seedbed diff`: the first moment at which two recorded runs part. */
-import { diffLines } from "../../report/show.ts";
+import { diffLines } from "../report/show.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { isReproFile } from "../input.ts";
 import { makeTerminal } from "../terminal.ts";

@@ -1,5 +1,5 @@
 /** `seedbed explain`: why a recorded run failed. */
-import { explanationLines } from "../../report/explanation.ts";
+import { explanationLines } from "../report/explanation.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
 import type { RunOutcome, RunVerdict } from "../../run/result.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";

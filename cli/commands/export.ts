@@ -1,6 +1,6 @@
 /** `seedbed export`: a run in a format that tools of others read. */
 import { suggestion } from "../../nemesis/issue.ts";
-import { EXPORTS } from "../../report/exports/formats.ts";
+import { EXPORTS } from "../report/exports/formats.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { hasSpecification } from "../../run/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";

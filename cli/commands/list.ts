@@ -1,7 +1,7 @@
 /** `seedbed list`: scenarios with their settings and faults, fault kinds, checkers. */
-import { listLines } from "../../report/list.ts";
-import { listParts } from "../../report/list-parts.ts";
-import { LISTED } from "../../scenarios/titles.ts";
+import { listLines } from "../report/list.ts";
+import { listParts } from "../report/list-parts.ts";
+import { LISTED } from "../../scenarios/index.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type ListArguments = { readonly json: boolean; readonly color?: boolean | undefined };

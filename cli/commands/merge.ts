@@ -5,7 +5,7 @@ import { chooseRuns } from "../../campaign/choose.ts";
 import { demandWhole, mergeInto, type Part, partsOf } from "../../campaign/merge.ts";
 import { configOf, demandSameConfig } from "../../campaign/resume.ts";
 import { Store, type StoredCampaign } from "../../campaign/store.ts";
-import { makeReporters } from "../../report/reporters.ts";
+import { makeReporters } from "../report/reporters.ts";
 import { folderOf, storedChoice } from "../campaign-arguments.ts";
 import { writeReport } from "../campaign-store.ts";
 import { isOnGithub, writeGithub } from "../github-report.ts";

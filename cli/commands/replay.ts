@@ -1,8 +1,8 @@
 /** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
 import { interruptible } from "../interruptible.ts";
 import { changedPrograms, firstInvalid } from "../../campaign/repro.ts";
-import { divergenceText, printReplay } from "../../report/replay.ts";
-import { warningsOf } from "../../report/run.ts";
+import { divergenceText, printReplay } from "../report/replay.ts";
+import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { isValidated } from "../../run/validation.ts";

@@ -1,5 +1,5 @@
 /** `seedbed show`: what led to a failure, or the records that are asked for, in the terminal. */
-import { showLines } from "../../report/show.ts";
+import { showLines } from "../report/show.ts";
 import { EXIT, quoted } from "../../runtime/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";

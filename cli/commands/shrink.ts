@@ -9,7 +9,7 @@ import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { type Shrunk, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store.ts";
-import { printShrunk, unshrunkText } from "../../report/shrunk.ts";
+import { printShrunk, unshrunkText } from "../report/shrunk.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
 import { hasSpecification } from "../../run/validation.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";

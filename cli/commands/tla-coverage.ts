@@ -1,7 +1,7 @@
 /** `seedbed tla coverage`: how often a check took each action. */
-import { coverageLines, reportLines, toJson } from "../../report/tla/check.ts";
-import { exitCodeOf } from "../../tla-runner/engine.ts";
-import { findModel } from "../../tla-runner/model-files.ts";
+import { coverageLines, reportLines, toJson } from "../report/tla/check.ts";
+import { exitCodeOf } from "../../tla/runner/engine.ts";
+import { findModel } from "../../tla/runner/model-files.ts";
 import { makeTerminal } from "../terminal.ts";
 import { breadthFirst, runModel, type TlaModelArguments } from "../tla-model.ts";
 

@@ -1,13 +1,13 @@
 /** `seedbed tla cross-check`: the same model by the engine and by TLC, compared. */
 import * as fs from "node:fs";
-import { reportLines, toJson } from "../../report/tla/check.ts";
-import { differenceLines } from "../../report/tla/cross-check.ts";
+import { reportLines, toJson } from "../report/tla/check.ts";
+import { differenceLines } from "../report/tla/cross-check.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
-import { compareWithTlc } from "../../tla-runner/compare.ts";
-import { exitCodeOf } from "../../tla-runner/engine.ts";
-import { findModel, type ModelFiles } from "../../tla-runner/model-files.ts";
-import { INTERRUPTED } from "../../tla-runner/protocol.ts";
-import { runTlc, type TlcLimits, type TlcResult } from "../../tla-runner/tlc.ts";
+import { compareWithTlc } from "../../tla/runner/compare.ts";
+import { exitCodeOf } from "../../tla/runner/engine.ts";
+import { findModel, type ModelFiles } from "../../tla/runner/model-files.ts";
+import { INTERRUPTED } from "../../tla/runner/protocol.ts";
+import { runTlc, type TlcLimits, type TlcResult } from "../../tla/runner/tlc.ts";
 import { makeTerminal } from "../terminal.ts";
 import { breadthFirst, memoryBytesMax, runModel, timeLimitMsOf, type TlaModelArguments } from "../tla-model.ts";
 

@@ -3,8 +3,8 @@
  * nothing else.
  */
 import type { Cataloged } from "../../campaign/catalog.ts";
-import { counted } from "../../report/style.ts";
-import { validationLines } from "../../report/tla/validate.ts";
+import { counted } from "../report/style.ts";
+import { validationLines } from "../report/tla/validate.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
 import type { RunInput } from "../../run/result.ts";
 import { specificationFolder } from "../../run/validation.ts";

@@ -1,6 +1,6 @@
 /** The files that `seedbed try` writes: a scenario for the service as it was found, and a client that uses it. */
 import { escapeControls } from "../../runtime/printable.ts";
-import type { Known, Spoken } from "../../guests/look/looked.ts";
+import type { Known, Spoken } from "../../runtime/guests/look/looked.ts";
 
 export type Found = {
   /** The file of the service, and that of the client, relative to the scenario: "./server.js". */

@@ -1,5 +1,5 @@
 /** What was found of a service, as the reader sees it and as the scenario uses it. */
-import type { Known, Looked, Retention, Spoken } from "../../guests/look/looked.ts";
+import type { Known, Looked, Retention, Spoken } from "../../runtime/guests/look/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Asked, Remembers } from "./files.ts";
 

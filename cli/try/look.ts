@@ -1,7 +1,7 @@
 /** Has a service looked at by a process of its own, and says what is wrong when there is nothing to go on with. */
 import { spawnSync } from "node:child_process";
 import * as path from "node:path";
-import type { Looked, LookRequest } from "../../guests/look/looked.ts";
+import type { Looked, LookRequest } from "../../runtime/guests/look/looked.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 
@@ -14,7 +14,7 @@ export function lookAt(request: LookRequest): Looked {
   const name = path.basename(request.entry);
   const { status, stdout, stderr, error } = spawnSync(
     process.execPath,
-    [...ownProgram("../../guests/look/main", import.meta.url), JSON.stringify(request)],
+    [...ownProgram("../../runtime/guests/look/main", import.meta.url), JSON.stringify(request)],
     { encoding: "utf8", timeout: LOOK_MS_MAX, killSignal: "SIGKILL", maxBuffer: OUTPUT_BYTES_MAX },
   );
   if ((error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT")

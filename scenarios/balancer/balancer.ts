@@ -9,7 +9,7 @@ import { BALANCER_STATES, BALANCER_TARGETS, watchBalancer } from "./watch.ts";
 import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from "./workload.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */

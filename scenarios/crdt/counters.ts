@@ -3,7 +3,7 @@ import { counterSpec, extremumSpec } from "../../checkers/crdt/counters.ts";
 import { COUNTER_KINDS } from "../../systems/crdt-store/counters.ts";
 import { type CrdtType, crdtScenario } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const increments: Pick<CrdtType, "call" | "always"> = {
   call: (random) => ({ f: "increment", value: random.between(1, 9) }),

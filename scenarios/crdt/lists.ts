@@ -5,7 +5,7 @@ import type { Random } from "../../sim/random.ts";
 import { LIST_KINDS } from "../../systems/crdt-store/lists.ts";
 import { type CrdtType, crdtScenario, type PlannedCall } from "./base.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const SETTINGS = {
   deletePerMille: { kind: "choice", of: [0, 0, 100, 250, 400], about: "share of deletions among updates" },

@@ -15,7 +15,7 @@ import { MAP_KINDS } from "../../systems/crdt-store/maps.ts";
 import { KEYED_SET_KINDS } from "../../systems/crdt-store/sets.ts";
 import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const SETTINGS = {
   keys: { kind: "integer", min: 1, max: 4, about: "keys of the map" },

@@ -3,7 +3,7 @@ import { merkleSpec } from "../../checkers/crdt/merkle.ts";
 import { MERKLE_KINDS } from "../../systems/crdt-store/tree.ts";
 import { crdtScenario } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 export const crdtMerkle: Scenario = crdtScenario({
   ...listed("crdt-merkle"),

@@ -11,7 +11,7 @@ import {
 import { SET_KINDS } from "../../systems/crdt-store/sets.ts";
 import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const SETTINGS = {
   members: { kind: "integer", min: 1, max: 6, about: "members that are added and removed" },

@@ -3,7 +3,7 @@ import { moveTreeSpec } from "../../checkers/crdt/tree.ts";
 import { TREE_KINDS } from "../../systems/crdt-store/tree.ts";
 import { crdtScenario } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 export const crdtTree: Scenario = crdtScenario({
   ...listed("crdt-tree"),

@@ -1,7 +1,7 @@
 /** The store is compacted all the time, at deletions above all, while clients read the past and watches go on from there. */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";

@@ -1,6 +1,6 @@
 /** The etcd store on Raft, under every fault that it must survive. */
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { etcdOperations } from "./workload.ts";
 

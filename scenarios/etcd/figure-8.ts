@@ -6,7 +6,7 @@
 import type { Fault, Plan } from "../../nemesis/index.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";

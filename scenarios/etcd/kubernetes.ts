@@ -6,7 +6,7 @@ import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { paced } from "../pace.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { ApiServer } from "./api-server.ts";
 import { etcdScenario } from "./base.ts";
 import { etcdCaches } from "./checks.ts";

@@ -7,7 +7,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { paced } from "../pace.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { etcdLocks } from "./checks.ts";
 import { ALL_KEYS } from "./keys.ts";

@@ -6,7 +6,7 @@ import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts
 import { listenTo } from "../../run/monitors.ts";
 import type { Eventually, Scenario } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { ClusterOperator, VOTERS } from "./cluster-operator.ts";
 import { watchEtcd } from "./watch.ts";

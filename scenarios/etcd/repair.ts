@@ -5,7 +5,7 @@
 import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import type { EtcdContext } from "./settings.ts";
 import { watchEtcd } from "./watch.ts";

@@ -4,7 +4,7 @@
  */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { drawTxn } from "./draw.ts";
 import { etcdKeys } from "./keys.ts";

@@ -6,7 +6,7 @@ import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";

@@ -1,7 +1,7 @@
 /** BullMQ: Redis on n1, workers on the other nodes, and clients that add jobs. */
-import { guest, guestClient } from "../../guests/index.ts";
+import { guest, guestClient } from "../../runtime/guests/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
 import { durableRedis } from "./redis.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { campaign } from "../../tests/guests/campaign.test.help.ts";
+import { campaign } from "../../tests/guests/campaign.fixture.ts";
 
 test("runs of guests hold under faults, and another process comes to the same digests", () => {
   const { exitCode, said } = campaign("guest-http", "--seeds", "1..20", "--verify-determinism");

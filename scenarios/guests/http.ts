@@ -1,8 +1,8 @@
 /** Guests: a service on node:http and clients with fetch, both as they would run on real machines. */
-import { guest, guestClient } from "../../guests/index.ts";
+import { guest, guestClient } from "../../runtime/guests/index.ts";
 import { satisfies } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 const TAKE = { f: "generate", value: null } as const;

@@ -1,7 +1,7 @@
 /** Messages from every client to every client, through a server that keeps its sessions in memory. */
-import { guest, guestClient } from "../../guests/index.ts";
+import { guest, guestClient } from "../../runtime/guests/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
 import { floorsOf } from "../floors.ts";
@@ -37,9 +37,13 @@ export const guestSocketIo: Scenario = scenario({
     hasSessionBug: {
       kind: "boolean",
       truePerMillion: 0,
-      about: "without the workaround of findings/socket-io-session",
+      about: "without the workaround of tests/findings/socket-io-session",
     },
-    hasBufferBug: { kind: "boolean", truePerMillion: 0, about: "without the workaround of findings/socket-io-buffer" },
+    hasBufferBug: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "without the workaround of tests/findings/socket-io-buffer",
+    },
   },
   node: (_, { settings }) =>
     guest("./programs/socket-io-server.mjs", { env: { HAS_SESSION_BUG: String(settings.hasSessionBug) } }),
@@ -59,7 +63,11 @@ export const guestMqtt: Scenario = scenario({
     ...SETTINGS,
     qos: { kind: "choice", of: [0, 1, 2], about: "at most once, at least once, exactly once" },
     mixesQos: { kind: "boolean", about: "a message at QoS 0 follows each value" },
-    hasPubrelBug: { kind: "boolean", truePerMillion: 0, about: "without the workaround of findings/aedes-pubrel" },
+    hasPubrelBug: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "without the workaround of tests/findings/aedes-pubrel",
+    },
   },
   node: (_, { settings }) =>
     guest("./programs/mqtt-broker.mjs", { env: { HAS_PUBREL_BUG: String(settings.hasPubrelBug) } }),

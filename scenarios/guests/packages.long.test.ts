@@ -1,17 +1,17 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { postgres } from "../../guests/index.ts";
+import { postgres } from "../../runtime/guests/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
-import { campaign } from "../../tests/guests/campaign.test.help.ts";
-import { install } from "../../tests/guests/install.test.help.ts";
-import { sendEach } from "../../tests/guests/raw.test.help.ts";
+import { campaign } from "../../tests/guests/campaign.fixture.ts";
+import { install } from "../../tests/guests/install.fixture.ts";
+import { sendEach } from "../../tests/guests/raw.fixture.ts";
 import { freePort } from "../../tests/ports.ts";
-import { expectSeparateSessions } from "../../tests/guests/pg-sessions.test.help.ts";
+import { expectSeparateSessions } from "../../tests/guests/pg-sessions.fixture.ts";
 
 beforeAll(() => {
   install("scenarios/guests/programs");
-  install("emulators/postgres");
+  install("runtime/emulators/postgres");
 }, 300_000);
 
 test("counters in Redis hold under faults, and another process comes to the same digests", () => {
@@ -83,7 +83,7 @@ test.each([
     timeout: 60_000,
   } as const;
   const confirm = (...flags: string[]): string =>
-    execFileSync(process.execPath, [`findings/${name}/confirm.mjs`, ...flags], options);
+    execFileSync(process.execPath, [`tests/findings/${name}/confirm.mjs`, ...flags], options);
   expect(confirm()).toBe(`received: ${received}\n`);
   expect(confirm("--fixed")).toBe("received: first second\n");
 });

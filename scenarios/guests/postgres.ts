@@ -1,8 +1,8 @@
 /** A bank in Postgres, and clients with pg: money is neither made nor lost, and a committed transfer stays. */
-import { guestClient, postgres } from "../../guests/index.ts";
+import { guestClient, postgres } from "../../runtime/guests/index.ts";
 import { satisfies } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { network, SETTINGS, spread, WITHOUT_CRASHES } from "./common.ts";
 import { delivery } from "./delivery.ts";
 import { floorsOf } from "../floors.ts";

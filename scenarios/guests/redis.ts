@@ -1,9 +1,9 @@
 /** Counters in a Redis server that keeps every change before it answers, and clients with ioredis. */
-import { guest, guestClient, redisServer } from "../../guests/index.ts";
+import { guest, guestClient, redisServer } from "../../runtime/guests/index.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 /** Redis does not start on the garbage that a power loss may leave of an unsynced append, unless it may cut it off. */

@@ -16,7 +16,7 @@ import { watchRaft } from "../raft/watch.ts";
 import { kvOperations, kvPace } from "./workload.ts";
 import { atPace, type Stretch } from "../pace.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 /**
  * The cut lasts for most of the chaos phase, and its end is watched too: that is when a voter with a higher term comes

@@ -2,7 +2,7 @@
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import { kvScenario } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 export const kv: Scenario = kvScenario({
   ...listed("kv"),

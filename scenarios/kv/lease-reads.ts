@@ -7,7 +7,7 @@ import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
 import { raftOptions } from "../raft/options.ts";
 import type { KvContext } from "./settings.ts";

@@ -7,7 +7,7 @@ import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts
 import { listenTo } from "../../run/monitors.ts";
 import type { Eventually, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
 import { operateGroup } from "./group-operator.ts";
 import type { KvContext, KvSettingsOverride } from "./settings.ts";

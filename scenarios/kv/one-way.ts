@@ -10,7 +10,7 @@ import { kvScenario } from "./base.ts";
 import type { KvSettingsOverride } from "./settings.ts";
 import { kvOperations, withWrites } from "./workload.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const NAME = "replaces-the-leader";
 const CUT_US = 1_000_000;

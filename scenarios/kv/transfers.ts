@@ -15,7 +15,7 @@ import { kvScenario } from "./base.ts";
 import { type KvContext, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
 import { watchRaft } from "../raft/watch.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 const SETTINGS: KvSettingsOverride = {
   nodes: { kind: "choice", of: [3, 5], about: "members of the group" },

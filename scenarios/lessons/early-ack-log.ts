@@ -4,7 +4,7 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { earlyAckLog, earlyAckLogClient } from "../../systems/lessons/early-ack-log.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 export const lessonEarlyAckLog: Scenario = scenario({

@@ -2,7 +2,7 @@
 import { staleReadClient, staleReadReplica } from "../../systems/lessons/stale-read.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 export const lessonStaleRead: Scenario = scenario({

@@ -5,7 +5,7 @@ import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type Outcome, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import { counterClient, counterStorage, lockService, worker } from "../../systems/lessons/unfenced-lock.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 /** n1 is the lock service, n2 the storage. */

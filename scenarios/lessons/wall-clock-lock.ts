@@ -5,7 +5,7 @@ import { WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
 import { wallClockLockClient, wallClockLockServer } from "../../systems/lessons/wall-clock-lock.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type Outcome, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
 export const lessonWallClockLock: Scenario = scenario({

@@ -3,7 +3,7 @@ import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
 import { membershipScenario } from "./base.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
-import { listed } from "../titles.ts";
+import { listed } from "./index.ts";
 
 /**
  * Everything at once. Clocks may break their bound, so how soon a crash is detected is counted here, and judged in the

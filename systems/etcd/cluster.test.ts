@@ -1,7 +1,7 @@
 /** The etcd store on the simulator: members of a group, clients and faults together. */
 import { expect, test } from "vitest";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
-import { SECOND_US, withGroup } from "./group.test.help.ts";
+import { SECOND_US, withGroup } from "./group.fixture.ts";
 import { make, type Message } from "./messages.ts";
 
 const keyOf = ({ kv }: Message<"Event">): string | undefined => kv?.key;

@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import { restoreImage, takeImage } from "./backup.ts";
 import { EtcdError } from "./errors.ts";
 import { KeyIndex } from "./key-index.ts";
-import { TestMember } from "./member.test.help.ts";
+import { TestMember } from "./member.fixture.ts";
 import { make } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
 import { imageOfBackup } from "./backup.ts";
 import { fetchBackup, follow, keepAlive } from "./client-tasks.ts";
-import { SECOND_US, type Script, withGroup } from "./group.test.help.ts";
+import { SECOND_US, type Script, withGroup } from "./group.fixture.ts";
 import { MemoryEngine, pausing } from "./memory-engine.ts";
 import { instantQueue, waitingQueue } from "./work-queue.ts";
 

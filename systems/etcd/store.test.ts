@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { drive, TestMember } from "./member.test.help.ts";
+import { drive, TestMember } from "./member.fixture.ts";
 import { type KeyValue, make } from "./messages.ts";
 
 const ALL = { key: "\0", range_end: "\0" };

@@ -1,6 +1,6 @@
 /** What etcd promises of watches (https://etcd.io/docs/latest/learning/api_guarantees), one test for each promise. */
 import { beforeAll, describe, expect, test } from "vitest";
-import { drive, TestMember } from "./member.test.help.ts";
+import { drive, TestMember } from "./member.fixture.ts";
 import { type Event, make, type Message } from "./messages.ts";
 
 type Response = Message<"WatchResponse">;

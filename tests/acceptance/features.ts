@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { FACES } from "../../runtime/rooms.ts";
+import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
 
@@ -59,7 +59,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   entries: async (project) => {
     // Vitest 3 cannot be imported outside of a test run.
-    const names = Object.keys(FACES).filter((name) => name !== "seedbed/vitest");
+    const names = Object.keys(ENTRY_POINTS).filter((name) => name !== "seedbed/vitest");
     const imports = names.map((name) => `Object.keys(await import("${name}")).length > 0`);
     project.write({ "entries.mjs": `console.log([${imports.join()}].every(Boolean));` });
     expect(await project.expect("node entries.mjs")).toBe("true\n");

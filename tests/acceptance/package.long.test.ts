@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { collectParts } from "../../report/collect-parts.ts";
+import { collectParts } from "../../cli/report/collect-parts.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { plainEnv, repository } from "../package/pack.ts";
 import { FEATURES } from "./features.ts";
@@ -70,7 +70,7 @@ test("the package holds what runs, and no tests or sources", () => {
       "docs/samples/register-ok.edn",
       "dist/cli/main.js",
       "dist/campaign/runner.js",
-      "dist/runtime/self.mjs",
+      "dist/runtime/loader/self.mjs",
       "tla/specs/raft/RaftTrace.tla",
     ]),
   );

@@ -1,7 +1,7 @@
 /** One suite for connections, against the simulated network and against Node's own net. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Address, Connection, ConnectionHandlers, Net, NetError } from "../../sim/host.ts";
-import { runsGuests } from "../../guests/majors.ts";
+import { runsGuests } from "../../runtime/guests/majors.ts";
 import { makeGuestRig } from "./net-guest-rig.ts";
 import { makeNodeRig, makeSimulatedRig, type NetRig } from "./net-rig.ts";
 

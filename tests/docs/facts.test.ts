@@ -10,7 +10,7 @@ import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
-import { expectations } from "../../tla/specs/specs.test.help.ts";
+import { expectations } from "../../tla/specs/specs.fixture.ts";
 import { pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {

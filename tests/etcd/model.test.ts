@@ -12,7 +12,7 @@ import { Random } from "../../sim/random.ts";
 import { EtcdError } from "../../systems/etcd/errors.ts";
 import { METHODS } from "../../systems/etcd/handler.ts";
 import { fromJson } from "../../systems/etcd/json.ts";
-import { TestMember } from "../../systems/etcd/member.test.help.ts";
+import { TestMember } from "../../systems/etcd/member.fixture.ts";
 import { Grammar, type Known } from "./grammar.ts";
 
 const SEEDS = 10;

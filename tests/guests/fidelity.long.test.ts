@@ -4,8 +4,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { guest } from "../../guests/index.ts";
-import { simulate } from "../../guests/run.test.help.ts";
+import { guest } from "../../runtime/guests/index.ts";
+import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { readPage } from "../docs/pages.ts";
 

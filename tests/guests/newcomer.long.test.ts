@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { EXIT } from "../../runtime/errors.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { campaign } from "./campaign.test.help.ts";
+import { campaign } from "./campaign.fixture.ts";
 
 const files = new Map(
   blocksOf(readPage("docs/guests.md"))

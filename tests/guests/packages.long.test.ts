@@ -4,8 +4,8 @@ import * as path from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage, repository } from "../docs/pages.ts";
-import { campaign } from "./campaign.test.help.ts";
-import { install } from "./install.test.help.ts";
+import { campaign } from "./campaign.fixture.ts";
+import { install } from "./install.fixture.ts";
 
 beforeAll(() => install("tests/guests"), 300_000);
 

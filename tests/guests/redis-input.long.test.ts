@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { guest, redisServer } from "../../guests/index.ts";
-import { sendEach } from "./raw.test.help.ts";
+import { guest, redisServer } from "../../runtime/guests/index.ts";
+import { sendEach } from "./raw.fixture.ts";
 
 test.each([
   ["SETRANGE a 536870911 x", /^-ERR string exceeds maximum allowed size/],

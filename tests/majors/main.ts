@@ -7,9 +7,9 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { LISTED } from "../../scenarios/titles.ts";
+import { LISTED } from "../../scenarios/index.ts";
 import { readLines } from "../../campaign/store.ts";
-import { table } from "../../report/style.ts";
+import { table } from "../../cli/report/style.ts";
 import { type Column, differences } from "./compare.ts";
 import { MAJORS, type NodeBinary, nodeOf, repository } from "./nodes.ts";
 

@@ -10,7 +10,7 @@ export function stage(staged: string): void {
   fs.mkdirSync(staged);
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
   execFileSync(compiler, ["-p", "tsconfig.build.json", "--outDir", path.join(staged, "dist")], { cwd: repository });
-  execFileSync(process.execPath, ["runtime/boot.mjs", "report/build.ts", path.join(staged, "dist")], {
+  execFileSync(process.execPath, ["runtime/boot.mjs", "cli/report/build.ts", path.join(staged, "dist")], {
     cwd: repository,
   });
   const atRoot = fs.readdirSync(repository).filter((name) => name.endsWith(".md"));

@@ -1,7 +1,7 @@
 /** The checker: verdicts, counterexamples, counts, and what it says it did not check. */
 import { describe, expect, it } from "vitest";
 import { counterexampleToItf, showCounterexample, simulateSpecification } from "../index.ts";
-import { checkText, loader } from "../testing.test.help.ts";
+import { checkText, loader } from "../testing.fixture.ts";
 
 const counter = `VARIABLES x, y
 Init == x = 0 /\\ y = 0

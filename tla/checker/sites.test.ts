@@ -3,7 +3,7 @@
  * for every state of a behaviour and every step that is tried.
  */
 import { describe, expect, it } from "vitest";
-import { checkText } from "../testing.test.help.ts";
+import { checkText } from "../testing.fixture.ts";
 
 const inner = `---- MODULE Inner ----
 EXTENDS Integers

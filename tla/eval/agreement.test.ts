@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { hasPublicData } from "../../tests/public-data.ts";
-import { publishedSource } from "../examples.test.help.ts";
+import { publishedSource } from "../examples.fixture.ts";
 import { createChecks, inStep } from "../checker/checks.ts";
 import { createVisitor, createExploration } from "../checker/explore.ts";
 import { formulaOf } from "../checker/sites.ts";

@@ -1,7 +1,7 @@
 /** The evaluator: values of expressions, laws of sets, and errors with their places. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { checkText, evaluated } from "../testing.test.help.ts";
+import { checkText, evaluated } from "../testing.fixture.ts";
 
 describe("values", () => {
   it.each([

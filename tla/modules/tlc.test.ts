@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { showCounterexample, simulateSpecification } from "../index.ts";
-import { checkText } from "../testing.test.help.ts";
+import { checkText } from "../testing.fixture.ts";
 
 const counter = "EXT == TRUE\nVARIABLE x\nInit == x = 0\nNext == x < 3 /\\ x' = x + 1";
 const config = "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n";

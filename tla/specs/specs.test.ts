@@ -1,7 +1,7 @@
 /** The specifications of the repository hold at tiny bounds with the counts on record, and no mutant of theirs does. */
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { expectations, mutants, testMutants, testTinyBounds } from "./specs.test.help.ts";
+import { expectations, mutants, testMutants, testTinyBounds } from "./specs.fixture.ts";
 
 describe("specifications at tiny bounds", () => {
   testTinyBounds({ isLong: false });

@@ -6,7 +6,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { TlaError } from "../errors.ts";
-import { evaluated } from "../testing.test.help.ts";
+import { evaluated } from "../testing.fixture.ts";
 import type { Node } from "./ast.ts";
 import { infixOperators, postfixOperators, prefixOperators, synonyms } from "./operators.ts";
 import { parseModules } from "./parse-module.ts";

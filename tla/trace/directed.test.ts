@@ -1,7 +1,7 @@
 /** Runs that tell everything but ghosts: the network of a specification, which no implementation has. */
 import { describe, expect, it } from "vitest";
 import { createTraceModel, type Observation, startValidation, type TraceMapping, validateTrace } from "../index.ts";
-import { loader } from "../testing.test.help.ts";
+import { loader } from "../testing.fixture.ts";
 
 /** Nodes keep logs; what was sent stays in the network. An extension counts crashes. */
 const logs = String.raw`CONSTANT Node

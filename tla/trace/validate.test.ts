@@ -10,7 +10,7 @@ import {
   type TraceResult,
   validateTrace,
 } from "../index.ts";
-import { loader } from "../testing.test.help.ts";
+import { loader } from "../testing.fixture.ts";
 
 /** Nodes pass a token round and count; messages may be lost unseen. */
 const ring = `CONSTANT Node

@@ -5,7 +5,7 @@ import { Meter } from "../../budget.ts";
 import type { Operation } from "../../history.ts";
 import { checkLinearizability, checkPartition } from "../check.ts";
 import { dequeModel } from "../models/containers.ts";
-import { type Call, randomHistory } from "../random-history.test.help.ts";
+import { type Call, randomHistory } from "../random-history.fixture.ts";
 import { dequeByValues } from "./deque.ts";
 import { findMisplaced, type SearchRest } from "./special.ts";
 

@@ -1,0 +1,33 @@
+/** The inputs of one start of a hunt, some at a time. */
+import type { Feedback } from "../search/parents.ts";
+import { type Candidate, GuidedSearch } from "../search/search.ts";
+import { isGuided, type SearchStrategy } from "../search/strategy.ts";
+import type { Strategy } from "../../nemesis/index.ts";
+import type { RunInput } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import type { Bug } from "../../scenarios/bug.ts";
+
+/** Makes at most `runsMax` inputs. `last`: the results of the batch before, by place; a killed run has none. */
+export type NextBatch = (runsMax: number, last: readonly (Feedback | undefined)[]) => readonly RunInput[];
+
+const BATCH = 16;
+
+export function batchesOf(
+  { settings = {} }: Bug,
+  scenario: Scenario,
+  base: string,
+  strategy: SearchStrategy,
+): NextBatch {
+  const fresh = (seed: string, drawn: Strategy): RunInput => ({ seed, settings, strategy: drawn });
+  if (!isGuided(strategy)) {
+    let ordinal = 0;
+    return (runsMax) => Array.from({ length: Math.min(BATCH, runsMax) }, () => fresh(`${base}/${ordinal++}`, strategy));
+  }
+  const search = new GuidedSearch({ scenario, strategy, base, fresh });
+  let round: readonly Candidate[] = [];
+  return (runsMax, last) => {
+    for (const [i, feedback] of last.entries()) if (feedback !== undefined) search.learn(round[i]!, feedback);
+    round = search.round(runsMax);
+    return round.map(({ input }) => input);
+  };
+}

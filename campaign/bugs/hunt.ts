@@ -1,0 +1,274 @@
+/**
+ * The hunt: how many seeds a campaign needs to find a mutant, from several starts.
+ *
+ * Seeds of a start are tried in their order, several at a time; the first failing one counts, whatever finished first.
+ * Monitors only watch here: a run goes on after they fire, so that one pass tells both when the whole set of checks and
+ * when the client checks alone would have found the bug. With `by: "specification"` neither takes part: every step of
+ * each run is judged by the scenario's specification, and by nothing else.
+ */
+import { loadScenario } from "../catalog.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { Pool, type PoolResult } from "../pool.ts";
+import type { Job, RunSummary } from "../protocol.ts";
+import { isGuided, type SearchStrategy } from "../search/strategy.ts";
+import { installGuards } from "../../runtime/guards.ts";
+import type { PropertyResult, RunInput, RunResult } from "../../run/result.ts";
+import { run } from "../../run/execute.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import type { ValidationMismatch } from "../../run/validation.ts";
+import { resolveSettings } from "../../run/settings.ts";
+import { batchesOf, type NextBatch } from "./batches.ts";
+import type { Bug } from "../../scenarios/bug.ts";
+import type { Mutant } from "./mutant.ts";
+import { kaplanMeierMedian } from "./statistics.ts";
+
+export type HuntJudge = "checks" | "specification";
+
+export type HuntOptions = {
+  readonly seedsMax: number;
+  readonly starts: number;
+  /** After the first failure of any kind, this many further seeds are tried for one that clients alone could see. */
+  readonly clientSeedsMax: number;
+  readonly workers: number;
+  /** A start is given up after this much processor time of its runs, milliseconds. Default: no limit. */
+  readonly cpuMsMax?: number;
+  /** How faults are drawn; default: swarm. */
+  readonly strategy?: SearchStrategy;
+  /** Asked after each start: true leaves out the remaining ones. */
+  readonly isEnough?: (starts: readonly HuntStart[]) => boolean;
+  /** Who judges: all checks (the default), or the specification alone. */
+  readonly by?: HuntJudge;
+  readonly onProgress?: (text: string) => void;
+  readonly signal?: AbortSignal;
+};
+
+export type HuntStart = {
+  readonly base: string;
+  readonly caught: boolean;
+  /** Seeds up to and with the first failure; all that were tried when there was none. */
+  readonly seeds: number;
+  /** What these seeds took: events of the simulator, and processor time. */
+  readonly events: number;
+  readonly cpuMs: number;
+  readonly property: string | null;
+  readonly monitor: boolean;
+  /** Where the first failing run left its specification; null unless the specification judged. */
+  readonly mismatch: ValidationMismatch | null;
+  /** The first failing run, with its resolved input; null when there was none, or when its process was killed. */
+  readonly failure: RunResult | null;
+  /** The same without monitors. */
+  readonly client: { readonly caught: boolean; readonly seeds: number; readonly property: string | null };
+};
+
+export type HuntResult = {
+  readonly id: string;
+  readonly scenario: string;
+  readonly median: number | null;
+  readonly medianClient: number | null;
+  readonly starts: readonly HuntStart[];
+};
+
+export async function hunt(bug: Bug, mutant: Mutant, options: HuntOptions): Promise<HuntResult> {
+  const scenario = await loadScenario({ name: bug.scenario, file: null });
+  // A wrong setting should be told before any process starts.
+  resolveSettings(scenario, "0", bug.settings ?? {});
+  if (options.by === "specification" && scenario.specification === undefined)
+    throw new UsageError(`${bug.id}: the scenario ${scenario.name} has no specification that could judge alone.`);
+  const starts: HuntStart[] = [];
+  const search = new Search(bug, mutant, options);
+  // Mutations draw plans, and to install the guards for each costs milliseconds.
+  const removeGuards = isGuided(options.strategy) ? installGuards() : null;
+  try {
+    for (let start = 0; start < options.starts && options.signal?.aborted !== true; start++) {
+      const base = `${bug.id}/${start}`;
+      const first = await search.from(base, batchesOf(bug, scenario, base, options.strategy ?? "swarm"));
+      const isFalseAlarm = await failsWithoutBug(scenario, first);
+      const result = isFalseAlarm ? { ...first, caught: false, client: { ...first.client, caught: false } } : first;
+      starts.push(result);
+      const what = result.mismatch === null ? result.property : `${result.property}: ${result.mismatch.action}`;
+      const found = first.caught ? `${what} after ${result.seeds} seeds` : `nothing in ${result.seeds} seeds`;
+      const doubt = isFalseAlarm ? `, but seed ${first.failure?.seed} fails without the bug, too: not caught` : "";
+      options.onProgress?.(`${bug.id} start ${start + 1}/${options.starts}: ${found}${doubt}`);
+      if (options.isEnough?.(starts) === true) break;
+    }
+  } finally {
+    search.close();
+    removeGuards?.();
+  }
+  const clients = starts.map(({ client }) => client);
+  return {
+    id: bug.id,
+    scenario: bug.scenario,
+    median: kaplanMeierMedian(starts),
+    medianClient: kaplanMeierMedian(clients),
+    starts,
+  };
+}
+
+/** The control: a run that also fails on the correct sources shows a mistake in them, and says nothing about the bug. */
+async function failsWithoutBug(scenario: Scenario, { failure }: HuntStart): Promise<boolean> {
+  if (failure === null) return false;
+  const { verdict } = await run(scenario, failure.input, { isValidating: failure.specification !== undefined });
+  return verdict === "failed";
+}
+
+type Failure = {
+  readonly ordinal: number;
+  readonly property: string;
+  readonly monitor: boolean;
+  readonly result: RunResult | null;
+};
+
+type Cost = { readonly events: number; readonly cpuMs: number };
+
+const RUN_MS_MAX = 30_000;
+const RESIDENT_MB_MAX = 900;
+
+class Search {
+  readonly #bug: Bug;
+  readonly #options: HuntOptions;
+  readonly #pool: Pool;
+  #any: Failure | null = null;
+  #client: Failure | null = null;
+  #error: Error | null = null;
+  /** Of the runs of this start, by ordinal. */
+  #costs: Cost[] = [];
+  /** The present batch: its first ordinal, its results, and what it took to make each of its inputs. */
+  #batch: { readonly first: number; readonly results: RunSummary[]; readonly cpuMs: number } = {
+    first: 0,
+    results: [],
+    cpuMs: 0,
+  };
+  #cpuMs = 0;
+
+  constructor(bug: Bug, mutant: Mutant, options: HuntOptions) {
+    this.#bug = bug;
+    this.#options = options;
+    this.#pool = new Pool({
+      workers: options.workers,
+      runMsMax: RUN_MS_MAX,
+      residentMbMax: RESIDENT_MB_MAX,
+      sentMax: 1,
+      entry: mutant.runnerEntry,
+      onResult: (job, result) => {
+        this.#take(job, result);
+        // Jobs are handed out in order: every earlier one still comes back.
+        if (this.#isOver) this.#pool.dropWaiting();
+      },
+    });
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+
+  async from(base: string, nextBatch: NextBatch): Promise<HuntStart> {
+    this.#any = null;
+    this.#client = null;
+    this.#costs = [];
+    this.#cpuMs = 0;
+    while (!this.#isOver && this.#options.signal?.aborted !== true) {
+      await this.#pool.run(this.#nextJobs(nextBatch));
+      if (this.#error !== null) throw this.#error;
+    }
+    // Runs beyond the limit were in other workers' hands when it became known: they must not count.
+    const tried = Math.min(this.#costs.length, this.#limit());
+    const any = this.#any as Failure | null;
+    const seen = this.#client as Failure | null;
+    const client = seen !== null && seen.ordinal < tried ? seen : null;
+    const seeds = any === null ? tried : any.ordinal + 1;
+    return {
+      base,
+      caught: any !== null,
+      seeds,
+      ...this.#cost(seeds),
+      property: any?.property ?? null,
+      monitor: any?.monitor ?? false,
+      mismatch: any?.result?.specification?.mismatch ?? null,
+      failure: any?.result ?? null,
+      client: {
+        caught: client !== null,
+        seeds: client === null ? tried : client.ordinal + 1,
+        property: client?.property ?? null,
+      },
+    };
+  }
+
+  get #isOver(): boolean {
+    return this.#costs.length >= this.#limit() || this.#cpuMs >= (this.#options.cpuMsMax ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** A strategy is charged for the time in which it makes its inputs. */
+  #nextJobs(nextBatch: NextBatch): Job[] {
+    const first = this.#costs.length;
+    const before = process.cpuUsage();
+    const inputs = nextBatch(this.#limit() - first, first === 0 ? [] : this.#batch.results);
+    const { user, system } = process.cpuUsage(before);
+    this.#batch = { first, results: [], cpuMs: (user + system) / 1000 / inputs.length };
+    return inputs.map((input, i) => this.#job(input, first + i));
+  }
+
+  /** Of the first `count` runs. */
+  #cost(count: number): Cost {
+    const sum = { events: 0, cpuMs: 0 };
+    for (const cost of this.#costs.slice(0, count)) {
+      sum.events += cost.events;
+      sum.cpuMs += cost.cpuMs;
+    }
+    return sum;
+  }
+
+  /** How many seeds are still worth trying. */
+  #limit(): number {
+    if (this.#any === null) return this.#options.seedsMax;
+    const { seedsMax, clientSeedsMax, by } = this.#options;
+    const further = by === "specification" ? 0 : clientSeedsMax;
+    return Math.min(seedsMax, this.#any.ordinal + 1 + further, (this.#client?.ordinal ?? seedsMax) + 1);
+  }
+
+  #job(input: RunInput, ordinal: number): Job {
+    const scenario = { name: this.#bug.scenario, file: null };
+    const job = {
+      id: ordinal,
+      scenario,
+      input,
+      hasStates: isGuided(this.#options.strategy),
+      isDeepChecking: false,
+      isTracing: false,
+    };
+    return this.#options.by === "specification"
+      ? { ...job, hasMonitors: false, isValidating: true, isSpecificationAlone: true }
+      : { ...job, hasMonitors: true, goesOnAfterMonitors: true };
+  }
+
+  #take(job: Job, result: PoolResult): void {
+    if (result.type === "error") {
+      this.#error ??= new Error(`${this.#bug.id}, seed ${job.input.seed}: ${result.message}\n${result.stack}`);
+      return;
+    }
+    const cost =
+      result.type === "done"
+        ? { events: result.summary.events, cpuMs: result.cpuMs + this.#batch.cpuMs }
+        : { events: 0, cpuMs: 0 };
+    this.#costs[job.id] = cost;
+    this.#cpuMs += cost.cpuMs;
+    if (result.type === "done") this.#batch.results[job.id - this.#batch.first] = result.summary;
+    const failed =
+      result.type === "killed" ? [] : result.summary.properties.filter(({ verdict }) => verdict === "invalid");
+    if (failed.length === 0) return;
+    const details = result.type === "done" ? (result.details?.result ?? null) : null;
+    this.#any = earlier(this.#any, job.id, failed.find(({ monitor }) => monitor) ?? failed[0]!, details);
+    const client = failed.find(({ monitor }) => !monitor);
+    if (client !== undefined) this.#client = earlier(this.#client, job.id, client, details);
+  }
+}
+
+function earlier(
+  before: Failure | null,
+  ordinal: number,
+  { name: property, monitor }: PropertyResult,
+  result: RunResult | null,
+): Failure {
+  if (before !== null && before.ordinal < ordinal) return before;
+  return { ordinal, property, monitor, result };
+}

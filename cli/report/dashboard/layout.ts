@@ -1,0 +1,97 @@
+/** The lines of the dashboard for a terminal of any size, without a terminal: the tree, and what is selected in it. */
+import { printable } from "../../../runtime/printable.ts";
+import { compact, counted, grouped } from "../style.ts";
+import type { CampaignRow, Task } from "./board.ts";
+
+/** A campaign, or one of its scenarios. */
+export type Item = { readonly id: string; readonly campaign: CampaignRow; readonly scenario: string | null };
+
+export type Line = {
+  readonly text: string;
+  readonly color?: "red" | "green" | "yellow";
+  readonly isSelected?: boolean;
+};
+
+/** Every campaign, and below the selected one its scenarios. */
+export function itemsOf(campaigns: readonly CampaignRow[], selected: string | null): Item[] {
+  const open = campaigns.find(({ folder }) => selected?.startsWith(`${folder}\n`) === true) ?? campaigns[0];
+  return campaigns.flatMap((campaign) => {
+    const head = { id: `${campaign.folder}\n`, campaign, scenario: null };
+    const below = campaign === open ? campaign.scenarios : [];
+    return [head, ...below.map(({ name }) => ({ id: `${campaign.folder}\n${name}`, campaign, scenario: name }))];
+  });
+}
+
+export function treeLines(items: readonly Item[], selected: Item | undefined, width: number): Line[] {
+  return items.map((item) => {
+    const rows = rowsOf(item);
+    const sum = (pick: "runs" | "failed" | "unknown"): number => rows.reduce((all, row) => all + row[pick], 0);
+    const [failed, unknown] = [sum("failed"), sum("unknown")];
+    const count = failed > 0 ? `${grouped(failed)}/${compact(sum("runs"))}` : compact(sum("runs"));
+    const name = item.scenario === null ? item.campaign.name : `  ${item.scenario}`;
+    const room = width - count.length - 1;
+    const color = failed > 0 ? ({ color: "red" } as const) : unknown > 0 ? ({ color: "yellow" } as const) : {};
+    return { text: `${fitted(name, room).padEnd(room)} ${count}`, isSelected: item === selected, ...color };
+  });
+}
+
+/** How it goes, and three series over its runs. */
+export function headLines({ campaign, scenario }: Item, width: number): Line[] {
+  const rows = rowsOf({ campaign, scenario });
+  const sum = (pick: "runs" | "failed" | "unknown"): number => rows.reduce((all, row) => all + row[pick], 0);
+  const state = campaign.damage === null ? campaign.state : "damaged";
+  const { events, failures, fresh } = (scenario === null ? campaign : rows[0]!).series;
+  // Beside the name, and the highest value.
+  const columns = Math.max(1, width - 23);
+  const series = [
+    ["events/s", events.draw(columns), compact],
+    ["failures", failures.draw(columns), perRun],
+    ["new", fresh.draw(columns), perRun],
+  ] as const;
+  return [
+    {
+      text: fitted(
+        `${state}: ${counted(sum("runs"), "run")}, ${sum("failed")} failed, ${sum("unknown")} unknown`,
+        width,
+      ),
+    },
+    ...series.map(([name, { bars, max }, shown]) => ({ text: `${name.padEnd(9)}${bars} to ${shown(max)}` })),
+  ];
+}
+
+export function tasksOf({ campaign, scenario }: Item): readonly Task[] {
+  return campaign.tasks.filter(({ first }) => scenario === null || first.scenario === scenario);
+}
+
+export function taskLines(tasks: readonly Task[], selected: number, width: number): Line[] {
+  const colors = { open: "red", kept: "yellow", fixed: "green" } as const;
+  return tasks.map(({ state, signature, runs }, i) => ({
+    text: fitted(`${state.padEnd(6)}${signature} (${counted(runs, "run")})`, width),
+    color: colors[state],
+    isSelected: i === selected,
+  }));
+}
+
+/** As many lines as there is room for, the selected one among them. */
+export function windowed(lines: readonly Line[], height: number): readonly Line[] {
+  const at = Math.max(
+    0,
+    lines.findIndex(({ isSelected }) => isSelected === true),
+  );
+  const start = Math.max(0, Math.min(at - Math.floor(height / 2), lines.length - height));
+  return lines.slice(start, start + height);
+}
+
+function rowsOf({ campaign, scenario }: Pick<Item, "campaign" | "scenario">): CampaignRow["scenarios"] {
+  return campaign.scenarios.filter(({ name }) => scenario === null || name === scenario);
+}
+
+function perRun(value: number): string {
+  return `${Number(value.toPrecision(2))}/run`;
+}
+
+/** Signatures hold text of the code under test, which must not steer the terminal. */
+function fitted(raw: string, width: number): string {
+  const text = printable(raw.replace(/\p{Cc}/gu, " "));
+  return text.length > width ? `${text.slice(0, Math.max(0, width - 1))}…` : text;
+}

@@ -1,0 +1,38 @@
+/**
+ * A log for ShiViz (bestchai.bitbucket.io/shiviz): the expression that reads it, an empty line for the delimiter of
+ * executions, then two lines for each record: what happened; the host and its vector clock. A clock begins with 1 and
+ * goes up by one at each record of its host.
+ */
+import type { RunOutcome } from "../../../run/result.ts";
+import { escapeControls } from "../../../runtime/printable.ts";
+import { formatTraceData } from "../../../sim/trace.ts";
+import { causesOf } from "../trace/causes.ts";
+
+const EXPRESSION = "(?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})";
+const DATA_MAX = 120;
+
+export function toShiviz({ trace }: RunOutcome): string {
+  const causes = causesOf(trace);
+  /** By host: what it has seen of each, itself included. */
+  const latest = new Map<string, ReadonlyMap<string, number>>();
+  const clocks: (ReadonlyMap<string, number> | null)[] = [];
+  const lines = [EXPRESSION, ""];
+  trace.forEach((record, i) => {
+    const { host, action, timeUs } = record;
+    clocks.push(null);
+    if (host === null) return;
+    const clock = new Map(latest.get(host));
+    for (const [name, count] of clocks[causes[i]!] ?? []) clock.set(name, Math.max(count, clock.get(name) ?? 0));
+    clock.set(host, (latest.get(host)?.get(host) ?? 0) + 1);
+    latest.set(host, clock);
+    clocks[i] = clock;
+    const data = formatTraceData(record).slice(0, DATA_MAX);
+    lines.push(
+      escapeControls(`${(timeUs / 1000).toFixed(3)} ms ${action} ${data}`)
+        .replaceAll("\n", "\\n")
+        .trimEnd(),
+    );
+    lines.push(`${host} ${JSON.stringify(Object.fromEntries(clock))}`);
+  });
+  return `${lines.join("\n")}\n`;
+}

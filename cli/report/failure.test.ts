@@ -1,0 +1,77 @@
+import { expect, test } from "vitest";
+import type { Operation } from "../../checkers/history.ts";
+import type { PropertyResult, RunResult } from "../../run/result.ts";
+import { invalidVerdict } from "../../run/checks.ts";
+import { type FailureText, formatFailure } from "./failure.ts";
+import { makeStyle } from "./style.ts";
+
+const plain = makeStyle(false, false, {});
+
+const broken = (name: string, reason: string, monitor = false): PropertyResult => ({
+  name,
+  verdict: "invalid",
+  reason,
+  monitor,
+});
+
+function textOf(properties: readonly PropertyResult[], change: Partial<FailureText> = {}): readonly string[] {
+  const result = {
+    scenario: "kv",
+    seed: "b/7",
+    verdict: "failed",
+    digest: "d2753817abacd69d",
+    virtualUs: 5_120_000,
+    properties,
+    input: { choices: [] },
+    operations: { ok: 10, fail: 2, info: 1 },
+  } as unknown as RunResult;
+  return formatFailure({ result, verdicts: [], faultWindows: [], replay: "replay x.json", ...change }, plain);
+}
+
+const operation = (process: number): Operation =>
+  ({ process, f: "read", key: "k", input: null, output: 3, isPending: false, callUs: 1000, returnUs: 2500 }) as never;
+
+test("names the first broken property, the others next to it, and ends with the command that replays it", () => {
+  const lines = textOf([broken("linearizable", "it is not"), broken("one-leader", "two", true)]);
+  expect(lines).toEqual([
+    'FAIL  kv  seed "b/7"',
+    "  linearizable; also one-leader",
+    "    it is not",
+    "  faults: none",
+    "  10 ok, 2 fail, 1 info in 5.12 virtual s; digest d2753817abacd69d",
+    "  replay: replay x.json",
+  ]);
+});
+
+test("however long the reason, there are fifteen lines, and the last one is whole", () => {
+  const reason = Array.from({ length: 40 }, (_, i) => `${i} ${"x".repeat(300)}`).join("\n");
+  const replay = `replay ${"long/".repeat(60)}repro.json`;
+  const lines = textOf([broken("sane", reason)], { replay });
+  expect(lines).toHaveLength(15);
+  expect(lines[11]).toBe("    … 31 more lines in verdict.json");
+  expect(Math.max(...lines.slice(0, -1).map((line) => line.length))).toBe(160);
+  expect(lines.at(-1)).toBe(`  replay: ${replay}`);
+});
+
+test("operations that prove it stand instead of all but the first sentences, the others are counted", () => {
+  const verdict = invalidVerdict("sane", 9, ["one", "two", "three"]);
+  if (verdict.kind !== "invalid") throw new Error("unreachable");
+  const proof = Array.from({ length: 8 }, (_, i) => operation(i));
+  const verdicts = [{ name: "sane", verdict: { ...verdict, evidence: { ...verdict.evidence, proof } } }];
+  const lines = textOf([broken("sane", "one\ntwo\nthree")], { verdicts });
+  expect(lines.slice(2, 5)).toEqual(["    one", "    two", `    process 0   ${"read k -> 3".padEnd(36)} 1.0 - 2.5 ms`]);
+  expect(lines.join("\n")).not.toContain("three");
+  expect(lines).toContain("    … and 2 more operations in verdict.json");
+});
+
+test("of many faults the last four before the failure are told", () => {
+  const faultWindows = [1, 2, 3, 4, 5, 6].map((i) => ({
+    kind: "kill" as const,
+    startUs: i * 1e6,
+    endUs: i * 1e6 + 5e5,
+  }));
+  const [faults] = textOf([broken("sane", "no")], { faultWindows } as Partial<FailureText>).slice(-3);
+  expect(faults).toBe(
+    "  faults: 2 earlier, kill 3000-3500 ms, kill 4000-4500 ms, kill 5000-5500 ms, kill 6000-6500 ms",
+  );
+});

@@ -1,0 +1,181 @@
+/**
+ * What GitHub shows of a campaign: annotations at the commit, and the summary of the job.
+ *
+ * GitHub keeps the first 10 errors and the first 10 warnings of a step, 4096 characters of each, and a summary of 1 MiB;
+ * what is beyond that is lost without a word, or with the whole summary. So an annotation stands for a kind of failure,
+ * not for a run, and the last one says how many more there are.
+ */
+import type { FailureReport } from "../../campaign/aggregate.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
+import { printable } from "../../runtime/printable.ts";
+import { failureKinds } from "./kinds.ts";
+import { counted, grouped } from "./style.ts";
+import { countsLine, notRunLines, unreachedLines } from "./summary.ts";
+
+export type GithubWish = {
+  /** Where a scenario stands in the repository; null for one of the tool. */
+  readonly placeOf: (scenario: string) => ScenarioPlace | null;
+  /** The failure that the run with this repro was shrunk to, in full; null where it was not. */
+  readonly smallestOf: (repro: string | null) => readonly string[] | null;
+  readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
+};
+
+export const ANNOTATIONS_MAX = 10;
+export const MESSAGE_MAX = 4096;
+export const SUMMARY_BYTES_MAX: number = 1024 * 1024;
+const UNKNOWNS_SHOWN_MAX = 5;
+const REASON_MAX = 300;
+
+/** A failure of each kind, as GitHub and a person need it. */
+type Finding = {
+  readonly title: string;
+  readonly lines: readonly string[];
+  readonly place: ScenarioPlace | null;
+};
+
+/** Commands for the runner, one a line, in the order of the report: the same with any number of workers. */
+export function githubAnnotations(report: CampaignReport, wish: GithubWish): string[] {
+  const warnings = concernsOf(report).map((text) => finding("seedbed", text));
+  return [...annotations("error", errorsOf(report, wish)), ...annotations("warning", warnings)];
+}
+
+function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
+  const { differed } = report.determinism;
+  return [
+    ...(differed === 0
+      ? []
+      : [finding("nondeterminism", `${counted(differed, "run")} differed when executed again (docs/determinism.md)`)]),
+    ...findingsOf(report, wish),
+  ];
+}
+
+/** Markdown: a table, each kind of failure at its smallest with the command that replays it, what was not looked at. */
+export function githubSummary(report: CampaignReport, wish: GithubWish): string {
+  const shown = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
+  const rows = shown.map(({ name, runs, corpusRuns, failed, unknown, events }) =>
+    [name, ...[runs + corpusRuns, failed, unknown, events].map(grouped)].join(" | "),
+  );
+  const head = [
+    `## Seedbed: ${report.determinism.differed > 0 ? "nondeterminism" : report.verdict}`,
+    plainMarkdown(countsLine(report)),
+    ["| scenario | runs | failed | unknown | events |", "| --- | --: | --: | --: | --: |", ...rows.map(tableRow)].join(
+      "\n",
+    ),
+    ...concernsOf(report).map((text) => `- ${plainMarkdown(text)}`),
+  ];
+  const findings = errorsOf(report, wish).map(({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`);
+  return withinBytes(head, findings);
+}
+
+function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
+  return report.scenarios.flatMap((scenario) =>
+    failureKinds(scenario).map((failures) => {
+      const [first] = failures;
+      const smallest = failures.map(({ repro }) => smallestOf(repro)).find((lines) => lines !== null);
+      const asFound = [...reasonOf(first), `replay: ${replayCommand(first.repro, scenario.name, first.seed)}`];
+      return {
+        title: `${scenario.name}: ${first.property} (${counted(failures.length, "run")})`,
+        lines: smallest ?? asFound,
+        place: placeOf(scenario.name),
+      };
+    }),
+  );
+}
+
+function reasonOf({ seed, reason }: FailureReport): readonly string[] {
+  return [`seed ${JSON.stringify(seed)}`, ...reason.split("\n")];
+}
+
+/** What a green check would hide. */
+function concernsOf(report: CampaignReport): string[] {
+  const unknowns = report.scenarios.flatMap(({ name, unknowns: reasons }) => [
+    ...reasons
+      .slice(0, UNKNOWNS_SHOWN_MAX)
+      .map(
+        ({ property, reason, runs }) => `unknown: ${counted(runs, "run")} of ${name}: ${property}: ${short(reason)}`,
+      ),
+    ...(reasons.length <= UNKNOWNS_SHOWN_MAX
+      ? []
+      : [`unknown: ${name} for ${reasons.length - UNKNOWNS_SHOWN_MAX} more reasons, in report.json`]),
+  ]);
+  return [
+    ...notRunLines(report),
+    ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),
+    ...unreachedLines(report),
+    ...unknowns,
+  ];
+}
+
+function short(reason: string): string {
+  return reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX - 1)}…` : reason;
+}
+
+function finding(title: string, text: string): Finding {
+  return { title, lines: [text], place: null };
+}
+
+function annotations(level: "error" | "warning", findings: readonly Finding[]): string[] {
+  if (findings.length <= ANNOTATIONS_MAX) return findings.map((found) => annotation(level, found));
+  const shown = findings.slice(0, ANNOTATIONS_MAX - 1);
+  const more = finding("seedbed", `${findings.length - shown.length} more like these are in the summary of the job`);
+  return [...shown, more].map((found) => annotation(level, found));
+}
+
+function annotation(level: string, { title, lines, place }: Finding): string {
+  const at = place === null ? "" : `file=${property(place.file)},line=${place.line},`;
+  return `::${level} ${at}title=${property(title)}::${data(cut(lines.map(printable)))}`;
+}
+
+/** The last line, which replays the failure, stays; lines before it go. */
+function cut(lines: readonly string[]): string {
+  const text = lines.join("\n");
+  if (text.length <= MESSAGE_MAX) return text;
+  const last = lines.length > 1 ? `\n…\n${lines.at(-1)!}` : "…";
+  return `${text.slice(0, Math.max(0, MESSAGE_MAX - last.length))}${last}`.slice(0, MESSAGE_MAX);
+}
+
+function data(text: string): string {
+  return text.replace(/%/g, "%25").replace(/\r/g, "%0D").replace(/\n/g, "%0A");
+}
+
+/** In a property a colon or a comma would end it. */
+function property(text: string): string {
+  return data(printable(text)).replace(/:/g, "%3A").replace(/,/g, "%2C");
+}
+
+function tableRow(cells: string): string {
+  return `| ${cells} |`;
+}
+
+/** Text of the code under test is text, whatever it holds. */
+function plainMarkdown(text: string): string {
+  return printable(text)
+    .replace(/\s+/g, " ")
+    .replace(/[\\`*_<>[\]#|&]/g, "\\$&");
+}
+
+/** The fence is longer than any in the text. */
+function fenced(lines: readonly string[]): string {
+  const text = printable(lines.join("\n"));
+  const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
+  const fence = "`".repeat(longest + 1);
+  return `${fence}text\n${text}\n${fence}`;
+}
+
+/** As many findings as fit, and how many do not. */
+function withinBytes(head: readonly string[], findings: readonly string[]): string {
+  // The last line, and what other commands of the step have to say.
+  const most = SUMMARY_BYTES_MAX / 2;
+  const parts = [...head];
+  let bytes = Buffer.byteLength(head.join("\n\n"));
+  for (const [i, text] of findings.entries()) {
+    bytes += Buffer.byteLength(text) + 2;
+    if (bytes > most) {
+      parts.push(`${counted(findings.length - i, "more kind of failure", "more kinds of failure")}: see the store.`);
+      break;
+    }
+    parts.push(text);
+  }
+  return `${parts.join("\n\n")}\n`;
+}

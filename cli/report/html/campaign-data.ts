@@ -1,0 +1,77 @@
+/** The data of a campaign's page, from its report. */
+import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
+import { failureKinds } from "../kinds.ts";
+import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "./page-data.ts";
+
+const SEEDS_MAX = 20;
+
+/** What the folder of a campaign has besides its report. */
+export type StoredFailures = {
+  /** Where the page of the run with this repro is, as a link from the campaign's page. */
+  readonly pageOf: (repro: string | null) => string | null;
+  /** What the run with this repro was shrunk to. */
+  readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
+};
+
+export function campaignPage(report: StoredReport, stored: StoredFailures): CampaignPage {
+  const { verdict, base, totals, scenarios, sometimesMissed } = report;
+  return {
+    page: "campaign",
+    verdict,
+    base,
+    runs: totals.runs,
+    wallMs: totals.wallMs,
+    eventsPerSecond: totals.eventsPerSecond,
+    scenarios: scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0).map(rowOf),
+    findings: scenarios.flatMap((scenario) => [...failuresOf(scenario, stored), ...unknownsOf(scenario, stored)]),
+    missed: sometimesMissed,
+  };
+}
+
+function rowOf(scenario: StoredScenario): CampaignPageScenario {
+  const { name, runs, corpusRuns, held, failed, unknown, operations, events, faults, marks } = scenario;
+  const { ok, fail, info } = operations;
+  const { wallMsMedian, completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } =
+    scenario.floors;
+  return {
+    name,
+    runs: runs + corpusRuns,
+    held,
+    failed,
+    unknown,
+    operations: ok + fail + info,
+    events,
+    wallMsMedian,
+    faults,
+    marks,
+    floors: { completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian },
+  };
+}
+
+/** One finding for each kind of failure: runs with one signature. */
+function failuresOf({ name, failures }: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
+  return failureKinds({ failures }).map((of) => {
+    const { property, reason } = of[0];
+    return {
+      scenario: name,
+      property,
+      verdict: "failed",
+      reason,
+      runs: of.length,
+      seeds: of.slice(0, SEEDS_MAX).map(({ seed, repro }) => ({ seed, page: stored.pageOf(repro) })),
+      smallest: of.map(({ repro }) => stored.smallestOf(repro)).find((found) => found !== null) ?? null,
+    };
+  });
+}
+
+function unknownsOf({ name, unknowns }: StoredScenario, { pageOf }: StoredFailures): CampaignPageFinding[] {
+  return unknowns.map(({ property, reason, runs, seed, repro }) => ({
+    scenario: name,
+    property,
+    verdict: "unknown",
+    reason,
+    runs,
+    seeds: [{ seed, page: pageOf(repro) }],
+    smallest: null,
+  }));
+}

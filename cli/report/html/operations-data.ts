@@ -1,0 +1,107 @@
+/** The operations of a run as its page shows them. */
+import { type HistoryEvent, type Operation, pairOperations, show } from "../../../checkers/history.ts";
+import type { RunOutcome } from "../../../run/result.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import type { PageOperation } from "./page-data.ts";
+
+type Source = Pick<RunOutcome, "history" | "trace" | "verdicts"> & { readonly result: { readonly virtualUs: number } };
+
+export function operationsOf({ history, trace, verdicts, result }: Source, hosts: readonly string[]): PageOperation[] {
+  const points = pointsOf(history, verdicts);
+  return withEnds(answeredOf(history, clientHosts(trace, hosts)), trace, hosts, result.virtualUs).map((operation) => ({
+    ...operation,
+    pointUs: points.get(keyOf(operation)) ?? null,
+  }));
+}
+
+/** The place of a checker's operation in the list. */
+export function placeOf(operation: Operation, operations: readonly PageOperation[]): number[] {
+  const place = operations.findIndex(
+    ({ process, callUs }) => process === operation.process && callUs === operation.callUs,
+  );
+  return place < 0 ? [] : [place];
+}
+
+function keyOf({ process, callUs }: { readonly process: number; readonly callUs: number }): string {
+  return `${process}/${callUs}`;
+}
+
+/**
+ * A moment for each operation, inside of it and in the order that proves the history linearizable: the earliest there
+ * is. Keys are independent, and so are their orders.
+ */
+function pointsOf(history: readonly HistoryEvent[], verdicts: Source["verdicts"]): ReadonlyMap<string, number> {
+  const points = new Map<string, number>();
+  const order = verdicts.flatMap(({ verdict }) => (verdict.kind === "valid" ? [verdict.linearization] : []));
+  const found = order.find((ids) => ids !== undefined);
+  if (found === undefined) return points;
+  const operations = pairOperations(history);
+  const latest = new Map<string | undefined, number>();
+  for (const id of found) {
+    const operation = operations[id]!;
+    const pointUs = Math.max(operation.callUs, latest.get(operation.key) ?? 0);
+    latest.set(operation.key, pointUs);
+    points.set(keyOf(operation), pointUs);
+  }
+  return points;
+}
+
+/** On which host each process ran. */
+function clientHosts(trace: readonly TraceRecord[], hosts: readonly string[]): ReadonlyMap<number, number> {
+  const found = new Map<number, number>();
+  for (const { action, host, data } of trace) {
+    if (action === "client.invoke" && host !== null) found.set(Number(data?.["process"]), hosts.indexOf(host));
+  }
+  return found;
+}
+
+/** A client that is killed asks again under the number of another process: its operations must not seem to overlap. */
+function withEnds(
+  operations: readonly Answered[],
+  trace: readonly TraceRecord[],
+  hosts: readonly string[],
+  endUs: number,
+): Ended[] {
+  const ends = trace.filter(({ action }) => action === "host.kill" || action === "host.power-loss");
+  return operations.map((operation) => {
+    const { host, callUs, returnUs } = operation;
+    const end = returnUs === null && ends.find((each) => each.host === hosts[host] && each.timeUs >= callUs);
+    return { ...operation, untilUs: returnUs ?? (end ? end.timeUs : endUs) };
+  });
+}
+
+type Ended = Omit<PageOperation, "pointUs">;
+type Answered = Omit<Ended, "untilUs">;
+
+function answeredOf(history: readonly HistoryEvent[], hosts: ReadonlyMap<number, number>): Answered[] {
+  const operations: Answered[] = [];
+  const open = new Map<number, { readonly place: number; readonly invocation: HistoryEvent }>();
+  for (const event of history) {
+    const { type, process, timeUs } = event;
+    if (type === "invoke") {
+      open.set(process, { place: operations.length, invocation: event });
+      const host = hosts.get(process) ?? -1;
+      operations.push({ process, host, text: questionOf(event), outcome: "info", callUs: timeUs, returnUs: null });
+      continue;
+    }
+    const asked = open.get(process);
+    if (asked === undefined) continue;
+    open.delete(process);
+    const text = `${questionOf(asked.invocation)} ${answerOf(event, asked.invocation)}`;
+    operations[asked.place] = { ...operations[asked.place]!, text, outcome: type, returnUs: timeUs };
+  }
+  return operations;
+}
+
+function questionOf({ f, key, value }: HistoryEvent): string {
+  return [f, key, value === null ? undefined : show(value)].filter((word) => word !== undefined).join(" ");
+}
+
+function answerOf({ type, f, value, result, error }: HistoryEvent, invocation: HistoryEvent): string {
+  if (type !== "ok") return `${type}${error === undefined ? "" : `: ${show(error)}`}`;
+  const said = result ?? value;
+  // To a write nothing means that it was done; to a read, that nothing is there.
+  const isRead = f === "read" || f === "get";
+  const isDone = !isRead && (said === null || show(said) === show(invocation.value));
+  return isDone ? "ok" : `-> ${show(said)}`;
+}

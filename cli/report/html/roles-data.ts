@@ -1,0 +1,47 @@
+/** What each host was, and when: the role that its system reports, or down, or paused. */
+import type { TraceRecord } from "../../../sim/trace.ts";
+import type { PageRole } from "./page-data.ts";
+
+/** What hosts held themselves for, where the system reports a role. */
+export function rolesOf(trace: readonly TraceRecord[], hosts: readonly string[], endUs: number): readonly PageRole[] {
+  return spansOf(trace, hosts, endUs, ({ action, data }) => {
+    if (action === "host.kill" || action === "host.power-loss") return null;
+    const role = action === "host.observe" ? data?.["role"] : undefined;
+    return typeof role === "string" ? role : undefined;
+  });
+}
+
+export function awayOf(trace: readonly TraceRecord[], hosts: readonly string[], endUs: number): readonly PageRole[] {
+  return spansOf(trace, hosts, endUs, ({ action }) => {
+    if (action === "host.kill" || action === "host.power-loss") return "down";
+    if (action === "host.pause") return "paused";
+    return action === "host.boot" || action === "host.resume" ? null : undefined;
+  });
+}
+
+/** `roleAfter`: what the host is from this record on; null: nothing; undefined: what it was. */
+function spansOf(
+  trace: readonly TraceRecord[],
+  hosts: readonly string[],
+  endUs: number,
+  roleAfter: (record: TraceRecord) => string | null | undefined,
+): readonly PageRole[] {
+  const spans: PageRole[] = [];
+  const places = new Map(hosts.map((name, host) => [name, host]));
+  const current = new Map<string, { readonly role: string; readonly fromUs: number }>();
+  const leave = (host: string, toUs: number): void => {
+    const last = current.get(host);
+    current.delete(host);
+    if (last !== undefined && toUs > last.fromUs) spans.push({ host: places.get(host)!, ...last, toUs });
+  };
+  for (const record of trace) {
+    const { host, timeUs } = record;
+    if (host === null) continue;
+    const role = roleAfter(record);
+    if (role === undefined || role === current.get(host)?.role) continue;
+    leave(host, timeUs);
+    if (role !== null) current.set(host, { role, fromUs: timeUs });
+  }
+  for (const host of [...current.keys()]) leave(host, endUs);
+  return spans;
+}

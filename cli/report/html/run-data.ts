@@ -1,0 +1,139 @@
+/** The data of a run's page, from what the run left behind. */
+import type { Fault } from "../../../nemesis/index.ts";
+import type { RunOutcome, RunResult } from "../../../run/result.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import type { Comparison } from "../comparison.ts";
+import { describeFates } from "../fates.ts";
+import { formatRecord } from "../trace/describe.ts";
+import { detailsOf, faultsOf } from "./faults-data.ts";
+import { operationsOf, placeOf } from "./operations-data.ts";
+import type { PageComparison, PageExplanation, PageOperation, PageProperty, RunPage } from "./page-data.ts";
+import { recordsOf } from "./records-data.ts";
+import { awayOf, rolesOf } from "./roles-data.ts";
+
+/** What a page needs of a run: of one that just ended, or of one in a store. */
+export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
+  readonly result: Pick<
+    RunResult,
+    "scenario" | "seed" | "verdict" | "digest" | "events" | "virtualUs" | "properties"
+  > & { readonly input: Pick<RunResult["input"], "settings" | "plan"> };
+};
+
+export type PageOptions = {
+  /** The command that runs it again. */
+  readonly replay: string;
+  readonly explanation?: PageExplanation | null;
+  readonly comparison?: Comparison | null;
+  /** The number of an event that has to be in the page of a long run; default: where the failure was seen. */
+  readonly around?: number | undefined;
+};
+
+export type RunPageDocument = { readonly page: RunPage; readonly texts: readonly string[] };
+
+/** `outcome` must have been recorded with a trace. */
+export function runPage(source: PageSource, options: PageOptions): RunPageDocument {
+  const { result, verdicts, trace } = source;
+  const hosts = hostsOf(trace);
+  const operations = operationsOf(source, hosts);
+  const properties = result.properties.map(({ name, verdict, reason }): PageProperty => {
+    const evidence = verdicts.find((each) => each.name === name)?.verdict;
+    const proof = evidence?.kind === "invalid" ? evidence.evidence.proof : [];
+    return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)) };
+  });
+  const { actions, columns, window, texts } = recordsOf(
+    trace,
+    hosts,
+    aroundOf(source, operations, properties, options),
+  );
+  const { comparison } = options;
+  const page: RunPage = {
+    page: "run",
+    scenario: result.scenario,
+    seed: result.seed,
+    verdict: result.verdict,
+    digest: result.digest,
+    virtualUs: result.virtualUs,
+    events: result.events,
+    replay: options.replay,
+    settings: result.input.settings,
+    properties,
+    explanation: options.explanation ?? null,
+    comparison:
+      comparison === undefined || comparison === null
+        ? null
+        : comparisonPart(comparison, hosts, operations, properties),
+    hosts,
+    actions,
+    records: columns,
+    window,
+    operations,
+    faults: faultsOf(trace, hosts, result.input.plan),
+    roles: rolesOf(trace, hosts, result.virtualUs),
+    away: awayOf(trace, hosts, result.virtualUs),
+  };
+  return { page, texts };
+}
+
+/** Nodes first, then clients, each by the number in its name. */
+function hostsOf(trace: readonly TraceRecord[]): string[] {
+  const names = new Set(trace.flatMap(({ host }) => (host === null ? [] : [host])));
+  const clients = new Set(trace.flatMap(({ action, host }) => (action === "client.invoke" ? [host ?? ""] : [])));
+  const number = (name: string): number => Number(/\d+$/.exec(name)?.[0] ?? 0);
+  const rank = (name: string): number => (clients.has(name) ? 1 : 0);
+  return [...names].sort((x, y) => rank(x) - rank(y) || number(x) - number(y) || (x < y ? -1 : 1));
+}
+
+/** The record that a long run's page has to hold: the last answer that proves the failure, or where it was stopped. */
+function aroundOf(
+  { trace, result }: PageSource,
+  operations: readonly PageOperation[],
+  properties: readonly PageProperty[],
+  { around }: PageOptions,
+): number {
+  if (around !== undefined) return indexFrom(trace, ({ event }) => event >= around);
+  const [last] = properties.flatMap(({ proof }) => proof.slice(-1));
+  if (last === undefined) return result.verdict === "failed" ? trace.length : 0;
+  const { callUs, returnUs } = operations[last]!;
+  return indexFrom(trace, ({ timeUs }) => timeUs >= (returnUs ?? callUs));
+}
+
+function indexFrom(trace: readonly TraceRecord[], fits: (record: TraceRecord) => boolean): number {
+  const found = trace.findIndex(fits);
+  return found < 0 ? trace.length : found;
+}
+
+function comparisonPart(
+  { faults, fates, holding, here, there }: Comparison,
+  hosts: readonly string[],
+  operations: readonly PageOperation[],
+  properties: readonly PageProperty[],
+): PageComparison {
+  const others = byClient(operationsOf(holding, hosts));
+  const own = byClient(operations);
+  const proof = [...new Set(properties.flatMap((property) => property.proof))];
+  const [first] = here;
+  return {
+    without: describeFates(fates) ?? (faults.length === 1 ? nameOf(faults[0]!) : `the last ${faults.length} faults`),
+    event: first?.event ?? 0,
+    timeUs: first?.timeUs ?? there[0]?.timeUs ?? 0,
+    here: here.map(formatRecord),
+    there: there.map(formatRecord),
+    answers: proof.map((operation) => {
+      const { host } = operations[operation]!;
+      const ordinal = own.get(host)!.indexOf(operations[operation]!);
+      return { operation, there: others.get(host)?.[ordinal]?.text ?? "" };
+    }),
+  };
+}
+
+/** Operations of two runs are the same when they are the n-th of the same client: processes get other numbers. */
+function byClient(operations: readonly PageOperation[]): ReadonlyMap<number, readonly PageOperation[]> {
+  const found = new Map<number, PageOperation[]>();
+  for (const operation of operations) found.set(operation.host, [...(found.get(operation.host) ?? []), operation]);
+  return found;
+}
+
+function nameOf(fault: Fault): string {
+  const struck = [...(fault.struck?.hosts ?? []), ...(fault.struck?.links ?? [])].join(" ");
+  return [fault.kind, struck, detailsOf(fault)].filter((word) => word !== "").join(" ");
+}

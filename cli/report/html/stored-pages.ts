@@ -1,0 +1,92 @@
+/**
+ * The pages of a stored campaign: one for the campaign, and one for each failure whose trace is in the store. They lie
+ * next to what they are made of and link to each other, so that the folder can be moved or kept by a CI server as a
+ * whole.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { writeWhole } from "../../../campaign/store.ts";
+import { StoredCampaign, type StoredReport } from "../../../campaign/stored-campaign.ts";
+import { StoredFailure } from "../../../campaign/stored-failure.ts";
+import { UsageError } from "../../../runtime/errors.ts";
+import { campaignPage } from "./campaign-data.ts";
+import type { CampaignPageFinding } from "./page-data.ts";
+import { type PageSource, runPage } from "./run-data.ts";
+import { formatPage } from "./write-page.ts";
+
+/** Returns the command that runs a repro again. */
+type ReplayOf = (repro: string) => string;
+
+/**
+ * Ends the page of a run that was made from the stored files. Only such a page is ever replaced here: the one that
+ * `report <repro>` writes to the same place also has the explanation and the comparison.
+ */
+const FROM_STORE = "<!-- made from the stored trace -->\n";
+
+/** Writes the pages and returns the path of the campaign's page. Throws UsageError. */
+export async function writePages(folder: string, report: StoredReport, replayOf: ReplayOf): Promise<string> {
+  const stored = new StoredCampaign(folder);
+  const runs = report.scenarios.flatMap(({ failures, unknowns }) => [...failures, ...unknowns]);
+  const links = new Map<string | null, string>();
+  for (const { repro } of runs) {
+    if (repro === null) continue;
+    const failure = stored.failureOf(repro);
+    if (failure.has("trace") && !hasOwnPage(failure)) {
+      const page = await formatPage(runPage(sourceOf(failure), { replay: replayOf(repro) }));
+      writePage(failure.path("page"), page + FROM_STORE);
+    }
+    if (failure.has("page")) links.set(repro, linkTo(failure.path("page"), folder));
+  }
+  const page = campaignPage(report, {
+    pageOf: (repro) => links.get(repro) ?? null,
+    smallestOf: (repro) => (repro === null ? null : smallestOf(stored.failureOf(repro), repro, replayOf)),
+  });
+  writePage(stored.path("page"), await formatPage({ page }));
+  return stored.path("page");
+}
+
+function hasOwnPage(failure: StoredFailure): boolean {
+  const file = failure.path("page");
+  const isFile = fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+  return isFile && !fs.readFileSync(file).includes(FROM_STORE.trim());
+}
+
+function writePage(file: string, text: string): void {
+  try {
+    writeWhole(file, text);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === undefined ? error : new UsageError(`${file} cannot be written: ${code}.`);
+  }
+}
+
+function linkTo(file: string, folder: string): string {
+  return path.relative(folder, file).split(path.sep).map(encodeURIComponent).join("/");
+}
+
+/** What the failure was shrunk to; null if it was not. */
+function smallestOf(failure: StoredFailure, repro: string, replayOf: ReplayOf): CampaignPageFinding["smallest"] {
+  const after = failure.shrunk()?.shrunk?.after;
+  if (after === undefined) return null;
+  const { faults, messages = 0, operations } = after;
+  const replay = replayOf(new StoredFailure(path.dirname(repro)).path("shrunk"));
+  return { faults: faults + messages, operations, replay };
+}
+
+function sourceOf(failure: StoredFailure): PageSource {
+  const trace = failure.trace();
+  const { properties, verdicts } = failure.verdict();
+  const { scenario, digest, input, verdict } = failure.repro();
+  const last = trace.at(-1);
+  const result = {
+    scenario,
+    seed: input.seed,
+    verdict,
+    digest,
+    events: last?.event ?? 0,
+    virtualUs: last?.timeUs ?? 0,
+    properties,
+    input,
+  };
+  return { result, history: failure.history(), trace, verdicts };
+}

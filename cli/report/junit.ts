@@ -1,0 +1,86 @@
+/**
+ * JUnit XML: a suite for each scenario; a case for each run that failed (a failure) or is unknown (an error), one
+ * for all that held, one for all that were not run. The numbers of suites are those of their cases, as CI servers add
+ * them up; how many runs stand behind them is a property. junit.xsd says what may be in it.
+ */
+import * as path from "node:path";
+import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { printable } from "../../runtime/printable.ts";
+
+type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
+
+export function formatJunit(report: CampaignReport): string {
+  const suites = report.scenarios.map((scenario) => ({ scenario, counts: countsOf(scenario) }));
+  const sum = (pick: (counts: Counts) => number): number => suites.reduce((all, { counts }) => all + pick(counts), 0);
+  // Jenkins has no place for what was skipped in all: junit.xsd.
+  const all = `tests="${sum(({ tests }) => tests)}" failures="${sum(({ failures }) => failures)}" errors="${sum(({ errors }) => errors)}"`;
+  return (
+    '<?xml version="1.0" encoding="UTF-8"?>\n' +
+    `<testsuites name="seedbed" ${all} time="${seconds(report.totals.wallMs)}">\n` +
+    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}</testsuites>\n`
+  );
+}
+
+function countsOf({ held, failures, unknownRuns, notRun }: ScenarioReport): Counts {
+  const errors = unknownRuns.length;
+  const skipped = notRun > 0 ? 1 : 0;
+  return { tests: failures.length + errors + skipped + (held > 0 ? 1 : 0), failures: failures.length, errors, skipped };
+}
+
+function attributes({ tests, failures, errors, skipped }: Counts): string {
+  return `tests="${tests}" failures="${failures}" errors="${errors}" skipped="${skipped}"`;
+}
+
+function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undefined): string {
+  const { name, runs, corpusRuns, held, unknownRuns, notRun, wallMs } = scenario;
+  const cases = [
+    ...scenario.failures.map((failure) => runCase(name, "failure", failure)),
+    ...unknownRuns.map((found) => runCase(name, "error", found)),
+  ];
+  const plain = (title: string, inner: string, ms: number): string =>
+    `    <testcase classname="${escapeAttribute(name)}" name="${escapeAttribute(title)}" time="${seconds(ms)}"${inner === "" ? "/>" : `>${inner}</testcase>`}\n`;
+  const troubleMs = [...scenario.failures, ...unknownRuns].reduce((sum, found) => sum + found.wallMs, 0);
+  if (held > 0) cases.push(plain(`${held} ${held === 1 ? "run" : "runs"} held`, "", Math.max(0, wallMs - troubleMs)));
+  if (notRun > 0) {
+    const message = escapeAttribute(`the campaign was stopped before: ${stopped ?? "error"}`);
+    cases.push(plain(`${notRun} ${notRun === 1 ? "run" : "runs"} not run`, `<skipped message="${message}"/>`, 0));
+  }
+  return (
+    `  <testsuite name="${escapeAttribute(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +
+    `    <properties><property name="runs" value="${runs}"/><property name="corpusRuns" value="${corpusRuns}"/></properties>\n` +
+    `${cases.join("")}  </testsuite>\n`
+  );
+}
+
+function runCase(scenario: string, tag: "failure" | "error", found: FailureReport): string {
+  const corpus = found.isCorpus === true ? " of the corpus" : "";
+  return (
+    `    <testcase classname="${escapeAttribute(scenario)}" name="${escapeAttribute(`seed ${found.seed}${corpus}`)}" time="${seconds(found.wallMs)}">\n` +
+    `      <${tag} message="${escapeAttribute(found.property)}">${escapeText(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
+  );
+}
+
+/** Relative to the working folder: an absolute path of the CI server is of no use to whoever downloads the results. */
+function withPath(reason: string, repro: string | null): string {
+  return repro === null ? reason : `${reason}\n${path.relative(process.cwd(), repro)}`;
+}
+
+function seconds(ms: number): string {
+  return (ms / 1000).toFixed(3);
+}
+
+/** CI servers show this text in logs and pages. The first replacement is for what XML 1.0 does not allow at all. */
+function escapeText(text: string): string {
+  return printable(text)
+    .replace(/[^\t\n\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu, "\uFFFD")
+    .replace(/&/g, "&amp;")
+    .replace(/</g, "&lt;")
+    .replace(/>/g, "&gt;")
+    .replace(/"/g, "&quot;");
+}
+
+/** A parser would turn a literal tab or line feed in an attribute into a space. */
+function escapeAttribute(text: string): string {
+  return escapeText(text).replace(/\t/g, "&#9;").replace(/\n/g, "&#10;");
+}

@@ -1,0 +1,99 @@
+/** Where each node of a stopped run stands: what it last observed and logged, and what of its disk is durable. */
+import type { NodeState, RunOutcome } from "../../run/result.ts";
+import type { PlainData } from "../../sim/host.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { grouped, table } from "./style.ts";
+import { describeRecord } from "./trace/describe.ts";
+
+export type NodeReport = NodeState & {
+  /** Since its last boot: the fields that it last observed, by what it observed them of. */
+  readonly observed: { readonly [kind: string]: Observation };
+  /** The last lines that it logged or printed, the latest last, over all boots. */
+  readonly logged: readonly LoggedLine[];
+};
+
+type Observation = { readonly timeUs: number; readonly fields: { readonly [name: string]: PlainData | undefined } };
+type LoggedLine = { readonly timeUs: number; readonly text: string };
+
+const LINES_LOGGED_MAX = 3;
+const WIDTH_MAX = 80;
+
+/** `outcome`: of a run with its trace that was given a time to stop. */
+export function nodeReports({ trace, nodes = [] }: RunOutcome): readonly NodeReport[] {
+  return nodes.map((node) => {
+    const own = trace.filter(({ host }) => host === node.name);
+    const logged = own.filter(({ action }) => action === "host.log" || action === "host.print");
+    return {
+      ...node,
+      observed: observedIn(own),
+      logged: logged
+        .slice(-LINES_LOGGED_MAX)
+        .map((record) => ({ timeUs: record.timeUs, text: describeRecord(record) })),
+    };
+  });
+}
+
+/** A record has what changed since the one before, and the first after a boot has everything. */
+function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
+  let observed: Record<string, Observation> = {};
+  for (const { action, timeUs, data } of records) {
+    if (action === "host.boot") observed = {};
+    if (action !== "host.observe") continue;
+    const { observed: kind, ...fields } = data!; // every observation has its kind
+    const name = String(kind);
+    observed[name] = { timeUs, fields: { ...observed[name]?.fields, ...fields } };
+  }
+  return observed;
+}
+
+/** At most 80 columns wide, but for the path of a file and for a single value that is longer. */
+export function nodeLines(reports: readonly NodeReport[]): readonly string[] {
+  return reports.flatMap(({ name, state, incarnation, observed, logged, files }) => {
+    const seen = Object.entries(observed).flatMap(([kind, { timeUs, fields }]) => {
+      // Many records name their own host, and what is null would fill lines.
+      const shown = Object.entries(fields).filter(([, value]) => value !== null && value !== name);
+      return wrapped(
+        `${kind} at ${ms(timeUs)}:`,
+        shown.map(([field, value]) => `${field} ${value}`),
+      );
+    });
+    const sizes = table(
+      files.map(({ path, bytes, durableBytes }) => [
+        path,
+        `${grouped(bytes)} bytes`,
+        `${durableBytes === bytes ? "all" : grouped(durableBytes)} durable`,
+      ]),
+    );
+    return [
+      `${name}  ${state}, boot ${incarnation}`,
+      ...section("observed", seen),
+      ...section(
+        "logged",
+        logged.flatMap(({ timeUs, text }) => wrapped(ms(timeUs), [text])),
+      ),
+      ...section("files", sizes),
+    ];
+  });
+}
+
+function section(title: string, lines: readonly string[]): readonly string[] {
+  return (lines.length === 0 ? ["nothing"] : lines).map((line, i) => `  ${(i === 0 ? title : "").padEnd(9)} ${line}`);
+}
+
+const MARGIN = 12;
+
+/** The words behind the head, on as many lines as they need. */
+function wrapped(head: string, words: readonly string[]): readonly string[] {
+  const lines = [head];
+  for (const [i, word] of words.entries()) {
+    const next = `${word}${i === words.length - 1 ? "" : ","}`;
+    const line = `${lines.at(-1)} ${next}`;
+    if (MARGIN + line.length <= WIDTH_MAX) lines[lines.length - 1] = line;
+    else lines.push(`  ${next}`);
+  }
+  return lines;
+}
+
+function ms(us: number): string {
+  return `${(us / 1000).toFixed(3)} ms`;
+}

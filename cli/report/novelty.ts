@@ -1,0 +1,22 @@
+/** How much is left to see, in a line: whether more runs are worth their time. */
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { ESTIMATE_RUNS_MIN } from "../../campaign/novelty.ts";
+import { counted, grouped } from "./style.ts";
+
+export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetailed: boolean): string[] {
+  const runs = scenarios.reduce((sum, scenario) => sum + scenario.runs + scenario.corpusRuns, 0);
+  if (runs < ESTIMATE_RUNS_MIN) return [];
+  const rate = Math.round(1 / newPerRun) <= 1 ? "every run" : `about 1 run in ${grouped(1 / newPerRun)}`;
+  // The rate of the whole is halved when that of each scenario is.
+  const after = scenarios.reduce((sum, { novelty }) => sum + (novelty.halvedAfter ?? 0), 0);
+  const halved = after === 0 ? "" : `; half of that after ${grouped(after)} more`;
+  const line = `new: ${rate} still shows something that no other did${halved}`;
+  if (!isDetailed) return [line];
+  return [line, ...scenarios.filter((scenario) => scenario.novelty.curve.length > 0).map(curveLine)];
+}
+
+/** The whole curve is in the report. */
+function curveLine({ name, novelty }: CampaignReport["scenarios"][0]): string {
+  const points = novelty.curve.filter(({ runs }) => /^10*$/.test(String(runs)));
+  return `  new things of ${name} in a run: ${points.map(({ runs, perRun }) => `${perRun} after ${counted(runs, "run")}`).join(", ")}`;
+}

@@ -1,0 +1,43 @@
+/** A replay as text: whether the run came to what was recorded, and what that says. */
+import type { RunOutcome } from "../../run/result.ts";
+import { printStory, printTrace, printVerdict, warningsOf } from "./run.ts";
+import type { Terminal } from "./reporters.ts";
+
+export type ReplayText = {
+  readonly outcome: RunOutcome;
+  readonly recordedDigest: string | null;
+  /** What the run came to and the recorded one did not, a sentence each. */
+  readonly changed: readonly string[];
+  readonly notices: readonly string[];
+  /** The command that runs it again. */
+  readonly replay: string;
+};
+
+export function printReplay(terminal: Terminal, text: ReplayText): void {
+  const { outcome, recordedDigest, changed, notices, replay } = text;
+  const { result } = outcome;
+  for (const each of notices) terminal.err(`${each}\n`);
+  if (terminal.isVerbose) {
+    printTrace(terminal, outcome);
+    printStory(terminal, outcome);
+  }
+  printVerdict(terminal, outcome, `  ${result.scenario}: it does not fail any more.`, replay);
+  terminal.out(
+    result.digest === recordedDigest
+      ? `digest ${result.digest} = recorded\n`
+      : `digest ${result.digest}, recorded ${recordedDigest}\n`,
+  );
+  // That it does not fail any more is said already.
+  for (const each of [...(result.verdict === "held" ? [] : changed), ...warningsOf(result)]) terminal.err(`${each}\n`);
+}
+
+/** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */
+export function divergenceText(unhashed: readonly string[], tellsEdits: boolean): string {
+  if (unhashed.length === 0 && tellsEdits)
+    return "Sources, input, tool and Node are the same, and yet the digest is another: this run is not deterministic. --verify-determinism shows where.";
+  const why =
+    unhashed.length > 0
+      ? `whether the code is the same cannot be determined (${unhashed.join(", ")} could not be followed)`
+      : "the repro is of an older kind that does not show whether it was edited";
+  return `The digest is another one, and ${why}: this says nothing about determinism.`;
+}

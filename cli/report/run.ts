@@ -1,0 +1,102 @@
+/**
+ * One run as text: its settings, operations and faults in their order of time, its verdict, and what a reader should
+ * know besides.
+ */
+import type { RunOutcome, RunResult } from "../../run/result.ts";
+import { formatTraceRecord } from "../../sim/trace.ts";
+import { formatFailure } from "./failure.ts";
+import type { Terminal } from "./reporters.ts";
+import { counted } from "./style.ts";
+
+export type RunText = {
+  readonly outcome: RunOutcome;
+  readonly wallMs: number;
+  readonly warnings: readonly string[];
+  /** The command that runs it again. */
+  readonly replay: string;
+};
+
+export function printRun(terminal: Terminal, { outcome, wallMs, warnings, replay }: RunText): void {
+  const { result } = outcome;
+  if (terminal.isVerbose) printTrace(terminal, outcome);
+  if (!terminal.isQuiet) printStory(terminal, outcome);
+  const held = `${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest}`;
+  printVerdict(terminal, outcome, `  ${held}`, replay);
+  if (result.specification !== undefined) {
+    const { steps, module, verdict } = result.specification;
+    terminal.err(`${counted(steps, "protocol step")} validated against ${module}: ${verdict}\n`);
+  }
+  for (const warning of warnings) terminal.err(`${warning}\n`);
+  terminal.err(`${counted(result.events, "event")} in ${wallMs.toFixed(0)} ms\n`);
+}
+
+/** "held" and what there is to say of it, or the failure. */
+export function printVerdict(terminal: Terminal, outcome: RunOutcome, held: string, replay: string): void {
+  const { result, verdicts, faultWindows } = outcome;
+  if (result.verdict === "held") terminal.out(`${terminal.style.green.bold("held")}${held}\n`);
+  else
+    for (const line of formatFailure({ result, verdicts, faultWindows, replay }, terminal.style))
+      terminal.out(`${line}\n`);
+}
+
+const WARNINGS_MAX = 10;
+
+/**
+ * What a reader should know besides the verdict: faults that showed nothing or never struck, and what clients threw.
+ */
+export function warningsOf(result: RunResult): string[] {
+  const warnings: string[] = [];
+  for (const [kind, { injected, effective }] of Object.entries(result.faults)) {
+    if (injected > 0 && effective === 0)
+      warnings.push(`${kind} struck ${counted(injected, "time")} and changed nothing that anyone could see`);
+  }
+  const { unstruck, planned, thrown } = result;
+  for (const { index, kind, reason } of unstruck.slice(0, WARNINGS_MAX))
+    warnings.push(`faults[${index}] (${kind}) never struck: ${reason}`);
+  if (unstruck.length > WARNINGS_MAX)
+    warnings.push(`${unstruck.length} of the ${planned} faults of the plan never struck`);
+  for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
+  warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
+  return warnings;
+}
+
+/** Event by event. */
+export function printTrace(terminal: Terminal, outcome: RunOutcome): void {
+  for (const record of outcome.trace) terminal.out(`${formatTraceRecord(record)}\n`);
+}
+
+/**
+ * Settings first, so that they are on the screen before anything else is; then operations and faults in their order of
+ * time.
+ */
+export function printStory(terminal: Terminal, outcome: RunOutcome): void {
+  const { result, history, prints, faultWindows } = outcome;
+  const settings = Object.entries(result.input.settings).map(([name, value]) => `${name}=${value}`);
+  terminal.out(`settings ${settings.join(" ")}\n`);
+  type Line = { timeUs: number; text: string };
+  const lines: Line[] = faultWindows.flatMap(({ kind, startUs, endUs }) => [
+    { timeUs: startUs, text: terminal.style.yellow(`fault ${kind}`) },
+    { timeUs: endUs, text: terminal.style.yellow(`heal ${kind}`) },
+  ]);
+  for (const { timeUs, host, stream, text } of prints)
+    lines.push({
+      timeUs,
+      text: `${host ?? "the scenario"} ${stream === "stdout" ? "prints" : "prints (stderr)"}: ${text}`,
+    });
+  for (const event of history) {
+    const what = [
+      event.type.padEnd(6),
+      event.f,
+      event.key,
+      JSON.stringify(event.value),
+      event.result === undefined ? "" : `-> ${JSON.stringify(event.result)}`,
+      event.error === undefined ? "" : String(event.error),
+    ];
+    lines.push({
+      timeUs: event.timeUs,
+      text: `process ${event.process} ${what.filter((word) => word !== undefined && word !== "").join(" ")}`,
+    });
+  }
+  lines.sort((x, y) => x.timeUs - y.timeUs);
+  for (const { timeUs, text } of lines) terminal.out(`${(timeUs / 1000).toFixed(3).padStart(12)} ms  ${text}\n`);
+}

@@ -1,0 +1,106 @@
+/**
+ * A run as lines to read in a terminal: the records that were asked for, or what led to the answers that prove the
+ * failure, or to the violation.
+ */
+import type { RunOutcome } from "../../run/result.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { isSame } from "./comparison.ts";
+import { wrongRecord } from "./story.ts";
+import { causesOf, chainOf } from "./trace/causes.ts";
+import { formatRecord } from "./trace/describe.ts";
+
+export type ShowFilter = {
+  /** The number of an event: what led to it, and what happened just before and after. */
+  readonly around?: number;
+  readonly hosts: readonly string[];
+  /** Types of messages. */
+  readonly types: readonly string[];
+  /** Parts of the world: client, net, disk, host, nemesis; or single actions, such as log and observe. */
+  readonly only: readonly string[];
+};
+
+const AROUND = 8;
+
+/** Null: nothing in the run fits. */
+export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly string[] | null {
+  const { trace } = outcome;
+  const causes = causesOf(trace);
+  const isFiltered = filter.hosts.length + filter.types.length + filter.only.length > 0;
+  const chosen = (i: number): boolean => fits(trace[i]!, filter);
+  if (filter.around !== undefined) {
+    const at = trace.findIndex(({ event }) => event >= filter.around!);
+    const near = indexes(trace).filter(chosen);
+    if (at < 0 || near.length === 0) return null;
+    const next = near.findIndex((i) => i >= at);
+    const place = next < 0 ? near.length : next;
+    const isRecorded = trace[at]!.event === filter.around;
+    return [
+      ...(isRecorded ? ["what led to it"] : [`event ${filter.around} left no record`]),
+      ...(isRecorded ? chainOf(trace, causes, at).map((i) => formatRecord(trace[i]!)) : []),
+      "around it",
+      ...near.slice(Math.max(0, place - AROUND), place + AROUND + 1).map((i) => formatRecord(trace[i]!)),
+    ];
+  }
+  if (isFiltered) {
+    const lines = indexes(trace)
+      .filter(chosen)
+      .map((i) => formatRecord(trace[i]!));
+    return lines.length === 0 ? null : lines;
+  }
+  const answers = answersOf(outcome);
+  const violation = answers.length > 0 || outcome.result.verdict !== "failed" ? null : wrongRecord(outcome, null);
+  return [...answers, ...(violation === null ? [] : [violation])].flatMap((i) => [
+    `what led to #${trace[i]!.event}`,
+    ...chainOf(trace, causes, i).map((each) => formatRecord(trace[each]!)),
+  ]);
+}
+
+/** The records of the answers to the operations that prove the failure, in order. */
+export function answersOf({ trace, verdicts }: RunOutcome): number[] {
+  const proof = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
+  return indexes(trace).filter((i) => {
+    const { action, timeUs, data } = trace[i]!;
+    return (
+      action.startsWith("client.") &&
+      action !== "client.invoke" &&
+      proof.some((operation) => operation.returnUs === timeUs && operation.process === data!["process"])
+    );
+  });
+}
+
+function fits(record: TraceRecord, { hosts, types, only }: ShowFilter): boolean {
+  const [component, verb] = record.action.split(".");
+  return (
+    (hosts.length === 0 || hosts.includes(record.host ?? "nemesis")) &&
+    (types.length === 0 || types.includes(String(record.data?.["type"]))) &&
+    (only.length === 0 || only.some((name) => name === component || name === verb || name === record.action))
+  );
+}
+
+function indexes(trace: readonly TraceRecord[]): number[] {
+  return trace.map((_, i) => i);
+}
+
+/**
+ * The first record in which two runs differ, with what came before it, and what each did next. Null when they are
+ * equal.
+ */
+export function diffLines(first: readonly TraceRecord[], second: readonly TraceRecord[]): readonly string[] | null {
+  const isSameAt = (i: number): boolean => {
+    const [left, right] = [first[i], second[i]];
+    return left === undefined || right === undefined ? left === right : isSame(left, right);
+  };
+  const length = Math.max(first.length, second.length);
+  const at = Array.from({ length }, (_, i) => i).find((i) => !isSameAt(i));
+  if (at === undefined) return null;
+  const lines = (trace: readonly TraceRecord[], sign: string): string[] =>
+    at >= trace.length
+      ? [`${sign} it ends here`]
+      : trace.slice(at, at + AROUND).map((each) => `${sign} ${formatRecord(each)}`);
+  return [
+    `the same up to here: ${at} records`,
+    ...first.slice(Math.max(0, at - 3), at).map((record) => `  ${formatRecord(record)}`),
+    ...lines(first, "1"),
+    ...lines(second, "2"),
+  ];
+}

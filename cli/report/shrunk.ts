@@ -1,0 +1,58 @@
+/** What a shrinker left, and why it left nothing. */
+import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
+import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import type { Reproduced } from "../../campaign/shrink/recorded.ts";
+import type { Shrunk } from "../../campaign/shrink/shrink.ts";
+import { failureOf, formatFailure } from "./failure.ts";
+import type { Terminal } from "./reporters.ts";
+import { counted } from "./style.ts";
+
+/** `replay`: the command that runs the smallest again. */
+export function printShrunk(terminal: Terminal, { smallest, record }: Shrunk, replay: string): void {
+  const failure = formatFailure(failureOf(smallest.details, replay), terminal.style);
+  for (const line of [...failure, ...shrunkLines(record)]) terminal.out(`${line}\n`);
+}
+
+/** How much was taken away. */
+export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecord): readonly string[] {
+  const more = isComplete ? "" : "; a limit ended the search, more may go";
+  return [
+    `shrunk from ${describeSize(before)}`,
+    `       to ${describeSize(after)} in ${counted(attempts, "attempt")}${more}`,
+  ];
+}
+
+/** Why the recorded failure was not shrunk, as a sentence. */
+export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, recorded: string | null): string {
+  switch (found.kind) {
+    case "held":
+      return "it does not fail any more.";
+    case "unknown":
+      return `${found.reason}.`;
+    case "another":
+      return `it fails in another way now (${found.property}, recorded ${recorded ?? "none"}).`;
+    case "diverged":
+      return "nothing differs, and yet the digest is another: this run is not deterministic.";
+  }
+}
+
+/** One failure of a campaign, in two lines. */
+export function shrunkFailureText({ first, signature, runs, record }: ShrunkFailure, replay: string): string {
+  const size = describeParts(record.after);
+  const also = runs === 1 ? "" : ` (${counted(runs, "run")})`;
+  return `shrunk: ${first.scenario}  ${signature}${also}\n  ${size}: ${replay}`;
+}
+
+/** "1 fault, 2 message faults, 3 operations" */
+function describeParts({ faults, messages, operations }: InputSize): string {
+  return [
+    ...(faults === 0 && messages !== undefined ? [] : [counted(faults, "fault")]),
+    ...(messages === undefined ? [] : [counted(messages, "message fault")]),
+    counted(operations, "operation"),
+  ].join(", ");
+}
+
+function describeSize(size: InputSize): string {
+  const { clients, nodes, chaosUs } = size;
+  return `${describeParts(size)}, ${counted(clients, "client")}, ${counted(nodes, "node")}, ${(chaosUs / 1e6).toFixed(2)} s`;
+}

@@ -1,0 +1,273 @@
+/**
+ * What a campaign prints at its end: one screen of 80 columns. A line for each scenario, what needs attention, the
+ * verdict and what to do next. Details of a healthy campaign are shown with --verbose, or where there is one scenario
+ * only.
+ */
+import type { ChalkInstance } from "chalk";
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { MissCode } from "../../nemesis/index.ts";
+import { noveltyLines } from "./novelty.ts";
+import { compact, counted, grouped, table } from "./style.ts";
+
+export type SummaryWish = {
+  readonly isVerbose: boolean;
+  /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+  readonly command: (words: string) => string;
+  readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
+};
+
+const WIDTH_MAX = 80;
+
+export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
+  // An interrupted campaign says of the others that they were not run.
+  const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
+  const isDetailed = wish.isVerbose || scenarios.length === 1;
+  const lines = ["", ...scenarioTable(scenarios), ""];
+  if (isDetailed) {
+    lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines));
+    if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));
+    for (const scenario of scenarios) lines.push(...specificationLines(scenario, style));
+  } else {
+    lines.push(...faultSum(scenarios));
+  }
+  lines.push(...executedAgain(report, style, isDetailed), ...noveltyLines(report, wish.isVerbose));
+  lines.push(...concerns(report, style), ...verdictLines(report, style));
+  return [...lines, ...nextLine(report, wish)];
+}
+
+/** What a reader must not miss, in any campaign. */
+function concerns(report: CampaignReport, style: ChalkInstance): string[] {
+  return [
+    ...unreachedLines(report).map((line) => style.yellow(line)),
+    ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),
+    ...(report.vacuous ?? []).map((reason) => style.yellow(`unknown: ${reason}`)),
+    ...notRunLines(report).map((line) => style.yellow(line)),
+  ];
+}
+
+/** How many runs came to what, and which they were. */
+export function countsLine({ totals, seeds, base }: CampaignReport): string {
+  const { runs, failed, unknown, wallMs } = totals;
+  const of = `seeds ${seeds}${base === null ? "" : `, base ${base}`}`;
+  return `${counted(runs, "run")}, ${failed} failed, ${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
+}
+
+function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
+  const { totals } = report;
+  const word = {
+    held: style.green.bold("held"),
+    failed: style.red.bold("failed"),
+    unknown: style.yellow.bold("unknown"),
+  }[report.verdict];
+  return [
+    `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,
+    `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual s per second, ${counted(report.workers, "worker")}`,
+  ];
+}
+
+/** What to do now: look at what went wrong, or look further. */
+function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWish): string[] {
+  for (const { name, failures } of report.scenarios) {
+    const [first] = failures;
+    if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
+  }
+  for (const { name, unknowns } of report.scenarios) {
+    const [first] = unknowns;
+    if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
+  }
+  if (report.verdict !== "held" || report.scenarios.length <= 1) return [];
+  return [`next: more seeds with --seeds N, details with --verbose; ${command("list")}`];
+}
+
+/** Runs that were executed twice, and where one line is to do, those that were compared with a specification. */
+function executedAgain(report: CampaignReport, style: ChalkInstance, isDetailed: boolean): string[] {
+  const { checked, differed } = report.determinism;
+  const parts: string[] = [];
+  if (checked > 0 || differed > 0) {
+    const result = differed === 0 ? "all digests equal" : style.red(`${differed} differed`);
+    parts.push(`determinism: ${counted(checked, "run")} executed again in another process, ${result}`);
+  }
+  const compared = isDetailed ? [] : report.scenarios.flatMap(({ specification }) => specification ?? []);
+  if (compared.length > 0) {
+    const runs = compared.reduce((sum, specification) => sum + specification.runs, 0);
+    const mismatches = compared.reduce((sum, specification) => sum + specification.mismatches, 0);
+    const result = mismatches === 0 ? "no mismatch" : style.red(counted(mismatches, "mismatch", "mismatches"));
+    parts.push(`specifications: ${counted(runs, "run")} compared, ${result}`);
+  }
+  return parts;
+}
+
+/** The faults of all scenarios in a line, and the kinds that never made a difference by name. */
+function faultSum(scenarios: readonly ScenarioReport[]): string[] {
+  const kinds = [...faultCounts(scenarios)];
+  if (kinds.length === 0) return [];
+  const sum = (part: "injected" | "effective"): number => kinds.reduce((all, [, counts]) => all + counts[part], 0);
+  const unstruck = scenarios
+    .flatMap(({ plans }) => Object.values(plans.unstruck))
+    .reduce((all, count) => all + count, 0);
+  const missed = unstruck === 0 ? "" : `; ${grouped(unstruck)} planned never struck`;
+  const line = `faults: ${grouped(sum("effective"))} effective of ${grouped(sum("injected"))} of ${counted(kinds.length, "kind")}${missed}`;
+  const idle = kinds.filter(([, { effective }]) => effective === 0).map(([kind]) => kind);
+  return idle.length === 0 ? [line] : [line, ...wrapped("  never effective: ", idle, ", ")];
+}
+
+const UNREACHED_SHOWN_MAX = 5;
+
+/** Where the campaign is blind, and a run to begin with: it came to the place and found the condition false. */
+export function unreachedLines({ unreached }: CampaignReport): string[] {
+  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, seed, distance }) => {
+    const which = distance === undefined ? "the first" : `the nearest, at distance ${distance},`;
+    return `never reached: ${name} (${scenario}: ${counted(runs, "run")} asked, ${which} with seed ${seed})`;
+  });
+  const more = unreached.length - UNREACHED_SHOWN_MAX;
+  return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
+}
+
+const STOPPED_BY = {
+  time: "stopped by --time-limit",
+  failures: "stopped by --bail or --max-failures",
+  novelty: "stopped by --until",
+  interrupted: "interrupted",
+  shards: "merged without all shards",
+};
+
+/** What was asked for and not run; nothing when all was. */
+export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignReport): string[] {
+  // What --until leaves out was not wanted, unless it was asked for by name.
+  if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
+  if (totals.notRun === 0) return stopped === "novelty" ? [] : [`${STOPPED_BY[stopped]} before --until was met`];
+  const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
+  const cut = scenarios.filter(({ notRun }) => notRun > 0);
+  const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
+    runs + corpusRuns === 0
+      ? `${name} not at all`
+      : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
+  );
+  return [
+    `${STOPPED_BY[stopped]}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`,
+  ];
+}
+
+/** Runs against their specification, and the actions that the runs said nothing about. */
+function specificationLines({ name, specification }: ScenarioReport, style: ChalkInstance): string[] {
+  if (specification === undefined) return [];
+  const { module, runs, mismatches, steps, neverMatched } = specification;
+  const result = mismatches === 0 ? "no mismatch" : style.red(counted(mismatches, "mismatch", "mismatches"));
+  const line = `specification: ${counted(runs, "run")} of ${name} compared with ${module}: ${grouped(steps)} steps, ${result}`;
+  if (neverMatched.length === 0) return [line];
+  return [line, ...wrapped("  actions that did not occur in these runs: ", neverMatched, ", ")];
+}
+
+function scenarioTable(scenarios: readonly ScenarioReport[]): string[] {
+  const head = ["scenario", "runs", "failed", "unknown", "events", "ok", "fail", "info"];
+  const rows = scenarios.map((scenario) => [
+    scenario.name,
+    grouped(scenario.runs + scenario.corpusRuns),
+    grouped(scenario.failed),
+    grouped(scenario.unknown),
+    compact(scenario.events),
+    compact(scenario.operations.ok),
+    compact(scenario.operations.fail),
+    compact(scenario.operations.info),
+  ]);
+  return table([head, ...rows]);
+}
+
+/** Every kind with how often it struck and how often that made a difference, over all scenarios, by name. */
+function faultCounts(scenarios: readonly ScenarioReport[]): Map<string, { injected: number; effective: number }> {
+  const sums = new Map<string, { injected: number; effective: number }>();
+  for (const { faults } of scenarios) {
+    for (const [kind, { injected, effective }] of Object.entries(faults)) {
+      const sum = sums.get(kind) ?? { injected: 0, effective: 0 };
+      sums.set(kind, { injected: sum.injected + injected, effective: sum.effective + effective });
+    }
+  }
+  return new Map([...sums].sort(([x], [y]) => (x < y ? -1 : 1)));
+}
+
+function faultLines(scenarios: readonly ScenarioReport[]): string[] {
+  const cells = [...faultCounts(scenarios)].map(
+    ([kind, { injected, effective }]) => `${kind} ${grouped(effective)}/${grouped(injected)}`,
+  );
+  if (cells.length === 0) return [];
+  const width = Math.max(...cells.map((cell) => cell.length)) + 2;
+  const columns = Math.max(1, Math.floor((WIDTH_MAX - 2) / width));
+  const lines = ["faults, effective of injected:"];
+  for (let i = 0; i < cells.length; i += columns) {
+    lines.push(
+      `  ${cells
+        .slice(i, i + columns)
+        .map((cell) => cell.padEnd(width))
+        .join("")}`.trimEnd(),
+    );
+  }
+  return lines;
+}
+
+const WHY: { readonly [code in MissCode]: string } = {
+  "after-end": "their time was after the faults had ended",
+  "point-never-reached": "no point of the name of their trigger was reached",
+  "too-few-points": "too few points of their trigger were reached",
+  "no-target": "their target matched no host",
+  "over-budget": "the budget of harm did not cover them",
+};
+
+/** How many faults were planned, and why some of them never struck. */
+function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
+  const codes = Object.entries(unstruck).sort(([, x], [, y]) => y - x);
+  if (codes.length === 0) return [];
+  const all = codes.reduce((sum, [, count]) => sum + count, 0);
+  const why = codes.map(([code, count]) => `${grouped(count)}: ${WHY[code as MissCode] ?? code}`);
+  const head = `${name}: ${grouped(all)} of ${counted(faults, "planned fault")} never struck (`;
+  return wrapped(head, why, "; ", ")");
+}
+
+const UNKNOWNS_SHOWN_MAX = 5;
+const REASON_WIDTH_MAX = 300;
+
+/** Why runs are unknown, each reason once, and where one of them can be looked at. */
+function unknownLines({ name, unknowns }: ScenarioReport, style: ChalkInstance): string[] {
+  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
+    const [first = ""] = reason.split("\n");
+    const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
+    const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
+    return [style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`), `  first ${where}`];
+  });
+  const more = unknowns.length - UNKNOWNS_SHOWN_MAX;
+  return more > 0 ? [...lines, `  and ${more} more reasons, in report.json`] : lines;
+}
+
+/** Whether the runs were worth their time; only for scenarios with enough runs to speak of a median. */
+function floorLines(scenario: ScenarioReport): string[] {
+  if (scenario.runs < 5) return [];
+  const { floors, name } = scenario;
+  const counts = Object.entries(floors.counts).map(
+    ([count, { median, runsPerCent }]) => `${count} ${median} (in ${runsPerCent} % of runs)`,
+  );
+  const parts = [
+    `${floors.completedMedian} operations ok`,
+    `${floors.invokedInFaultWindowPerCent} % invoked during faults`,
+    `${floors.effectiveFaultsMedian} effective faults`,
+    `${floors.hottestKeyConcurrencyMedian} at once on the hottest key`,
+    `info ${floors.infoPerCent} %`,
+    `${floors.wallMsMedian} ms`,
+    ...counts,
+  ];
+  return wrapped(`${name}, median run: `, parts, ", ");
+}
+
+/** The parts in as many lines as they need; a part that is wider alone stays whole. */
+function wrapped(head: string, parts: readonly string[], separator: string, end = ""): string[] {
+  const lines: string[] = [];
+  let line = head;
+  parts.forEach((part, i) => {
+    const text = `${part}${i === parts.length - 1 ? end : separator}`;
+    if (line.trim() !== "" && line.length + text.trimEnd().length > WIDTH_MAX) {
+      lines.push(line.trimEnd());
+      line = "    ";
+    }
+    line += text;
+  });
+  return [...lines, line];
+}

@@ -1,0 +1,37 @@
+/** What the specification of a scenario says of one run of it. */
+import type { ChalkInstance } from "chalk";
+import type { RunResult } from "../../../run/result.ts";
+import type { ValidationResult } from "../../../run/validation.ts";
+import { counted, grouped, table } from "../style.ts";
+
+/** `replay` is the command that does it again. */
+export function validationLines(
+  { module, verdict, steps, matched, mismatch }: ValidationResult,
+  result: RunResult,
+  replay: string,
+  isVerbose: boolean,
+  style: ChalkInstance,
+): string[] {
+  const run = `${result.scenario}  seed ${JSON.stringify(result.input.seed)}`;
+  const word = { valid: style.green.bold, invalid: style.red.bold, unknown: style.yellow.bold }[verdict](verdict);
+  const never = Object.keys(matched).filter((action) => matched[action] === 0);
+  const lines = [`${word}  ${run}: ${counted(steps, "protocol step")} that ${module} allows`];
+  if (mismatch !== null) {
+    const { timeUs, event, step, action, message } = mismatch;
+    lines.push(
+      `    then, at ${(timeUs / 1000).toFixed(3)} ms (event ${event}), "${step}", which it does not: ${action}`,
+      ...message.split("\n").map((line) => `    ${line}`),
+      `    ${replay}`,
+    );
+    return lines;
+  }
+  if (verdict === "unknown") lines.push("    the run could not be followed to its end");
+  if (isVerbose) {
+    const rows = Object.entries(matched).map(([action, count]) => [action, grouped(count)]);
+    for (const line of table([["action", "steps"], ...rows])) lines.push(`    ${line}`);
+  } else {
+    lines.push(`    ${Object.keys(matched).length - never.length} of its ${Object.keys(matched).length} actions`);
+  }
+  if (never.length > 0) lines.push(`    not in this run: ${never.join(", ")}`);
+  return lines;
+}

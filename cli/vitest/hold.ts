@@ -1,0 +1,52 @@
+/** `await expect(scenario).toHoldFor({ seed: "7" })`: one run, in the process of the test. */
+import * as path from "node:path";
+import type {} from "vitest";
+import { run } from "../../run/execute.ts";
+import type { RunInput, RunResult } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { fileOf } from "../../run/scenario-file.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { vitest } from "./vitest.ts";
+import { printable } from "../../runtime/printable.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
+
+const { expect, vi } = vitest;
+
+declare module "vitest" {
+  interface Matchers<T> {
+    /**
+     * The run of this input holds: every property of the scenario is valid. `not`: it fails. A run whose verdict is
+     * unknown passes neither way.
+     */
+    toHoldFor(input: RunInput): Promise<void>;
+  }
+}
+
+expect.extend({
+  async toHoldFor(scenario: Scenario, input: RunInput) {
+    if (fileOf(scenario) === null) throw new UsageError("toHoldFor: expected what scenario({ … }) returns.");
+    if (vi.isFakeTimers())
+      throw new UsageError("toHoldFor: the timers are fake (vi.useFakeTimers), and a run needs them.");
+    const result = await run(scenario, input);
+    // Without `not` it is undefined, whatever its type says.
+    const isNot = this.isNot === true;
+    const isWrong = result.verdict === "unknown" || (result.verdict === "held") === isNot;
+    return { pass: isWrong === isNot, message: () => describe(scenario, input, result) };
+  },
+});
+
+function describe(scenario: Scenario, input: RunInput, { verdict, properties }: RunResult): string {
+  const word = { held: "holds", failed: "fails", unknown: "is unknown" }[verdict];
+  const reasons = properties
+    .filter((property) => property.verdict !== "valid")
+    .map(({ name, reason }) => `${name}: ${reason}`);
+  const lines = [`${scenario.name} ${word} with seed ${quoted(input.seed)}`, ...reasons];
+  const file = fileOf(scenario);
+  // What else the input holds, the command line would need as files.
+  if (Object.keys(input).length === 1 && file !== null)
+    lines.push(
+      "",
+      `replay: npx seedbed replay ${shellPath(path.relative(process.cwd(), file))} ${shellFlag("--seed", input.seed)}`,
+    );
+  return printable(lines.join("\n"));
+}

@@ -1,0 +1,25 @@
+/** A program: loads the file that it is given as a runner does, and prints the files that this took, as its last line. */
+import { Session } from "node:inspector";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { EXIT } from "../../runtime/errors.ts";
+import { prepareForUserFiles } from "../../runtime/user-files.ts";
+
+process.on("disconnect", () => process.exit(EXIT.interrupted));
+await prepareForUserFiles();
+try {
+  await import(pathToFileURL(process.argv.at(-1)!).href);
+} catch (error) {
+  process.stderr.write(error instanceof Error ? error.message : String(error));
+  process.exit(EXIT.usage);
+}
+
+// The debugger lists modules and CommonJS alike, whichever loader brought them.
+const files: string[] = [];
+const session = new Session();
+session.connect();
+session.on("Debugger.scriptParsed", ({ params: { url } }) =>
+  files.push(url.startsWith("file:") ? fileURLToPath(url) : url),
+);
+session.post("Debugger.enable");
+session.disconnect();
+process.stdout.write(`\n${JSON.stringify(files)}`, () => process.exit());

@@ -1,0 +1,75 @@
+/**
+ * Runners load a scenario as Node does, so that the command line replays what a test has found. Where vitest makes other
+ * code of it, the test would judge something that its author did not mean: the difference is refused.
+ */
+import * as fs from "node:fs";
+import { isBuiltin } from "node:module";
+import * as path from "node:path";
+import { run } from "../../run/execute.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { quoted } from "../../runtime/errors.ts";
+import { portable } from "../../runtime/sources.ts";
+import { ownProgram } from "../../runtime/spawn.ts";
+import { toolRoot } from "../../runtime/version.ts";
+import type { SimulateOptions } from "./simulate.ts";
+import { runNode, type ToolContext } from "./tool.ts";
+import { workerState } from "../../runtime/vitest-worker.ts";
+
+const ADVICE =
+  'Runs are processes that load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
+
+/** Names a module that the scenario's file has under vitest and not in a runner; null where there is none. */
+export async function otherModule(file: string, context: ToolContext): Promise<string | null> {
+  const { modules } = workerState();
+  const shown = (id: string): string => (path.isAbsolute(id) ? path.relative(context.cwd, id) : id);
+  const imports = importsOf(file);
+  const mocked = imports.find((id) => modules.has(`mock:${id}`));
+  if (mocked !== undefined) return `${shown(file)} uses ${shown(mocked)}, which vi.mock replaces. ${ADVICE}`;
+  const { code, stdout, stderr } = await runNode([...ownProgram("loaded-files", import.meta.url), file], context);
+  if (code !== 0) return `${shown(file)} needs an alias or a plugin of vitest: ${stderr.trim()}\n${ADVICE}`;
+  const loaded = new Set((JSON.parse(stdout.slice(stdout.lastIndexOf("\n"))) as string[]).map(unitOf));
+  // JSON is not a script, and so not on the list.
+  const other = imports.find((id) => !isBuiltin(id) && !isOwn(id) && !id.endsWith(".json") && !loaded.has(unitOf(id)));
+  if (other === undefined) return null;
+  return `${shown(file)} uses ${shown(other)} only by an alias, a condition or a plugin of vitest. ${ADVICE}`;
+}
+
+/**
+ * Executes one seed of the campaign in `folder` here, with the code that vitest has made; null where its digest is the
+ * same. Guests are left out: their programs never pass through vitest.
+ */
+export async function otherDigest(
+  scenario: Scenario,
+  {
+    file,
+    folder,
+    settings = {},
+  }: { readonly file: string; readonly folder: string } & Pick<SimulateOptions, "settings">,
+): Promise<string | null> {
+  if (importsOf(file).some((id) => isOwn(id) && /\/guests\/index\.[jt]s$/.test(id))) return null;
+  const lines = fs.readFileSync(path.join(folder, "results.jsonl"), "utf8").split("\n");
+  const line = lines.find((text) => text.includes('"isCorpus":false'));
+  if (line === undefined) return null;
+  const { seed, digest } = JSON.parse(line.slice(line.indexOf("{"))) as { seed: string; digest: string };
+  const here = await run(scenario, { seed, settings });
+  if (here.digest === digest && here.verdict === "held") return null;
+  return `seed ${quoted(seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
+}
+
+/** All that a file imports under vitest, directly or not, but for the inside of Seedbed. */
+function importsOf(file: string): string[] {
+  const { modules } = workerState();
+  const found = new Set([portable(file)]);
+  for (const id of found) if (!isOwn(id)) for (const next of modules.get(id)?.imports ?? []) found.add(next);
+  return [...found];
+}
+
+function isOwn(id: string): boolean {
+  return id.startsWith(`${portable(toolRoot())}/`);
+}
+
+/** An installed package counts as one: it may have one entry for `import` and another for `require`. */
+function unitOf(file: string): string {
+  const name = portable(file);
+  return /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? name;
+}

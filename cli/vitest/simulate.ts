@@ -1,0 +1,97 @@
+/** A campaign as a test. */
+import type { Scenario } from "../../run/scenario.ts";
+import { fileOf } from "../../run/scenario-file.ts";
+import { callerIn } from "../../runtime/caller.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { type CampaignDocument, failureText } from "./failure-text.ts";
+import { flagsOf } from "./flags.ts";
+import { freshFolder } from "./folder.ts";
+import { otherDigest, otherModule } from "./same-code.ts";
+import { runTool } from "./tool.ts";
+import { vitest } from "./vitest.ts";
+import { workerState } from "../../runtime/vitest-worker.ts";
+import { printable } from "../../runtime/printable.ts";
+
+const { test, vi } = vitest;
+
+export type SimulateOptions = {
+  /**
+   * How many seeds, or exactly these: "1..500", or a list. Default: 50. Counted seeds are new ones each time; in CI (the
+   * variable CI is set) they are those of the commit, the same when a job is repeated.
+   */
+  readonly seeds?: number | string | readonly string[];
+  /** Settings of the scenario that are held instead of drawn. */
+  readonly settings?: { readonly [name: string]: boolean | number | string };
+  /** No run is started after this time, milliseconds. Default: 60,000. */
+  readonly timeLimitMs?: number;
+  /** A run that takes longer is killed, and fails the test with its seed. Default: 30,000. */
+  readonly runTimeoutMs?: number;
+  /** Processes. Default: the cores divided by `maxWorkers` of vitest, and at most that many. */
+  readonly workers?: number;
+};
+
+const TIME_LIMIT_MS = 60_000;
+/** For the runs that are under way at the limit, and to make a failure small and explain it. */
+const AFTERWARDS_MS = 120_000;
+
+/**
+ * Registers a test that runs the scenario with many seeds, those of its corpus first, in processes of their own, and
+ * fails with the smallest failure, its explanation and the command that replays it.
+ *
+ * The scenario is loaded by its file: it must be defined by `scenario()` in a file other than the test, and be exported.
+ * Throws UsageError where it is not.
+ */
+export function simulate(name: string, scenario: Scenario, options: SimulateOptions = {}): void {
+  const place = new Error(name);
+  const file = demandFile(scenario, place);
+  const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
+  // A run that hangs is tried twice, and must be named before vitest gives up.
+  const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + AFTERWARDS_MS;
+  test(name, { timeout, retry: 0 }, async ({ signal, task }) => {
+    if (vi.isFakeTimers())
+      throw new UsageError("simulate: the timers are fake (vi.useFakeTimers), and a campaign takes real time.");
+    const context = { cwd: workerState().config.root, signal };
+    const refuse = (difference: string | null): void => {
+      if (difference !== null) throw failureAt(place, difference);
+    };
+    refuse(await otherModule(file, context));
+    const out = freshFolder(context.cwd, scenario.name, task);
+    const words = ["campaign", file, "--grep", `^${scenario.name}$`, ...flagsOf(options, timeLimitMs), "--out", out];
+    const { code, stdout, stderr } = await runTool([...words, "--json"], context);
+    if (code === EXIT.held) return refuse(await otherDigest(scenario, { ...options, file, folder: out }));
+    if (code === EXIT.nothingMatched && stdout === "")
+      throw failureAt(
+        place,
+        `${quoted(scenario.name)} is not exported by ${file}. Runs are processes that load it from there: export it.`,
+      );
+    const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
+    const text = isReport ? await failureText(JSON.parse(stdout) as CampaignDocument, context) : stderr.trim();
+    throw failureAt(place, printable(text));
+  });
+}
+
+/** Throws UsageError for a scenario that no other process can load. */
+function demandFile(scenario: Scenario, place: Error): string {
+  const file = fileOf(scenario);
+  if (file === null) throw new UsageError("simulate: expected what scenario({ … }) returns.");
+  if (file === callerIn(place.stack ?? "", isOwn))
+    throw new UsageError(
+      `simulate: ${quoted(scenario.name)} is defined in the test file. Runs are processes that load it by its file: define it in one of its own, and export it.`,
+    );
+  return file;
+}
+
+function isOwn(file: string): boolean {
+  return /[\\/]testing[\\/]simulate\.[jt]s$/.test(file);
+}
+
+/** An error that stands where the test is, and says no more than its text. */
+function failureAt(place: Error, text: string): Error {
+  const error = new Error(text);
+  error.name = "SimulationFailure";
+  const frames = (place.stack ?? "")
+    .split("\n")
+    .filter((line) => /^\s+at /.test(line) && !/[\\/]testing[\\/]simulate\.[jt]s:/.test(line));
+  error.stack = [`${error.name}: ${text}`, ...frames].join("\n");
+  return error;
+}

@@ -1,0 +1,11 @@
+/** The vitest of the project whose test is running. Another copy would not know the running test. */
+import * as path from "node:path";
+import { importPackage, requirePackages } from "../../runtime/packages.ts";
+import { testFile } from "../../runtime/vitest-worker.ts";
+
+type Vitest = typeof import("vitest");
+
+const file = testFile();
+const [installed] = requirePackages("seedbed/vitest", ["vitest"], file === undefined ? [] : [path.dirname(file)]);
+
+export const vitest: Vitest = await importPackage<Vitest>(installed!);

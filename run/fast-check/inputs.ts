@@ -1,0 +1,29 @@
+/** Whole inputs of a scenario: what fast-check draws, and makes smaller when a property fails. */
+import type { Arbitrary } from "fast-check";
+import { resolveInput } from "../resolve.ts";
+import type { ResolvedInput, RunInput } from "../result.ts";
+import type { Scenario } from "../scenario.ts";
+import { fastCheck } from "./library.ts";
+
+export type InputsOptions = Omit<RunInput, "seed">;
+
+const SEED_MAX = 0xffff_ffff;
+
+/** Seeds are names, not sizes: they do not shrink. */
+export function seeds(): Arbitrary<string> {
+  const fc = fastCheck();
+  return fc.noShrink(fc.integer({ min: 0, max: SEED_MAX })).map(String);
+}
+
+/**
+ * Inputs for `run(scenario, input)`: a seed, and some of the faults and operations that it draws. They shrink to fewer
+ * faults and operations; the seed stays. `held` is what every input has: settings, a plan, a workload.
+ */
+export function inputs(scenario: Scenario, held: InputsOptions = {}): Arbitrary<Required<ResolvedInput>> {
+  const fc = fastCheck();
+  return seeds().chain((seed) => {
+    const whole = resolveInput(scenario, { ...held, seed });
+    const parts = fc.tuple(fc.subarray([...whole.plan.faults]), fc.subarray([...whole.workload]));
+    return parts.map(([faults, workload]) => ({ ...whole, plan: { ...whole.plan, faults }, workload }));
+  });
+}

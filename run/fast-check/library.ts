@@ -1,0 +1,22 @@
+/** The project's own fast-check, whose version is checked when this entry point loads. */
+import { createRequire } from "node:module";
+import * as path from "node:path";
+import { requirePackages } from "../../runtime/packages.ts";
+import { testFile } from "../../runtime/vitest-worker.ts";
+
+type FastCheck = typeof import("fast-check");
+
+const file = testFile();
+const [installed] = requirePackages(
+  "seedbed/fast-check",
+  ["fast-check"],
+  file === undefined ? [] : [path.dirname(file)],
+);
+
+/**
+ * Loads it on first use. A top-level await would break `require("seedbed/fast-check")`, and Node cannot require a module
+ * while the test file's own import of it is still being linked.
+ */
+export function fastCheck(): FastCheck {
+  return createRequire(import.meta.url)(installed!.entry) as FastCheck;
+}

@@ -1,0 +1,118 @@
+/**
+ * When requests began, in virtual time. Node keeps this in native code, by the real clock: a server would end requests
+ * that took long to simulate.
+ */
+import { eventHooks } from "../../event-hooks.ts";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+
+type Callback = (this: object, ...args: unknown[]) => unknown;
+type Native = {
+  initialize(...args: unknown[]): void;
+  remove(): void;
+  close(): void;
+  [event: number]: Callback | undefined;
+};
+type Events = {
+  readonly kOnMessageBegin: number;
+  readonly kOnHeadersComplete: number;
+  readonly kOnMessageComplete: number;
+};
+/** Of one connection: when its present request began (null between requests), and whether its headers are complete. */
+type Progress = { sinceMs: number | null; hasHeaders: boolean };
+
+export function makeHttpParser({ host, internals }: Boot): Internal {
+  const real = internals.internalBinding("http_parser");
+  const RealParser = real["HTTPParser"] as new () => Native;
+  const { kOnMessageBegin, kOnHeadersComplete, kOnMessageComplete } = real["HTTPParser"] as Events;
+  const nowMs = (): number => host.clock.monotonicUs() / 1000;
+  // Native code holds a parser until it is closed, also one in the library's pool, and the parser holds the whole boot.
+  const open = new Set<Native>();
+  eventHooks().afterBoot.push(() => {
+    for (const parser of open) parser.close();
+  });
+
+  class ConnectionsList {
+    readonly #connections: Map<object, Progress> = new Map();
+
+    add(parser: object): Progress {
+      const progress = { sinceMs: nowMs(), hasHeaders: false };
+      this.#connections.set(parser, progress);
+      return progress;
+    }
+
+    remove(parser: object): void {
+      this.#connections.delete(parser);
+    }
+
+    all(): object[] {
+      return [...this.#connections.keys()];
+    }
+
+    idle(): object[] {
+      return this.#where(({ sinceMs }) => sinceMs === null);
+    }
+
+    active(): object[] {
+      return this.#where(({ sinceMs }) => sinceMs !== null);
+    }
+
+    /** Requests that take longer than they may, each once; 0 is without limit. */
+    expired(headersMs: number, requestMs: number): object[] {
+      const late = this.#where(({ sinceMs, hasHeaders }) => {
+        if (sinceMs === null) return false;
+        const tookMs = nowMs() - sinceMs;
+        return (headersMs > 0 && !hasHeaders && tookMs > headersMs) || (requestMs > 0 && tookMs > requestMs);
+      });
+      for (const parser of late) this.remove(parser);
+      return late;
+    }
+
+    #where(holds: (progress: Progress) => boolean): object[] {
+      return [...this.#connections].filter(([, progress]) => holds(progress)).map(([parser]) => parser);
+    }
+  }
+
+  class HTTPParser extends RealParser {
+    #list: ConnectionsList | null = null;
+    #progress: Progress = { sinceMs: null, hasHeaders: false };
+
+    constructor() {
+      super();
+      open.add(this);
+      this[kOnMessageBegin] = () => void Object.assign(this.#progress, begun());
+      this.#follow(kOnHeadersComplete, { hasHeaders: true });
+      this.#follow(kOnMessageComplete, { sinceMs: null });
+    }
+
+    override initialize(...args: unknown[]): void {
+      super.initialize(...args.slice(0, 4));
+      this.#list = (args[4] as ConnectionsList | undefined) ?? null;
+      if (this.#list !== null) this.#progress = this.#list.add(this);
+    }
+
+    override close(): void {
+      if (open.delete(this)) super.close();
+    }
+
+    override remove(): void {
+      this.#list?.remove(this);
+      this.#list = null;
+    }
+
+    /** The library sets its own function for the event; the parser calls both. */
+    #follow(event: number, change: Partial<Progress>): void {
+      let own: Callback | undefined;
+      const both: Callback = (...args) => {
+        Object.assign(this.#progress, change);
+        return own?.apply(this, args);
+      };
+      const set = (callback: Callback | undefined): void => {
+        own = callback;
+      };
+      Object.defineProperty(this, event, { get: () => (own === undefined ? undefined : both), set });
+    }
+  }
+  const begun = (): Progress => ({ sinceMs: nowMs(), hasHeaders: false });
+  return { ...real, HTTPParser, ConnectionsList };
+}

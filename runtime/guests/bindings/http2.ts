@@ -1,0 +1,139 @@
+/**
+ * HTTP/2 without TLS: Node's native nghttp2 sessions, reading and writing simulated sockets through its adapter for
+ * JavaScript streams. runtime/event-hooks.ts says how their native immediates become part of an event.
+ */
+import type { Socket } from "node:net";
+import { eventHooks, resumeEvent } from "../../event-hooks.ts";
+import { current } from "../../guards/kit.ts";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import { remains } from "./http2-remains.ts";
+
+type Callback = (this: unknown, ...args: unknown[]) => unknown;
+type NativeSession = {
+  ping(payload: Uint8Array, callback: Callback): boolean;
+  settings(callback: Callback): boolean;
+  destroy(...args: unknown[]): void;
+};
+
+/** The binding has one set of callbacks for the process, and each boot its own copy of the library. */
+const callbacksOf = new WeakMap<object, readonly Callback[]>();
+const routerOf = (index: number): Callback =>
+  function (...args) {
+    resumeEvent();
+    const owner = current();
+    if (owner === null) throw new Error("Real HTTP/2 does not work in a process in which a guest has used it.");
+    return callbacksOf.get(owner)![index]!.apply(this, args);
+  };
+
+/** The callback as part of the host's event. Outside of any event it does nothing. */
+const resuming = (callback: Callback): Callback =>
+  function (...args) {
+    resumeEvent();
+    return current() === null ? 0 : callback.apply(this, args);
+  };
+
+/** A callback that native code calls once, and that does not hold the boot beyond its end. */
+function releasable(request: { callback?: Callback }): Callback {
+  remains().requests.add(request);
+  return (...args) => {
+    if (request.callback === undefined) return;
+    resumeEvent();
+    if (current() === null) return;
+    remains().requests.delete(request);
+    request.callback(...args);
+  };
+}
+
+/** A native class whose named callbacks are made `resuming` when the library sets them. */
+function withResuming(Real: new () => object, names: readonly string[]): new () => object {
+  const Own = class extends Real {};
+  for (const name of names)
+    Object.defineProperty(Own.prototype, name, {
+      set(callback: Callback) {
+        Object.defineProperty(this, name, { value: resuming(callback), configurable: true, writable: true });
+      },
+    });
+  return Own;
+}
+
+/** The bindings by their names in Node. */
+export function makeHttp2({ host, internals }: Boot): { readonly [name: string]: Internal } {
+  const real = internals.internalBinding("http2");
+  let callbacks: readonly Callback[] = [];
+  /** Native code measures round trips by the real clock. */
+  const timed = (callback: Callback): Callback => {
+    const startUs = host.clock.monotonicUs();
+    return releasable({
+      callback: (isAcknowledged, _realMs, ...rest) =>
+        callback(isAcknowledged, (host.clock.monotonicUs() - startUs) / 1000, ...rest),
+    });
+  };
+  const RealSession = real["Http2Session"] as new (...args: unknown[]) => NativeSession;
+  class Http2Session extends RealSession {
+    constructor(...args: unknown[]) {
+      super(...args);
+      eventHooks().needsTurn = true;
+      remains().sessions.add(this);
+      callbacksOf.set(current()!, callbacks);
+      real["setCallbackFunctions"](...callbacks.map((_, i) => routerOf(i)));
+    }
+
+    override destroy(...args: unknown[]): void {
+      remains().sessions.delete(this);
+      super.destroy(...args);
+    }
+
+    /** The default payload would be the real time. */
+    override ping(payload: Uint8Array | undefined, callback: Callback): boolean {
+      return super.ping(payload ?? new Uint8Array(8), timed(callback));
+    }
+
+    override settings(callback: Callback): boolean {
+      return super.settings(timed(callback));
+    }
+  }
+  const { JSStream } = internals.internalBinding("js_stream");
+  return {
+    http2: { ...real, Http2Session, setCallbackFunctions: (...given: Callback[]) => (callbacks = given) },
+    js_stream: { JSStream: withResuming(JSStream, ["onwrite", "onshutdown", "onreadstart", "onreadstop"]) },
+  };
+}
+
+/** The exports of a module of the library, as HTTP/2 needs them. */
+export function adaptForHttp2(id: string, exports: Internal): object {
+  if (id === "internal/js_stream_socket") return forSockets(exports as never);
+  if (id !== "internal/stream_base_commons") return exports;
+  // The writes of a destroyed stream are cancelled from a native immediate.
+  const adapted =
+    (write: Callback): Callback =>
+    (...args) => {
+      const { requests } = remains();
+      let request: Internal = {};
+      const done: Callback = (...results) => {
+        requests.delete(request);
+        return (args.at(-1) as Callback)(...results);
+      };
+      request = write(...args.with(-1, resuming(done))) as Internal;
+      if (request?.["async"] === true) requests.add(request);
+      return request;
+    };
+  return {
+    ...exports,
+    writeGeneric: adapted(exports["writeGeneric"]),
+    writevGeneric: adapted(exports["writevGeneric"]),
+  };
+}
+
+/** The adapter knows only streams. A session also needs the socket's addresses, and to wait until it is connected. */
+function forSockets(Adapter: new (socket: Socket) => Socket): object {
+  return class extends Adapter {
+    constructor(socket: Socket & Internal) {
+      super(socket);
+      Object.assign(this, { connecting: socket.connecting === true });
+      for (const name of ["_getpeername", "_getsockname", "ref", "unref"])
+        if (name in socket) Object.assign(this, { [name]: () => socket[name]() });
+      socket.once("connect", () => Object.assign(this, { connecting: false }).emit("connect"));
+    }
+  };
+}

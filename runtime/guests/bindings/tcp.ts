@@ -1,0 +1,351 @@
+/**
+ * The handle under net.Socket and net.Server, over the connections of the host. Error codes, the order of events and
+ * the states of a socket are Node's own code above it.
+ */
+import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../../sim/host.ts";
+import { addressOf, hostAt, isOwnAddress } from "../addresses.ts";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import { Handle } from "./handle.ts";
+
+/** What Node hands to a call that completes later. */
+export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
+/** An error number, or 0. Node 26 gives no request, and gets one back when the write has to wait. */
+type Written = number | Request;
+type NodeName = { address?: string; port?: number; family?: string };
+
+/** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
+const CONNECT_US = 127_000_000;
+/** The default of net.core.somaxconn, to which Linux reduces a larger or negative backlog. */
+const BACKLOG_MAX = 4_096;
+/** MAX_TCP_KEEPIDLE of Linux. */
+const KEEP_IDLE_S_MAX = 32_767;
+/** The defaults of tcp(7). */
+const LINUX_KEEP_ALIVE: KeepAliveOptions = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probesMax: 9 };
+
+/**
+ * What `listen(0)` gets, in turn. The host would give a freed port to the very next socket, which may be the one that
+ * connects to it; Linux hardly ever does.
+ */
+const ANY_PORT_FIRST = 33_000;
+const ANY_PORT_COUNT = 7_000;
+
+/** How a stream tells its numbers to the code above it (src/stream_base.h); they are read at once, so all share them. */
+type StreamState = {
+  readonly values: Int32Array;
+  readonly readBytesOrError: number;
+  readonly arrayBufferOffset: number;
+  readonly bytesWritten: number;
+  readonly lastWriteWasAsync: number;
+  readonly lastWriteError: number | undefined;
+};
+
+export function makeTcp(boot: Boot): Internal {
+  const real = boot.internals.internalBinding("tcp_wrap");
+  const realStream = boot.internals.internalBinding("stream_wrap");
+  const state: StreamState = {
+    values: realStream["streamBaseState"],
+    readBytesOrError: realStream["kReadBytesOrError"],
+    arrayBufferOffset: realStream["kArrayBufferOffset"],
+    bytesWritten: realStream["kBytesWritten"],
+    lastWriteWasAsync: realStream["kLastWriteWasAsync"],
+    lastWriteError: realStream["kLastWriteErr"],
+  };
+  let portCount = 0;
+  class TCP extends TcpHandle {
+    constructor() {
+      super(boot, state, () => new TCP());
+    }
+
+    override bind(address: string, port: number): number {
+      return super.bind(address, port === 0 ? ANY_PORT_FIRST + (portCount++ % ANY_PORT_COUNT) : port);
+    }
+  }
+  return { ...real, TCP };
+}
+
+class TcpHandle extends Handle {
+  /** False: the HTTP parser must not read the stream by itself, behind the library. */
+  readonly isStreamBase = false;
+  bytesRead = 0;
+  bytesWritten = 0;
+  readonly writeQueueSize = 0;
+  onread: ((buffer: ArrayBuffer | undefined) => Uint8Array | undefined) | undefined;
+  onconnection: ((status: number, client: TcpHandle) => void) | undefined;
+  readonly #state: StreamState;
+  readonly #makeClient: () => TcpHandle;
+  #listener: Listener | null = null;
+  #connection: Connection | null = null;
+  #isKeptAlive = false;
+  #probing: KeepAliveOptions = LINUX_KEEP_ALIVE;
+  #isReading = false;
+  /** After the end of the stream libuv reads no more, so only a write learns of a reset. */
+  #hasEnded = false;
+  #userBuffer: Uint8Array | null = null;
+  /** Gives up the attempt to connect that is under way. */
+  #cancelConnect: (() => void) | null = null;
+  /** Writes that wait until the send buffer has room. */
+  #writes: Request[] = [];
+  #failure: NetError | null = null;
+  #local: NodeName = { address: "0.0.0.0", port: 0 };
+  #remote: NodeName | null = null;
+
+  constructor(boot: Boot, state: StreamState, makeClient: () => TcpHandle) {
+    super(boot);
+    this.#state = state;
+    this.#makeClient = makeClient;
+  }
+
+  // ---- Servers ----
+
+  bind(address: string, port: number): number {
+    if (!isOwnAddress(address, this.boot.host.name)) return this.boot.errno("EADDRNOTAVAIL");
+    this.#local = { address, port };
+    return 0;
+  }
+
+  get isConnected(): boolean {
+    return this.#connection !== null;
+  }
+
+  bind6(address: string, port: number): number {
+    return this.bind(address, port);
+  }
+
+  listen(backlog: number): number {
+    const accept = (connection: Connection): ConnectionHandlers => {
+      const client = this.#makeClient();
+      const handlers = client.#attach(connection);
+      this.boot.beforeAccept?.();
+      this.onconnection?.(0, client);
+      return handlers;
+    };
+    // The queue of Linux holds one connection more than the backlog.
+    const backlogMax = Math.min(backlog >>> 0, BACKLOG_MAX) + 1;
+    try {
+      this.#listener = this.boot.host.net.listen(this.#local.port ?? 0, accept, { backlogMax });
+    } catch (error) {
+      return this.boot.errno((error as NetError).code);
+    }
+    this.#local.port = this.#listener.address.port;
+    return 0;
+  }
+
+  // ---- Clients ----
+
+  connect(request: Request, address: string, port: number): number {
+    const { host } = this.boot;
+    const target = isOwnAddress(address, host.name) ? host.name : hostAt(address);
+    if (target === null) return this.boot.errno("ENETUNREACH");
+    const settled = (status: number): void => {
+      this.#cancelConnect = null;
+      request.oncomplete(status, this, request, true, true);
+    };
+    const onStart = (cancel: () => void): void => {
+      this.#cancelConnect = () => {
+        cancel();
+        this.boot.soon(() => settled(this.boot.errno("ECANCELED")));
+      };
+    };
+    host.net
+      .connect({ host: target, port }, (connection) => this.#attach(connection), { timeoutUs: CONNECT_US, onStart })
+      .then(
+        // As ticks: inside a microtask the callback's own microtasks would overtake its ticks.
+        () => process.nextTick(settled, 0),
+        (error: NetError) => process.nextTick(settled, this.boot.errno(error.code)),
+      );
+    return 0;
+  }
+
+  connect6(request: Request, address: string, port: number): number {
+    return this.connect(request, address, port);
+  }
+
+  // ---- Reading ----
+
+  readStart(): number {
+    this.#isReading = true;
+    this.#connection?.resume();
+    return 0;
+  }
+
+  readStop(): number {
+    this.#isReading = false;
+    this.#connection?.pause();
+    return 0;
+  }
+
+  #attach(connection: Connection): ConnectionHandlers {
+    this.#connection = connection;
+    if (!this.#isReading) connection.pause();
+    if (this.#isKeptAlive) connection.setKeepAlive(this.#probing);
+    const { local, remote } = connection;
+    const isLocal = local.host === remote.host;
+    const nameOf = ({ host, port }: typeof local): NodeName => ({
+      address: isLocal ? "127.0.0.1" : (addressOf(host) ?? "0.0.0.0"),
+      port,
+    });
+    this.#local = nameOf(local);
+    this.#remote = nameOf(remote);
+    return {
+      onData: (bytes) => {
+        this.bytesRead += bytes.length;
+        if (this.#userBuffer !== null) return this.#fillUserBuffer(bytes);
+        // The reader may keep and change the memory; that of a segment belongs to the network.
+        this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
+      },
+      onDrain: () => this.#completeWrites(0),
+      onEnd: () => {
+        this.#hasEnded = true;
+        this.#deliver(this.boot.errno("EOF"));
+      },
+      onClose: (error) => this.#ended(error),
+    };
+  }
+
+  #deliver(bytesOrError: number, buffer?: ArrayBuffer): void {
+    const { values, readBytesOrError, arrayBufferOffset } = this.#state;
+    values[readBytesOrError] = bytesOrError;
+    values[arrayBufferOffset] = 0;
+    this.#userBuffer = this.onread?.(buffer) ?? this.#userBuffer;
+  }
+
+  /** The `onread` option of a socket. */
+  useUserBuffer(buffer: Uint8Array): void {
+    this.#userBuffer = buffer;
+  }
+
+  #fillUserBuffer(bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length && !this.isClosed; ) {
+      const part = bytes.subarray(at, at + this.#userBuffer!.length);
+      this.#userBuffer!.set(part);
+      at += part.length;
+      this.#deliver(part.length);
+    }
+  }
+
+  #ended(error: NetError | null): void {
+    this.#connection = null;
+    this.#failure = error;
+    this.#completeWrites(this.boot.errno(error?.code ?? "EPIPE"));
+    if (error !== null && error.code !== "ECONNABORTED" && !this.#hasEnded) this.#deliver(this.boot.errno(error.code));
+  }
+
+  // ---- Writing ----
+
+  writeBuffer(request: Request | null, bytes: Uint8Array): Written {
+    return this.#write(request, new Uint8Array(bytes));
+  }
+
+  writev(request: Request | null, chunks: readonly unknown[], isAllBuffers: boolean): Written {
+    const parts: Uint8Array[] = [];
+    if (isAllBuffers) parts.push(...(chunks as readonly Uint8Array[]));
+    else
+      for (let i = 0; i < chunks.length; i += 2) {
+        const chunk = chunks[i];
+        parts.push(typeof chunk === "string" ? Buffer.from(chunk, chunks[i + 1] as BufferEncoding) : (chunk as Buffer));
+      }
+    return this.#write(request, new Uint8Array(Buffer.concat(parts)));
+  }
+
+  writeUtf8String(request: Request | null, text: string): Written {
+    return this.#write(request, new Uint8Array(Buffer.from(text, "utf8")));
+  }
+
+  writeLatin1String(request: Request | null, text: string): Written {
+    return this.#write(request, new Uint8Array(Buffer.from(text, "latin1")));
+  }
+
+  writeAsciiString(request: Request | null, text: string): Written {
+    return this.writeLatin1String(request, text);
+  }
+
+  writeUcs2String(request: Request | null, text: string): Written {
+    return this.#write(request, new Uint8Array(Buffer.from(text, "utf16le")));
+  }
+
+  /** The bytes are the connection's from here on. */
+  #write(request: Request | null, bytes: Uint8Array): Written {
+    const { values, bytesWritten, lastWriteWasAsync, lastWriteError } = this.#state;
+    values[bytesWritten] = bytes.length;
+    values[lastWriteWasAsync] = 0;
+    this.bytesWritten += bytes.length;
+    if (this.#connection === null)
+      return this.boot.errno(this.#failure?.code === "ECONNRESET" && !this.#hasEnded ? "ECONNRESET" : "EPIPE");
+    if (this.#connection.write(bytes)) return 0;
+    values[lastWriteWasAsync] = 1;
+    if (lastWriteError !== undefined) values[lastWriteError] = 0;
+    const waiting = request ?? { oncomplete: () => {}, writeStatus: null };
+    this.#writes.push(waiting);
+    return request === null ? waiting : 0;
+  }
+
+  #completeWrites(status: number): void {
+    const writes = this.#writes;
+    this.#writes = [];
+    for (const request of writes) request.oncomplete(status, this, undefined);
+  }
+
+  // ---- The end ----
+
+  shutdown(request: Request): number {
+    if (this.#connection === null) return this.boot.errno("ENOTCONN");
+    this.#connection.end();
+    this.boot.soon(() => request.oncomplete(0));
+    return 0;
+  }
+
+  reset(callback?: () => void): number {
+    this.#connection?.reset();
+    this.#connection = null;
+    this.close(callback);
+    return 0;
+  }
+
+  protected release(): void {
+    this.#listener?.close();
+    this.#cancelConnect?.();
+    this.#connection?.close();
+    this.#connection = null;
+    if (this.#writes.length > 0) this.boot.soon(() => this.#completeWrites(this.boot.errno("ECANCELED")));
+  }
+
+  // ---- Names and options ----
+
+  getsockname(out: NodeName): number {
+    return fill(out, this.#local);
+  }
+
+  getpeername(out: NodeName): number {
+    return this.#remote === null ? this.boot.errno("ENOTCONN") : fill(out, this.#remote);
+  }
+
+  /** Nothing is held back to be sent together. */
+  setNoDelay(): number {
+    return 0;
+  }
+
+  /** Times in seconds; the defaults are libuv's. Without a delay that Linux accepts the timing stays as it was. */
+  setKeepAlive(isOn: boolean, delay: number, interval?: number, count?: number): number {
+    if (isOn && delay > 0 && delay <= KEEP_IDLE_S_MAX)
+      this.#probing = { idleUs: delay * 1e6, intervalUs: (interval || 1) * 1e6, probesMax: count || 10 };
+    this.#isKeptAlive = isOn;
+    this.#connection?.setKeepAlive(isOn ? this.#probing : null);
+    return 0;
+  }
+
+  setTypeOfService(): number {
+    return 0;
+  }
+
+  setSimultaneousAccepts(): number {
+    return 0;
+  }
+}
+
+function fill(out: NodeName, { address = "0.0.0.0", port = 0 }: NodeName): number {
+  out.address = address;
+  out.port = port;
+  out.family = address.includes(":") ? "IPv6" : "IPv4";
+  return 0;
+}

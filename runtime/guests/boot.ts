@@ -1,0 +1,114 @@
+/** What the parts of one booted guest share. */
+import type { Host } from "../../sim/host.ts";
+import type { Bundle } from "./bundle/bundle.ts";
+import { withOwnLines } from "./bundle/lines.ts";
+import type { Internals } from "./internals.ts";
+import type { MachineOptions } from "./machine.ts";
+
+export type GuestOptions = {
+  /** Environment variables. NODE_ENV is "production" unless given; nothing of the real environment is seen. */
+  readonly env?: { readonly [name: string]: string };
+  /** What stands behind the name of the program in process.argv. */
+  readonly argv?: readonly string[];
+  /** Where relative names of files begin. Default: "/app". */
+  readonly cwd?: string;
+  /** Names that resolve to a host besides the names of the hosts: { "db.internal": "n2" }. */
+  readonly dns?: { readonly [name: string]: string };
+  /**
+   * Files and folders of the project that the program reads, such as "./public"; relative to its own folder. It sees
+   * them as they are on the real disk and cannot change them. Those of its packages are always there.
+   */
+  readonly files?: readonly string[];
+  /**
+   * A program that ends by itself at any time fails the run (the property "guest-runs"). Default: only its first boot
+   * must not end as soon as it has started; later it may, since a supervisor boots it again.
+   */
+  readonly mustRun?: boolean;
+  /** What the program learns of its machine. */
+  readonly machine?: MachineOptions;
+};
+
+export type Boot = {
+  readonly host: Host;
+  readonly options: GuestOptions;
+  readonly internals: Internals;
+  /** Calls back in an event of its own, by default at this instant: as the event loop does with what has completed. */
+  soon(callback: () => void, delayUs?: number): void;
+  /** What the program waits for: it ends when there is nothing. */
+  readonly waiting: Set<Waiting>;
+  /** A text with the lines of the program's own files in the place of those of its bundle. */
+  readonly ownLines: (text: string) => string;
+  /** The program was asked to end: it may do so. */
+  isStopping: boolean;
+  /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
+  hasExited: boolean;
+  /** Called before the program hears of a connection to one of its servers. */
+  beforeAccept: (() => void) | null;
+  /** Output of the program, up to a limit that it is told of. */
+  print(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
+  /** The number that libuv gives an error, by its name. */
+  errno(code: string): number;
+  /** The error that Node throws for a failed system call. */
+  systemError(code: string, systemCall: string, path?: string, target?: string): Error;
+};
+
+/** Something that keeps a program running; asked, since a timer or a socket may say that it does not. */
+export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
+
+/** More than a person reads, and far less than fills the memory. */
+const PRINTED_MAX = 1_000_000;
+
+export function makeBoot(host: Host, options: GuestOptions, internals: Internals, bundle: Bundle): Boot {
+  const { getErrorMap } = internals.internalBinding("uv");
+  const numbers = new Map<string, number>();
+  const reasons = new Map<string, string>();
+  for (const [number, [code, reason]] of getErrorMap() as Iterable<[number, [string, string]]>) {
+    numbers.set(code, number);
+    reasons.set(code, reason);
+  }
+  const errno = (code: string): number => numbers.get(code) ?? numbers.get("EIO")!; // EIO is known everywhere
+  const waiting = new Set<Waiting>();
+  let printed = 0;
+  const ownLines = (text: string): string => withOwnLines(text, bundle.name, bundle.lines);
+  const boot: Boot = {
+    ownLines,
+    isStopping: false,
+    hasExited: false,
+    beforeAccept: null,
+    host,
+    options,
+    internals,
+    waiting,
+    soon: (callback, delayUs = 0) => {
+      const call = { hasRef: () => true };
+      waiting.add(call);
+      host.timers.after(delayUs, () => {
+        waiting.delete(call);
+        callback();
+      });
+    },
+    print: (stream, output) => {
+      if (boot.hasExited || printed > PRINTED_MAX) return;
+      const chunk = typeof output === "string" ? ownLines(output) : output;
+      printed += chunk.length;
+      process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
+      if (printed > PRINTED_MAX)
+        process.stderr.write(
+          `\nseedbed: more than ${PRINTED_MAX} bytes of output in one boot: the rest is not kept.\n`,
+        );
+    },
+    errno,
+    systemError: (code, systemCall, path, target) => {
+      const names = `${path === undefined ? "" : ` '${path}'`}${target === undefined ? "" : ` -> '${target}'`}`;
+      const error = new Error(`${code}: ${reasons.get(code) ?? code}, ${systemCall}${names}`);
+      const details = { errno: errno(code), code, syscall: systemCall };
+      return Object.assign(
+        error,
+        details,
+        path === undefined ? {} : { path },
+        target === undefined ? {} : { dest: target },
+      );
+    },
+  };
+  return boot;
+}

@@ -1,0 +1,131 @@
+/**
+ * A guest's program and its packages as one text. It is made by a process of its own, once for the same files: the text
+ * is kept in a cache, together with a hash of each file that went into it.
+ */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { quoted, UsageError } from "../../errors.ts";
+import { runAs } from "../../guards.ts";
+import { isOptionalPackage } from "../../package-table.ts";
+import { findPackage, packageFolder, searchPath } from "../../packages.ts";
+import { ownProgram } from "../../spawn.ts";
+import type { LineTable } from "./lines.ts";
+import { firstBasesOf, isOwnProgram } from "./optional.ts";
+
+export type Bundle = {
+  /** Where the guest believes its program to be: "/app/server.ts". */
+  readonly name: string;
+  /** The real folder that the guest sees as "/app". */
+  readonly root: string;
+  readonly code: string;
+  /** SHA-256 of the code. */
+  readonly hash: string;
+  /** The real files that went into it. */
+  readonly files: readonly string[];
+  readonly lines: LineTable;
+};
+
+/** What the cache keeps, and the bundling process writes. */
+export type BundleRecord = {
+  readonly name: string;
+  readonly root: string;
+  readonly code: string;
+  /** Absolute paths with the SHA-256 of what was in them. */
+  readonly inputs: { readonly [file: string]: string };
+  /**
+   * Where each imported package was; null if it was not installed. After an upgrade pnpm keeps the files of the previous
+   * version, so the inputs alone would look unchanged.
+   */
+  readonly packages: readonly (readonly [importer: string, name: string, folder: string | null])[];
+  readonly lines: LineTable;
+};
+
+/** Part of the key: a cache that another way of bundling has written is not read. */
+const FORMAT = 8;
+const known = new Map<string, Bundle>();
+
+/** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
+export function bundleOf(entry: string): Bundle {
+  const first = firstBasesOf(entry);
+  const key = [entry, ...first].join("\0");
+  let bundle = known.get(key);
+  if (bundle === undefined) {
+    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, first));
+    bundle = { name, root, code, hash: hashOf(code), files: Object.keys(inputs), lines };
+    known.set(key, bundle);
+  }
+  return bundle;
+}
+
+export function hashOf(contents: string | Uint8Array): string {
+  return createHash("sha256").update(contents).digest("hex");
+}
+
+function recordOf(entry: string, first: readonly string[]): BundleRecord {
+  if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)}, so no guest can be made of it.`);
+  // Packages of a workspace share one Seedbed, and each may have its own versions.
+  const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
+  const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
+  const file = path.join(cacheFolder(entry), `${key.slice(0, 32)}.json`);
+  const cached = read(file);
+  if (cached !== null && isCurrent(cached, first)) return cached;
+  make(entry, file, first);
+  const made = read(file);
+  if (made === null) throw new Error(`The bundle of ${entry} was not written to ${file}.`);
+  return made;
+}
+
+function isCurrent({ inputs, packages }: BundleRecord, first: readonly string[]): boolean {
+  return (
+    Object.entries(inputs).every(([input, hash]) => hashOfFile(input) === hash) &&
+    packages.every(([importer, name, folder]) => importedFolder(importer, name, first) === folder)
+  );
+}
+
+/** The directory of the package that `importer` gets for this name. */
+export function importedFolder(importer: string, name: string, first: readonly string[]): string | null {
+  if (isOwnProgram(importer) && isOptionalPackage(name))
+    return findPackage(name, searchPath(name, first))?.folder ?? null;
+  return packageFolder(name, path.dirname(importer));
+}
+
+/** With the packages of the project where there are some, so that it goes with them. */
+function cacheFolder(entry: string): string {
+  for (let folder = path.dirname(entry); ; folder = path.dirname(folder)) {
+    const modules = path.join(folder, "node_modules");
+    if (fs.existsSync(modules)) return path.join(modules, ".cache", "seedbed");
+    if (path.dirname(folder) === folder) return path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
+  }
+}
+
+function read(file: string): BundleRecord | null {
+  try {
+    return JSON.parse(fs.readFileSync(file, "utf8")) as BundleRecord;
+  } catch {
+    return null;
+  }
+}
+
+function hashOfFile(file: string): string | null {
+  try {
+    return hashOf(fs.readFileSync(file));
+  } catch {
+    return null;
+  }
+}
+
+function make(entry: string, out: string, first: readonly string[]): void {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    [...ownProgram("make", import.meta.url), entry, out, ...first],
+    {
+      encoding: "utf8",
+      stdio: ["ignore", "ignore", "pipe"],
+    },
+  );
+  if (status !== 0)
+    throw new UsageError(`The guest ${path.basename(entry)} cannot be bundled: ${stderr.trim()}. It is ${entry}.`);
+}

@@ -1,0 +1,246 @@
+/**
+ * Node's file binding over the simulated disk. Each function can be called in three ways: with a request that hears of
+ * the result later, with a mark that asks for a promise, or with neither, when it blocks.
+ */
+import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import { DiskError } from "../../../sim/host.ts";
+import { GuestExit, refusing } from "../errors.ts";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import type { Assets } from "./assets.ts";
+import { Descriptors } from "./descriptors.ts";
+import { fileJobs } from "./jobs.ts";
+import { checkPathLength, LinuxError } from "./linux-error.ts";
+import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
+import { canonical, parentOf } from "./paths.ts";
+import { writeToStream } from "./standard-streams.ts";
+import { treeCalls } from "./trees.ts";
+
+/** What no program can ask for: module resolution, which the bundle has done, and what the library refuses. */
+export const NOT_SIMULATED: readonly string[] = [
+  "getFormatOfExtensionlessFile",
+  "legacyMainResolve",
+  "internalModuleReadJSON",
+  "mkstemp",
+];
+
+type Call = (...args: unknown[]) => unknown;
+/** What a blocking call reports an error in instead of throwing it, where Node's library wants that. */
+type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: string };
+
+export const NO_WATCH = "nothing reports changes of a simulated disk: let the program read the file when it needs it.";
+const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+/** The bindings by their names in Node. */
+export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { readonly [name: string]: Internal } {
+  const real = boot.internals.internalBinding("fs");
+  const { host } = boot;
+  const descriptors = new Descriptors();
+  const files: FilesOfBoot = {
+    descriptors,
+    assets,
+    nowMs: () => host.clock.wallUs() / 1000,
+    soon: boot.soon,
+    statfsFieldCount: real["statFsValues"].length,
+    letter: () => host.random.pick([...LETTERS]),
+  };
+  const binding: Internal = { ...real };
+  for (const name of Object.keys(real))
+    if (typeof real[name] === "function" && name !== "FSReqCallback")
+      binding[name] = () => {
+        throw new TypeError(`fs ${name} is not simulated.`);
+      };
+  binding["StatWatcher"] = refusing("node:fs watchFile", NO_WATCH);
+  const kUsePromises: unknown = real["kUsePromises"];
+  for (const [name, operation] of Object.entries(FILE_OPERATIONS))
+    binding[name] = callable(boot, files, { name, operation, kUsePromises, cwd });
+  Object.assign(
+    binding,
+    wholeFiles(binding),
+    treeCalls(binding),
+    fileJobs(binding, kUsePromises, boot),
+    handles(binding, kUsePromises),
+    {
+      internalModuleStat: (path: string) => {
+        const status = binding["stat"](path, false, undefined, false) as Float64Array | undefined;
+        return status === undefined ? -2 : Number((status[1]! & 0o170000) === 0o040000);
+      },
+    },
+  );
+  return {
+    fs: binding,
+    fs_dir: { opendir: binding["opendir"], opendirSync: binding["opendir"] },
+    fs_event_wrap: { FSEvent: refusing("node:fs watch", NO_WATCH) },
+  };
+}
+
+type Callable = {
+  readonly name: string;
+  readonly operation: FileOperation;
+  readonly kUsePromises: unknown;
+  readonly cwd: () => string;
+};
+
+function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, cwd }: Callable): Call {
+  const { arity, paths, systemCall = name, work } = operation;
+  const calls = systemCallsOf(boot.host.disk);
+  return (...all) => {
+    const args = all.slice(0, arity);
+    // The prefix may end with a slash, which a canonical path would lose.
+    if (name === "mkdtemp") args[0] = `${args[0]}XXXXXX`;
+    for (let i = 0; i < paths; i++) args[i] = canonical(args[i] as string, cwd());
+    const [request, context] = all.slice(arity);
+    const written = writeToStream(boot, operation, args);
+    if (written !== null) {
+      if (request === kUsePromises && request !== undefined) return Promise.resolve(written);
+      if (request === undefined) return written;
+      boot.soon(() => (request as { oncomplete: Call }).oncomplete(null, written));
+      return undefined;
+    }
+    // Errors name paths as the program wrote them.
+    const names = all.slice(0, paths).map(String);
+    const path = paths > 0 ? (args[0] as string) : files.descriptors.pathOf(args[0] as number);
+    const call = {
+      ...{ name: operation.name, path, length: lengthOf(operation.name, args) },
+      work: (system: Parameters<typeof work>[0]) => {
+        names.forEach(checkPathLength);
+        const result = work(system, files, ...args);
+        return name === "mkdtemp" ? names[0] + String(result).slice(-6) : result;
+      },
+    };
+    const sync = operation.name === "write" && paths === 0 ? syncAfterWrite(files, args[0] as number) : null;
+    const described = (error: unknown): Error => {
+      if (!(error instanceof DiskError)) return error as Error;
+      return boot.systemError(error instanceof LinuxError ? error.linuxCode : error.code, systemCall, ...names);
+    };
+    const submit = (): Promise<unknown> => {
+      const pending = { hasRef: () => true };
+      boot.waiting.add(pending);
+      const done = calls.submit(call);
+      const synced = sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
+      return synced.finally(() => boot.waiting.delete(pending));
+    };
+    if (request === kUsePromises && request !== undefined)
+      return submit().catch((error: unknown) => {
+        throw described(error);
+      });
+    if (request !== undefined) {
+      const { oncomplete } = request as { oncomplete: Call };
+      // As a tick: inside a microtask the callback's own microtasks would overtake its ticks.
+      const done = (...results: unknown[]): void => process.nextTick(() => oncomplete.apply(request, results));
+      void submit().then(
+        (value) => (value === undefined ? done(null) : done(null, value)),
+        (error: unknown) => done(described(error)),
+      );
+      return undefined;
+    }
+    try {
+      const done = calls.block(call);
+      if (done !== null && (sync === null || calls.block(sync) !== null)) return done.value;
+      // The host has crashed in the call.
+      boot.hasExited = true;
+      throw new GuestExit(0);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      return failed(name, described(error), context);
+    }
+  };
+}
+
+/**
+ * The sync that completes a write on a descriptor with O_SYNC or O_DSYNC. It is a disk operation of its own, so it has
+ * the latency and the faults of a sync, and a power loss can tear the write before it returns.
+ */
+function syncAfterWrite({ descriptors }: FilesOfBoot, fd: number): SystemCall<void> | null {
+  const file = descriptors.synchronousFile(fd);
+  // A write in progress keeps its file open, even if the program closes the descriptor.
+  return file && { name: "sync", path: file.path, work: (system) => system.sync({ ...file, isOpen: true }) };
+}
+
+/** Bytes that a read or a write moves. */
+function lengthOf(name: string, args: readonly unknown[]): number {
+  if (name !== "read" && name !== "write") return 0;
+  if (typeof args[3] === "number") return args[3];
+  const data = args[1] as { length?: number; byteLength?: number }[] | string | undefined;
+  if (Array.isArray(data)) return data.reduce((sum, part) => sum + (part.byteLength ?? 0), 0);
+  return data?.length ?? 0;
+}
+
+/** A blocking call that failed: some say by a flag that nothing is to be thrown, some want the error written down. */
+function failed(name: string, error: Error & ErrorContext, context: unknown): undefined {
+  const isAbsent = error.code === "ENOENT" || error.code === "ENOTDIR";
+  if ((name === "stat" || name === "lstat") && context === false && isAbsent) return undefined;
+  if (name === "fstat" && context === true) return undefined;
+  if (typeof context !== "object" || context === null) throw error;
+  const { errno, code, syscall, path } = error;
+  Object.assign(context, { errno, code, syscall }, path === undefined ? {} : { path });
+  return undefined;
+}
+
+/** Files that are read or written as a whole, in one call of the library. */
+function wholeFiles(binding: Internal): Internal {
+  const { open, close, fstat, read, writeBuffer, writeString, stat } = binding;
+  const using = <T>(file: string | number, flags: number, use: (fd: number) => T): T => {
+    if (typeof file === "number") return use(file);
+    const fd: number = open(file, flags, 0o666);
+    try {
+      return use(fd);
+    } finally {
+      close(fd);
+    }
+  };
+  return {
+    // With a context, every error is recorded there and none is thrown.
+    existsSync: (path: string) => stat(path, false, undefined, {}) !== undefined,
+    readFileUtf8: (file: string | number, flags: number) =>
+      using(file, flags, (fd) => {
+        const bytes = Buffer.alloc(Number(fstat(fd, false)[8]));
+        let filled = 0;
+        while (filled < bytes.length) {
+          const count: number = read(fd, bytes, filled, bytes.length - filled, -1);
+          if (count === 0) break;
+          filled += count;
+        }
+        return bytes.toString("utf8", 0, filled);
+      }),
+    writeFileUtf8: (file: string | number, text: string, flags: number) =>
+      using(file, flags, (fd) => {
+        let done: number = writeString(fd, text, null, "utf8");
+        const length = Buffer.byteLength(text);
+        while (done < length) done += writeBuffer(fd, Buffer.from(text), done, length - done, null);
+      }),
+  };
+}
+
+/** What fs.promises.open resolves to, and what fs.opendir reads. */
+function handles(binding: Internal, kUsePromises: unknown): Internal {
+  class FileHandle {
+    fd: number;
+    constructor(fd: number) {
+      this.fd = fd;
+    }
+    getAsyncId(): number {
+      return 0;
+    }
+    close(): Promise<void> {
+      return binding["close"](this.releaseFD(), kUsePromises);
+    }
+    releaseFD(): number {
+      const { fd } = this;
+      this.fd = -1;
+      return fd;
+    }
+  }
+  return {
+    FileHandle,
+    openFileHandle: async (path: string, flags: number, mode: number) =>
+      new FileHandle(await binding["open"](path, flags, mode, kUsePromises)),
+  };
+}
+
+/** The folders that every machine has: the program's own, its working folder, and those for temporary files. */
+export function foldersOf(cwd: string): readonly string[] {
+  const folders: string[] = [];
+  for (let folder = cwd; folder !== "/"; folder = parentOf(folder)) folders.unshift(folder);
+  return ["/app", "/tmp", "/root", ...folders];
+}

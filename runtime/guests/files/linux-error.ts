@@ -1,0 +1,24 @@
+/** Errors of Linux for which the simulated disk has no code of its own. */
+import { DiskError } from "../../../sim/host.ts";
+
+const NAME_BYTES_MAX = 255;
+/** PATH_MAX without the terminating NUL. */
+const PATH_BYTES_MAX = 4095;
+
+/** The disk records it as EINVAL; the guest sees `linuxCode`. */
+export class LinuxError extends DiskError {
+  readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP";
+
+  constructor(linuxCode: LinuxError["linuxCode"], message: string) {
+    super("EINVAL", message);
+    this.linuxCode = linuxCode;
+  }
+}
+
+/** Throws ENOENT for an empty path, and ENAMETOOLONG past the limits of Linux, which count bytes. */
+export function checkPathLength(path: string): void {
+  if (path === "") throw new DiskError("ENOENT", "the path is empty");
+  const isLong = (name: string): boolean => Buffer.byteLength(name) > NAME_BYTES_MAX;
+  if (isLong(path) && (Buffer.byteLength(path) > PATH_BYTES_MAX || path.split("/").some(isLong)))
+    throw new LinuxError("ENAMETOOLONG", "the path or one of its names is too long");
+}

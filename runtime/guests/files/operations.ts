@@ -1,0 +1,386 @@
+/**
+ * What each function of Node's file binding does on the simulated disk. The three ways to call them are in binding.ts.
+ */
+import { constants } from "node:fs";
+import { PartialWriteError } from "../../../sim/disk/file-system.ts";
+import type { OperationName } from "../../../sim/disk/service-queue.ts";
+import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
+import { DiskError } from "../../../sim/host.ts";
+import type { Assets } from "./assets.ts";
+import type { Descriptors } from "./descriptors.ts";
+import { DirectoryHandle } from "./directory-handle.ts";
+import { LinuxError } from "./linux-error.ts";
+import { parentOf } from "./paths.ts";
+import { spaceNumbers, statusNumbers } from "./status.ts";
+
+export type FilesOfBoot = {
+  readonly descriptors: Descriptors;
+  readonly assets: Assets;
+  /** The wall clock of the host. */
+  nowMs(): number;
+  /** Calls back in an event of its own. */
+  soon(callback: () => void): void;
+  /** For names that are made up. */
+  letter(): string;
+  /** How many numbers this version of Node expects from `statfs`. */
+  readonly statfsFieldCount: number;
+};
+
+export type FileOperation = {
+  /** What it is for the disk: for latency, faults and triggers. */
+  readonly name: OperationName;
+  /** How many arguments there are before those that say how it was called. */
+  readonly arity: number;
+  /** How many of them, from the first, are paths. */
+  readonly paths: number;
+  /** The name of the system call in errors, where it is another. */
+  readonly systemCall?: string;
+  // biome-ignore lint/suspicious/noExplicitAny: the arguments are those of Node's binding, one shape for each function
+  readonly work: (files: SystemFiles, boot: FilesOfBoot, ...args: any[]) => unknown;
+};
+
+const { O_ACCMODE = 3, O_APPEND, O_CREAT, O_EXCL, O_TRUNC } = constants as typeof constants & { O_ACCMODE?: number };
+const { O_DIRECTORY, O_DSYNC, O_SYNC } = constants;
+const DIRECTORY_TYPE = 2;
+const FILE_TYPE = 1;
+
+function statusOf(files: SystemFiles, { assets }: FilesOfBoot, path: string): FileStatus {
+  try {
+    return files.status(path);
+  } catch (error) {
+    if (assets.list(path) !== undefined) return { isDirectory: true, size: 0, isLinked: true, times: null };
+    const bytes = assets.read(path);
+    if (bytes === undefined) throw error;
+    return { isDirectory: false, size: bytes.length, isLinked: true, times: null };
+  }
+}
+
+function open(files: SystemFiles, boot: FilesOfBoot, path: string, flags: number): number {
+  const { descriptors, assets } = boot;
+  const has = (flag: number): boolean => (flags & flag) !== 0;
+  const isNew = isMissing(files, path);
+  const isWriting = has(O_ACCMODE);
+  const mode = {
+    isAppending: has(O_APPEND),
+    isReadable: (flags & O_ACCMODE) !== constants.O_WRONLY,
+    isWritable: isWriting,
+    isSynchronous: has(O_SYNC | O_DSYNC),
+  };
+  if (has(O_DIRECTORY)) {
+    if (has(O_CREAT)) throw new DiskError("EINVAL", "O_DIRECTORY cannot create");
+    if (!statusOf(files, boot, path).isDirectory) throw new DiskError("ENOTDIR", `${path} is a file`);
+  }
+  const bytes = isNew && !isWriting ? assets.read(path) : undefined;
+  if (bytes !== undefined) return descriptors.add({ path, is: { bytes }, ...mode });
+  if (!isWriting && !has(O_CREAT | O_TRUNC) && !isNew && files.status(path).isDirectory)
+    return descriptors.add({ path, is: { directory: files.openDirectory(path) }, ...mode });
+  // Linux ignores O_EXCL without O_CREAT.
+  const file = files.open(path, { create: has(O_CREAT), exclusive: has(O_CREAT) && has(O_EXCL) });
+  if (has(O_TRUNC)) {
+    files.truncate(file, 0);
+    modified(files, boot, file);
+  }
+  if (isNew) {
+    files.touch(file, allTimes(boot));
+    modified(files, boot, parentOf(path));
+  }
+  return descriptors.add({ path, is: { file }, ...mode });
+}
+
+function isMissing(files: SystemFiles, path: string): boolean {
+  try {
+    files.status(path);
+    return false;
+  } catch (error) {
+    return (error as DiskError).code === "ENOENT";
+  }
+}
+
+function allTimes(boot: FilesOfBoot): FileTimes {
+  const now = boot.nowMs();
+  return { accessedMs: now, modifiedMs: now, changedMs: now, bornMs: now };
+}
+
+/** Reads at a position, or where the last read ended when it is negative or absent. */
+function read(files: SystemFiles, boot: FilesOfBoot, fd: number, into: Uint8Array, position: unknown): number {
+  const descriptor = boot.descriptors.get(fd);
+  const { is, path } = descriptor;
+  if (!descriptor.isReadable) throw new DiskError("EBADF", `${path} is not open for reading`);
+  if ("directory" in is) throw new DiskError("EISDIR", `${path} is a directory`);
+  const isGiven = position !== null && position !== undefined && Number(position) >= 0;
+  const offset = isGiven ? Number(position) : descriptor.position;
+  const found =
+    "bytes" in is ? is.bytes.subarray(offset, offset + into.length) : files.read(is.file, offset, into.length);
+  into.set(found);
+  if (!isGiven) descriptor.position += found.length;
+  return found.length;
+}
+
+/** Returns a short count when only a part fits on the disk; the next write then fails. */
+function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Array, position: unknown): number {
+  const descriptor = boot.descriptors.get(fd);
+  if (!descriptor.isWritable) throw new DiskError("EBADF", `${descriptor.path} is not open for writing`);
+  const file = boot.descriptors.file(fd);
+  const isGiven = position !== null && position !== undefined && Number(position) >= 0;
+  const end = (): number => files.status(file).size;
+  const offset = descriptor.isAppending ? end() : isGiven ? Number(position) : descriptor.position;
+  let count = bytes.length;
+  try {
+    files.write(file, offset, new Uint8Array(bytes));
+  } catch (error) {
+    if (!(error instanceof PartialWriteError)) throw error;
+    count = error.writtenBytes;
+  }
+  if (!isGiven) descriptor.position = offset + count;
+  modified(files, boot, file);
+  return count;
+}
+
+function modified(files: SystemFiles, boot: FilesOfBoot, of: Parameters<SystemFiles["touch"]>[0]): void {
+  const now = boot.nowMs();
+  files.touch(of, { modifiedMs: now, changedMs: now });
+}
+
+function bytesOf(buffer: ArrayBufferView, offset = 0, length = buffer.byteLength - offset): Uint8Array {
+  return new Uint8Array(buffer.buffer as ArrayBuffer, buffer.byteOffset + offset, length);
+}
+
+function mkdir(files: SystemFiles, boot: FilesOfBoot, path: string, isRecursive: boolean): string | undefined {
+  const make = (folder: string): void => {
+    files.mkdir(folder);
+    files.touch(folder, allTimes(boot));
+    modified(files, boot, parentOf(folder));
+  };
+  if (!isRecursive) return void make(path);
+  let first: string | undefined;
+  const names = path.split("/").slice(1);
+  for (let i = 1; i <= names.length; i++) {
+    const folder = `/${names.slice(0, i).join("/")}`;
+    if (!isMissing(files, folder)) {
+      if (files.status(folder).isDirectory) continue;
+      throw new DiskError(i === names.length ? "EEXIST" : "ENOTDIR", `${folder} is a file`);
+    }
+    make(folder);
+    first ??= folder;
+  }
+  return first;
+}
+
+function readdir(files: SystemFiles, boot: FilesOfBoot, path: string, encoding: string, hasTypes: boolean): unknown {
+  const list = (): readonly string[] => {
+    try {
+      return files.list(path);
+    } catch (error) {
+      const found = (error as DiskError).code === "ENOENT" ? boot.assets.list(path) : undefined;
+      if (found === undefined) throw error;
+      return found;
+    }
+  };
+  const plain = list();
+  const names = encoding === "buffer" ? plain.map((name) => Buffer.from(name)) : [...plain];
+  if (!hasTypes) return names;
+  const typeOf = (name: string): number =>
+    statusOf(files, boot, `${path === "/" ? "" : path}/${name}`).isDirectory ? DIRECTORY_TYPE : FILE_TYPE;
+  return [names, plain.map(typeOf)];
+}
+
+/** Copies everything or fails. Like libuv, it leaves a file that is copied onto itself, and removes a partial copy. */
+function copyFile(files: SystemFiles, boot: FilesOfBoot, from: string, to: string, mode: number): void {
+  const bytes = readAll(files, boot, from);
+  const isExclusive = (mode & constants.COPYFILE_EXCL) !== 0;
+  if (from === to && !isExclusive) return;
+  const target = open(files, boot, to, constants.O_WRONLY | O_CREAT | O_TRUNC | (isExclusive ? O_EXCL : 0));
+  try {
+    if ((mode & constants.COPYFILE_FICLONE_FORCE) !== 0) throw new LinuxError("ENOTSUP", "files cannot be cloned");
+    for (let done = 0; done < bytes.length; ) done += write(files, boot, target, bytes.subarray(done), done);
+  } catch (error) {
+    files.unlink(to);
+    throw error;
+  } finally {
+    close(files, boot, target);
+  }
+}
+
+function readAll(files: SystemFiles, boot: FilesOfBoot, path: string): Uint8Array {
+  const fd = open(files, boot, path, constants.O_RDONLY);
+  try {
+    const bytes = new Uint8Array(statusOf(files, boot, path).size);
+    let filled = 0;
+    // At least once: reading a directory must fail.
+    do filled += read(files, boot, fd, bytes.subarray(filled), filled);
+    while (filled < bytes.length);
+    return bytes;
+  } finally {
+    close(files, boot, fd);
+  }
+}
+
+function close(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): void {
+  const { is } = descriptors.close(fd);
+  if ("file" in is) files.close(is.file);
+}
+
+function sync(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): void {
+  const { is } = descriptors.get(fd);
+  if ("directory" in is) files.syncDir(is.directory);
+  else if ("file" in is) files.sync(is.file);
+}
+
+function fstat(files: SystemFiles, boot: FilesOfBoot, fd: number, isBig: boolean): unknown {
+  const { is, path } = boot.descriptors.get(fd);
+  if ("bytes" in is) return statusNumbers(path, statusOf(files, boot, path), isBig);
+  return statusNumbers(path, files.status("file" in is ? is.file : is.directory), isBig);
+}
+
+function moved(files: SystemFiles, boot: FilesOfBoot, from: string, to: string): void {
+  files.rename(from, to);
+  for (const folder of new Set([parentOf(from), parentOf(to)])) modified(files, boot, folder);
+}
+
+const isOpen: FileOperation["work"] = (_files, { descriptors }, fd) => descriptors.require(fd);
+const absent = (what: string) => (): never => {
+  throw new DiskError("EINVAL", `${what} are not simulated`);
+};
+
+function exists(files: SystemFiles, boot: FilesOfBoot, path: string): void {
+  statusOf(files, boot, path);
+}
+
+const stat: FileOperation["work"] = (files, boot, path, isBig) =>
+  statusNumbers(path, statusOf(files, boot, path), isBig);
+
+const touchFile = (files: SystemFiles, of: Parameters<SystemFiles["touch"]>[0], access: number, change: number): void =>
+  files.touch(of, { accessedMs: access * 1000, modifiedMs: change * 1000 });
+
+/** By the name of the function in Node's binding. */
+export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
+  open: { name: "open", arity: 3, paths: 1, work: open },
+  close: { name: "close", arity: 1, paths: 0, work: close },
+  read: {
+    ...{ name: "read", arity: 5, paths: 0 },
+    work: (files, boot, fd, buffer, offset, length, position) =>
+      read(files, boot, fd, bytesOf(buffer, offset, length), position),
+  },
+  readBuffers: {
+    ...{ name: "read", arity: 3, paths: 0, systemCall: "read" },
+    work: (files, boot, fd, buffers: readonly ArrayBufferView[], position) => {
+      const isGiven = typeof position === "number" && position >= 0;
+      let total = 0;
+      for (const buffer of buffers) {
+        const count = read(files, boot, fd, bytesOf(buffer), isGiven ? position + total : null);
+        total += count;
+        if (count < buffer.byteLength) break;
+      }
+      return total;
+    },
+  },
+  writeBuffer: {
+    ...{ name: "write", arity: 5, paths: 0, systemCall: "write" },
+    work: (files, boot, fd, buffer, offset, length, position) =>
+      write(files, boot, fd, bytesOf(buffer, offset ?? 0, length ?? undefined), position),
+  },
+  writeBuffers: {
+    ...{ name: "write", arity: 3, paths: 0, systemCall: "write" },
+    work: (files, boot, fd, buffers, position) =>
+      write(files, boot, fd, Buffer.concat(buffers.map((buffer: ArrayBufferView) => bytesOf(buffer))), position),
+  },
+  writeString: {
+    ...{ name: "write", arity: 4, paths: 0, systemCall: "write" },
+    work: (files, boot, fd, text, position, encoding) =>
+      write(files, boot, fd, Buffer.from(text, encoding ?? "utf8"), position),
+  },
+  fsync: { name: "sync", arity: 1, paths: 0, work: sync },
+  fdatasync: { name: "sync", arity: 1, paths: 0, work: sync },
+  ftruncate: {
+    ...{ name: "truncate", arity: 2, paths: 0 },
+    work: (files, boot, fd, length) => {
+      if (!boot.descriptors.get(fd).isWritable) throw new DiskError("EINVAL", `${fd} is not open for writing`);
+      const file = boot.descriptors.file(fd);
+      files.truncate(file, length ?? 0);
+      modified(files, boot, file);
+    },
+  },
+  fstat: { name: "size", arity: 2, paths: 0, work: fstat },
+  stat: { name: "size", arity: 2, paths: 1, work: stat },
+  lstat: { name: "size", arity: 2, paths: 1, work: stat },
+  statfs: {
+    ...{ name: "size", arity: 2, paths: 1 },
+    work: (files, boot, path, isBig) => {
+      exists(files, boot, path);
+      return spaceNumbers(files.space(), boot.statfsFieldCount, isBig);
+    },
+  },
+  access: { name: "size", arity: 2, paths: 1, work: exists },
+  rename: { name: "rename", arity: 2, paths: 2, work: moved },
+  unlink: {
+    ...{ name: "unlink", arity: 1, paths: 1 },
+    work: (files, boot, path) => {
+      files.unlink(path);
+      modified(files, boot, parentOf(path));
+    },
+  },
+  rmdir: {
+    ...{ name: "rmdir", arity: 1, paths: 1 },
+    work: (files, boot, path) => {
+      files.rmdir(path);
+      modified(files, boot, parentOf(path));
+    },
+  },
+  mkdir: {
+    ...{ name: "mkdir", arity: 3, paths: 1 },
+    work: (files, boot, path, _mode, isRecursive) => mkdir(files, boot, path, isRecursive),
+  },
+  mkdtemp: {
+    ...{ name: "mkdir", arity: 2, paths: 1 },
+    work: (files, boot, template) => {
+      const path = `${template.slice(0, -6)}${Array.from({ length: 6 }, boot.letter).join("")}`;
+      mkdir(files, boot, path, false);
+      return path;
+    },
+  },
+  readdir: { name: "list", arity: 3, paths: 1, systemCall: "scandir", work: readdir },
+  opendir: {
+    ...{ name: "list", arity: 2, paths: 1 },
+    work: (files, boot, path, encoding) => {
+      const [names, types] = readdir(files, boot, path, encoding, true) as [unknown[], number[]];
+      return new DirectoryHandle(names, types, boot.soon);
+    },
+  },
+  realpath: {
+    ...{ name: "size", arity: 2, paths: 1 },
+    work: (files, boot, path) => {
+      exists(files, boot, path);
+      return path;
+    },
+  },
+  utimes: {
+    ...{ name: "size", arity: 3, paths: 1, systemCall: "utime" },
+    work: (files, _boot, path, access, change) => touchFile(files, path, access, change),
+  },
+  lutimes: {
+    ...{ name: "size", arity: 3, paths: 1, systemCall: "lutime" },
+    work: (files, _boot, path, access, change) => touchFile(files, path, access, change),
+  },
+  futimes: {
+    ...{ name: "size", arity: 3, paths: 0, systemCall: "futime" },
+    work: (files, boot, fd, access, change) => {
+      const { is } = boot.descriptors.get(fd);
+      touchFile(files, "directory" in is ? is.directory : boot.descriptors.file(fd), access, change);
+    },
+  },
+  copyFile: { name: "write", arity: 3, paths: 2, systemCall: "copyfile", work: copyFile },
+  chmod: { name: "size", arity: 2, paths: 1, work: exists },
+  fchmod: { name: "size", arity: 2, paths: 0, work: isOpen },
+  chown: { name: "size", arity: 3, paths: 1, work: exists },
+  lchown: { name: "size", arity: 3, paths: 1, work: exists },
+  fchown: { name: "size", arity: 3, paths: 0, work: isOpen },
+  link: { name: "open", arity: 2, paths: 2, work: absent("links") },
+  symlink: { name: "open", arity: 3, paths: 2, work: absent("symbolic links") },
+  readlink: {
+    ...{ name: "size", arity: 2, paths: 1 },
+    work: (files, boot, path) => {
+      exists(files, boot, path);
+      throw new DiskError("EINVAL", `${path} is not a symbolic link`);
+    },
+  },
+};

@@ -1,0 +1,41 @@
+/** The numbers of `stat` and `statfs`, in the order in which Node's library reads them (src/node_file.h). */
+import { constants } from "node:fs";
+import type { DiskSpace, FileStatus } from "../../../sim/disk/system-calls.ts";
+import { hashText } from "../../../sim/hash.ts";
+
+const BLOCK_BYTES = 512;
+const DIRECTORY_BYTES = 4096;
+const EXT4_MAGIC = 0xef53;
+
+/** Modes and owners are not simulated: everything belongs to the program. */
+export function statusNumbers(path: string, status: FileStatus, isBig: boolean): Float64Array | BigInt64Array {
+  const mode = status.isDirectory ? constants.S_IFDIR | 0o755 : constants.S_IFREG | 0o644;
+  const size = status.isDirectory ? DIRECTORY_BYTES : status.size;
+  const { accessedMs = 0, modifiedMs = 0, changedMs = 0, bornMs = 0 } = status.times ?? {};
+  const times = [accessedMs, modifiedMs, changedMs, bornMs].flatMap((ms) => {
+    const seconds = Math.floor(ms / 1000);
+    return [seconds, Math.round((ms - seconds * 1000) * 1_000_000)];
+  });
+  // Device, mode, links, owner, group, special device, block size, inode, size, blocks.
+  const head = [
+    1,
+    mode,
+    Number(status.isLinked),
+    0,
+    0,
+    0,
+    DIRECTORY_BYTES,
+    hashText(path).lo >>> 0,
+    size,
+    Math.ceil(size / BLOCK_BYTES),
+  ];
+  const numbers = [...head, ...times];
+  return isBig ? BigInt64Array.from(numbers, BigInt) : Float64Array.from(numbers);
+}
+
+/** Inodes are not counted, which Linux reports as 0. `count` is 8 where Node has the field `frsize`, otherwise 7. */
+export function spaceNumbers(space: DiskSpace, count: number, isBig: boolean): Float64Array | BigInt64Array {
+  const { pageBytes, pages, freePages } = space;
+  const numbers = [EXT4_MAGIC, pageBytes, ...(count > 7 ? [pageBytes] : []), pages, freePages, freePages, 0, 0];
+  return isBig ? BigInt64Array.from(numbers, BigInt) : Float64Array.from(numbers);
+}

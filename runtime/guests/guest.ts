@@ -1,0 +1,51 @@
+/** Unmodified Node programs as programs of simulated hosts. */
+import { fileURLToPath } from "node:url";
+import type { Host, Program } from "../../sim/host.ts";
+import type { GuestOptions } from "./boot.ts";
+import { bundleOf } from "./bundle/bundle.ts";
+import { withOwnLines } from "./bundle/lines.ts";
+import { entryOf } from "./entry.ts";
+import { requireOptions } from "./options.ts";
+import { bootGuest } from "./realm.ts";
+
+/**
+ * A program that runs the file `entry` as `node ENTRY` would, with its packages, on the simulated host that boots it. A
+ * relative path belongs to the file that calls. Throws UsageError when there is no such file, or it cannot be bundled.
+ */
+export function guest(entry: string | URL, options: GuestOptions = {}): Program {
+  requireOptions(options);
+  const bundle = bundleOf(typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry));
+  return (host) => void bootGuest(host, bundle, options, "service");
+}
+
+/** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */
+type Invoke = (operation: unknown) => Promise<never>;
+
+/**
+ * The `client` of a scenario, from a file that exports `invoke(operation)` and may use any package. Each client host
+ * boots it anew.
+ */
+export function guestClient(
+  entry: string | URL,
+  options: GuestOptions = {},
+): (host: Host) => { readonly invoke: Invoke } {
+  requireOptions(options);
+  const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
+  return (host) => {
+    const exported = bootGuest(host, bundleOf(file), options, "client");
+    return {
+      invoke: async (operation) => {
+        // A mere error would count as an unknown outcome, and the service would get the blame.
+        if (!("invoke" in exported))
+          host.always(false, "guest-runs", () => `${bundleOf(file).name} does not export invoke(operation).`);
+        try {
+          return await (exported["invoke"] as Invoke)(operation);
+        } catch (error) {
+          const { name, lines } = bundleOf(file);
+          if (error instanceof Error) Reflect.set(error, "stack", withOwnLines(error.stack ?? "", name, lines));
+          throw error;
+        }
+      },
+    };
+  };
+}

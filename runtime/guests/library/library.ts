@@ -1,0 +1,156 @@
+/**
+ * Node's own library, evaluated anew for one boot: net, http, timers, dns and all that stands on libuv, over simulated
+ * bindings. Modules that only compute (streams, events, util, url) are the process's own and shared by all guests.
+ */
+import * as vm from "node:vm";
+import { isBuiltin } from "node:module";
+import { runAs } from "../../guards.ts";
+import { adaptForHttp2 } from "../bindings/http2.ts";
+import type { Internal, Internals } from "../internals.ts";
+import { type MachineOptions, moduleFigures } from "../machine.ts";
+import { refusedMembers, refusedModule } from "./refused.ts";
+
+/** Modules that reach time, chance or the outside, or keep state that a restart must lose. */
+const OWN = new Set(
+  `net http https _http_agent _http_client _http_common _http_incoming _http_outgoing _http_server internal/http
+  internal/stream_base_commons timers internal/timers timers/promises dns dns/promises internal/deps/undici/undici
+  fs fs/promises internal/streams/fast-utf8-stream path path/posix path/win32 dgram internal/dgram zlib
+  http2 internal/http2/core internal/http2/compat internal/js_stream_socket _stream_wrap diagnostics_channel`.split(
+    /\s+/,
+  ),
+);
+const OWN_FOLDERS = /^internal\/(?:dns|fs|http)\//;
+
+/** What the sources of the library find as free variables, besides what Node's own loader hands to them. */
+const GLOBALS = `globalThis global setTimeout clearTimeout setInterval clearInterval setImmediate clearImmediate
+  performance fetch AbortSignal WebAssembly WeakRef FinalizationRegistry`.split(/\s+/);
+const PARAMETERS = ["exports", "require", "module", "process", "internalBinding", "primordials", ...GLOBALS];
+
+type ModuleFunction = (this: unknown, ...values: unknown[]) => void;
+
+/** Compiled once for the process. */
+const compiled = new Map<string, ModuleFunction>();
+
+function compile(id: string, { natives }: Internals): ModuleFunction {
+  let found = compiled.get(id);
+  if (found === undefined) {
+    // In a function of its own, so that the module may declare what is a parameter here.
+    const text = `(function (${PARAMETERS.join(", ")}) { return (function () {${natives[id]}\n}).call(exports); })`;
+    found = new vm.Script(text, { filename: `node:${id}` }).runInThisContext() as ModuleFunction;
+    compiled.set(id, found);
+  }
+  return found;
+}
+
+export type LibraryParts = {
+  readonly internals: Internals;
+  readonly hostName: string;
+  readonly machine: MachineOptions;
+  /** Hears of each public module that this boot shares with all others. */
+  readonly onShare: (id: string, module: object) => void;
+  readonly process: NodeJS.Process;
+  /** Simulated bindings by name; the others are Node's. */
+  readonly bindings: { readonly [name: string]: Internal };
+  readonly primordials: Internal;
+  /** What `globalThis` is; also found as free variables. */
+  readonly globals: Internal;
+  /** Modules that stand for Node's own, by id. */
+  readonly modules: { readonly [id: string]: unknown };
+};
+
+export class Library {
+  readonly #parts: LibraryParts;
+  readonly #loaded: Map<string, { exports: unknown }> = new Map();
+
+  constructor(parts: LibraryParts) {
+    this.#parts = parts;
+  }
+
+  /** A module by its name, internal ones included. */
+  load(name: string): Internal {
+    const id = name.replace(/^node:/, "");
+    const { modules } = this.#parts;
+    if (id in modules) return modules[id] as Internal;
+    const known = this.#loaded.get(id);
+    if (known !== undefined) return known.exports as Internal;
+    if (!OWN.has(id) && !OWN_FOLDERS.test(id)) return this.#share(id);
+    const module = { exports: {}, id };
+    this.#loaded.set(id, module);
+    this.#evaluate(id, module);
+    Object.defineProperties(module.exports, Object.getOwnPropertyDescriptors(refusedMembers(id, module.exports)));
+    // `fs.promises` comes from here without passing node:fs/promises.
+    if (id === "internal/fs/promises") {
+      const { exports } = module.exports as Internal;
+      Object.assign(exports, refusedMembers("fs/promises", exports));
+    }
+    module.exports = adaptForHttp2(id, module.exports);
+    return module.exports;
+  }
+
+  /** What a guest's `require` gives for a name that is not in its bundle. */
+  require(specifier: string): Internal {
+    if (isBuiltin(specifier)) return this.load(specifier);
+    const error = new Error(`Cannot find module '${specifier}'`);
+    throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
+  }
+
+  #share(id: string): Internal {
+    const real = refusedModule(id) ?? runAs(null, () => this.#adapt(id));
+    const exports = id === "internal/util" ? this.#withLazyProperties(real) : real;
+    this.#loaded.set(id, { exports });
+    return exports;
+  }
+
+  /** The process's module, or a copy in which some members are refused or fixed. */
+  #adapt(id: string): Internal {
+    const { internals, onShare } = this.#parts;
+    const real = internals.requireBuiltin(id);
+    const own = Object.getOwnPropertyDescriptors({
+      ...refusedMembers(id, real),
+      ...moduleFigures(id, real, this.#parts),
+    });
+    if (Object.keys(own).length > 0)
+      return Object.create(Object.getPrototypeOf(real), { ...Object.getOwnPropertyDescriptors(real), ...own });
+    if (isBuiltin(id)) onShare(id, real);
+    return real;
+  }
+
+  /** Node's own function for properties that load a module when they are read: from here, not from the process. */
+  #withLazyProperties(real: Internal): Internal {
+    const define = (target: object, id: string, names: readonly string[], enumerable = true): void => {
+      for (const name of names) {
+        const set = (value: unknown): void => {
+          Object.defineProperty(target, name, { value, writable: true, enumerable, configurable: true });
+        };
+        Object.defineProperty(target, name, {
+          ...{ configurable: true, enumerable, set },
+          get: () => {
+            const value: unknown = this.load(id)[name];
+            set(value);
+            return value;
+          },
+        });
+      }
+    };
+    return Object.create(real, { defineLazyProperties: { value: define } });
+  }
+
+  #evaluate(id: string, module: { exports: object }): void {
+    const { internals, process, bindings, primordials, globals } = this.#parts;
+    const internalBinding = (name: string): Internal => bindings[name] ?? internals.internalBinding(name);
+    const load = (name: string): Internal => this.load(name);
+    // The timers themselves are made before there are any.
+    const isTimers = id === "timers" || id === "internal/timers";
+    const values = GLOBALS.map((name) => (isTimers && /^(set|clear)/.test(name) ? undefined : globals[name]));
+    compile(id, internals).call(
+      module.exports,
+      module.exports,
+      load,
+      module,
+      process,
+      internalBinding,
+      primordials,
+      ...values,
+    );
+  }
+}

@@ -1,0 +1,34 @@
+/** Scenarios in plain JavaScript have no compiler that would notice an option without effect. */
+import { quoted, UsageError } from "../errors.ts";
+import type { GuestOptions } from "./boot.ts";
+
+const OPTIONS = ["env", "argv", "cwd", "dns", "files", "mustRun", "machine"];
+const RANGES = [
+  ["cpus", 1, 1024],
+  // More than the program is told that it uses.
+  ["memoryBytes", 64 * 1024 * 1024, Number.MAX_SAFE_INTEGER],
+  ["pid", 1, 4_194_304],
+] as const;
+
+/** Throws UsageError for an option that is unknown, out of range, or that would be ignored. */
+export function requireOptions(options: GuestOptions): void {
+  const { machine = {}, env = {} } = options;
+  requireKnown(options, OPTIONS, "A guest");
+  requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "The machine of a guest");
+  for (const [name, min, max] of RANGES) {
+    const value = machine[name] ?? min;
+    if (!Number.isInteger(value) || value < min || value > max)
+      throw new UsageError(`machine.${name} must be an integer from ${min} to ${max}, and is ${quoted(value)}.`);
+  }
+  const { hostname } = machine;
+  if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
+    throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", and is ${quoted(hostname)}.`);
+  if (!/^(?:Etc\/)?(?:UTC|GMT)$/.test(env["TZ"] ?? "UTC"))
+    throw new UsageError(`TZ=${env["TZ"]} would have no effect: all hosts share one time zone, UTC. Leave it out.`);
+}
+
+function requireKnown(given: object, known: readonly string[], owner: string): void {
+  const unknown = Object.keys(given).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(`${owner} has no option ${quoted(unknown)} (options are ${known.join(", ")}).`);
+}

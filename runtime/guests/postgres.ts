@@ -1,0 +1,39 @@
+/** The Postgres server as a guest. Its first database comes from an image, which is made once, outside of any run. */
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { UsageError } from "../errors.ts";
+import { runAs } from "../guards.ts";
+import { type InstalledPackage, requirePackages } from "../packages.ts";
+import { ownProgram } from "../spawn.ts";
+import type { Program } from "../../sim/host.ts";
+import type { GuestOptions } from "./boot.ts";
+import { bundleOf } from "./bundle/bundle.ts";
+import { firstBasesOf } from "./bundle/optional.ts";
+import { GUEST_ROOT } from "./bundle/places.ts";
+import { postgresServer } from "./emulators.ts";
+import { guest } from "./guest.ts";
+
+/** A Postgres server; `argv` has its flags (docs/guests.md). Throws UsageError without a supported PGlite. */
+export function postgres(options: GuestOptions = {}): Program {
+  return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
+}
+
+/** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */
+function prepareImage(): string {
+  const entry = fileURLToPath(postgresServer);
+  const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
+  const { root, hash } = bundleOf(entry);
+  const parts = pglite.folder.split(path.sep);
+  const modules = parts.slice(0, parts.lastIndexOf("node_modules") + 1).join(path.sep) || pglite.folder;
+  const image = path.join(modules, ".cache", "seedbed", `initdb-${hash.slice(0, 16)}`);
+  if (!fs.existsSync(image)) {
+    const args = [...ownProgram("server", postgresServer.href), "--write-image", image];
+    const env = { ...process.env, SEEDBED_PGLITE: pathToFileURL(pglite.entry).href };
+    const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8", env });
+    if (!fs.existsSync(image))
+      throw new UsageError(`PGlite could not make a database in ${image}: ${stderr.slice(-500)}`);
+  }
+  return path.posix.join(GUEST_ROOT, path.relative(root, image));
+}

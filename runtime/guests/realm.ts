@@ -1,0 +1,99 @@
+/** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
+import * as nodeModule from "node:module";
+import { finishEarlierBoots } from "../event-hooks.ts";
+import type { Host } from "../../sim/host.ts";
+import { type GuestOptions, makeBoot } from "./boot.ts";
+import type { Bundle } from "./bundle/bundle.ts";
+import { makeHttpParser } from "./bindings/http-parser.ts";
+import { makeHttp2 } from "./bindings/http2.ts";
+import { makeNames } from "./bindings/names.ts";
+import { makeTcp } from "./bindings/tcp.ts";
+import { makeTimers, type TimerCallbacks } from "./bindings/timers.ts";
+import { makeUdp } from "./bindings/udp.ts";
+import { makeZlib } from "./bindings/zlib.ts";
+import { makeAssets } from "./files/assets.ts";
+import { foldersOf, makeFiles } from "./files/binding.ts";
+import { systemCallsOf } from "../../sim/disk/system-calls.ts";
+import { GuestExit, refusing } from "./errors.ts";
+import { completeGlobals, makeGlobals } from "./globals.ts";
+import { type Internal, internals as findInternals } from "./internals.ts";
+import { makeAsyncHooks } from "./library/async-hooks.ts";
+import { Library } from "./library/library.ts";
+import { makeProcess } from "./process.ts";
+import { codeIn } from "./scope.ts";
+import { scrutinize } from "./scrutiny.ts";
+import { share, shareBuiltIns } from "./shared.ts";
+import { watchStart } from "./start.ts";
+import { startCensus } from "./timer-census.ts";
+
+const USE_TCP = "let the program listen on a port.";
+
+/** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
+export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
+  finishEarlierBoots();
+  // First, so that a result names its guests also where this Node cannot run them.
+  host.identify(bundle.name, bundle.hash);
+  const internals = findInternals();
+  const { machine = {} } = options;
+  const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
+  const boot = makeBoot(host, { ...options, dns }, internals, bundle);
+  const process = makeProcess(boot, bundle.name);
+  systemCallsOf(host.disk).install(foldersOf(process.cwd()));
+  shareBuiltIns();
+  scrutinize(host);
+  const timers = makeTimers(boot);
+  const globals = makeGlobals(process, machine);
+  const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
+  const library = new Library({
+    internals,
+    hostName: host.name,
+    machine,
+    onShare: share,
+    process,
+    globals,
+    modules,
+    bindings: {
+      timers: timers.binding,
+      tcp_wrap: makeTcp(boot),
+      cares_wrap: makeNames(boot),
+      udp_wrap: makeUdp(boot),
+      pipe_wrap: { ...internals.internalBinding("pipe_wrap"), Pipe: refusing("a Unix socket", USE_TCP) },
+      // Native code keeps publishing to the channels of the process.
+      diagnostics_channel: { subscribers: [], linkNativeChannel: () => {}, getOrCreateChannelIndex: () => undefined },
+      zlib: makeZlib(boot),
+      http_parser: makeHttpParser(boot),
+      ...makeHttp2(boot),
+      ...makeFiles(boot, makeAssets(bundle, options.files ?? []), () => process.cwd()),
+    },
+    // Node's library keeps the real functions of the language for itself: these are as the guards have them.
+    primordials: Object.create(internals.primordials, {
+      Date: { value: Date },
+      DateNow: { value: () => Date.now() },
+      MathRandom: { value: () => Math.random() },
+    }),
+  });
+  const { runNextTicks } = library.load("internal/process/task_queues")["setupTaskQueue"]();
+  timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
+  startCensus(boot, library.load("internal/timers"));
+  completeGlobals(globals, library);
+  const require = (specifier: string): unknown => library.require(specifier);
+  Object.defineProperty(process, "getBuiltinModule", {
+    value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),
+  });
+  modules["module"] = Object.assign(function Module() {}, {
+    createRequire: () => Object.assign(require, { resolve: (specifier: string) => specifier }),
+    builtinModules: nodeModule.builtinModules,
+    isBuiltin: nodeModule.isBuiltin,
+  });
+  const module = { exports: {} as Internal, filename: bundle.name };
+  const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
+  // A client is loaded as a library is: what it does only as a command must not run.
+  if (role === "service") Object.assign(require, { main: module });
+  if (role === "service") watchStart(boot, process);
+  try {
+    codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
+  } catch (error) {
+    if (!(error instanceof GuestExit)) throw error;
+  }
+  return module.exports;
+}

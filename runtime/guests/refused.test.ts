@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { withNodeEngine } from "../engine.ts";
+import { Control } from "../../sim/control.ts";
+import { guest } from "./guest.ts";
+
+/** What is reported of the first boot of a program that does one thing, and what it printed. */
+async function troubleOf(action: string): Promise<{ readonly trouble: string; readonly printed: string }> {
+  return withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "1", engine });
+    control.addHost({ name: "n1", program: guest("./fixtures/refused.js", { argv: [action] }) });
+    control.boot("n1", true);
+    await control.run(1_000_000);
+    const { uncaught, violations } = control.world.properties;
+    const trouble = uncaught[0]?.error.split("\n")[0] ?? JSON.stringify(violations[0]?.details);
+    return { trouble, printed: control.world.prints.map(({ text }) => text).join("\n") };
+  });
+}
+
+test.each([
+  ["nothing", /refused\.js ended as soon as it had started: it listens to nothing/],
+  ["exit", /refused\.js called process\.exit\(2\) as soon as it had started/],
+  ["addon", /addon\.node is a native add-on, which cannot run in a simulation/],
+  ["thread", /node:worker_threads Worker cannot run in a simulation: a simulated host has one thread/],
+  ["process", /node:child_process spawn cannot run in a simulation: a simulated host has one process/],
+  ["tls", /node:https get cannot run in a simulation: .* let the program speak without TLS here/],
+  ["http2", /node:tls connect cannot run in a simulation/],
+  ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
+  ["watch", /node:fs watch cannot run in a simulation/],
+  ["watchFile", /node:fs watchFile cannot run in a simulation/],
+])("a program that does %s is told why it cannot", async (action, message) => {
+  expect((await troubleOf(action)).trouble).toMatch(message);
+});
+
+test("output beyond a limit is cut once, and the program goes on", async () => {
+  const { printed, trouble } = await troubleOf("print");
+  expect(trouble).toBeUndefined();
+  expect(printed.length).toBeLessThan(1_001_000);
+  expect(printed).toContain("more than 1000000 bytes of output in one boot: the rest is not kept.");
+  expect(printed).not.toContain("more\nmore");
+});
+
+test("a program that cannot be bundled is an error that names the file and the place", () => {
+  expect(() => guest("./fixtures/missing.js")).toThrow(
+    'The guest missing.js cannot be bundled: Could not resolve "a-package-that-is-not-installed" (missing.js:1)',
+  );
+  expect(() => guest("./fixtures/syntax.js")).toThrow(
+    'The guest syntax.js cannot be bundled: Unexpected ";" (syntax.js:1)',
+  );
+});

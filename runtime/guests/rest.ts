@@ -1,0 +1,78 @@
+/**
+ * What holds for every service once nobody asks anything of it any more: it does not keep the processor busy, and it
+ * has given up the connections of clients that are gone and the timers that it set for them.
+ */
+import type { Control } from "../../sim/control.ts";
+import { timerGrowthOn } from "./timer-census.ts";
+
+/** Something that must come true after healing; the `eventually` of a scenario's `watch` takes a list of them. */
+type Claim = { readonly name: string; readonly withinUs: number; pending(): string | null };
+
+/** Heartbeats of a few nodes stay far below; a loop without an end is far above. */
+const EVENTS_PER_SECOND_MAX = 2_000;
+const MEASURED_US = 1_000_000;
+const CALM_WITHIN_US = 10_000_000;
+/** Node's server gives a request five minutes, and looks every half a minute (`server.requestTimeout`). */
+const GONE_WITHIN_US = 400_000_000;
+/** Idle connections of HTTP are closed by then: fastify keeps them longest, for 72 s. */
+const IDLE_CLOSED_US = 80_000_000;
+
+/**
+ * For the `watch` of a scenario: `watch: comesToRest`. After healing, within 10 s, the hosts together handle at most 2,000
+ * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone
+ * ("no-dead-connections") or more timers than before its first client came ("no-leaked-timers").
+ */
+export function comesToRest(
+  control: Control,
+  { nodes }: { readonly nodes: readonly string[] },
+): { readonly eventually: readonly Claim[] } {
+  const { world, network } = control;
+  let sinceUs: number | null = null;
+  let eventsBefore = 0;
+  let perSecond = Number.POSITIVE_INFINITY;
+  const calm: Claim = {
+    name: "at-rest",
+    withinUs: CALM_WITHIN_US,
+    pending: () => {
+      if (sinceUs === null || control.nowUs >= sinceUs + MEASURED_US) {
+        if (sinceUs !== null)
+          perSecond = Math.floor(((world.eventCount - eventsBefore) * 1e6) / (control.nowUs - sinceUs));
+        sinceUs = control.nowUs;
+        eventsBefore = world.eventCount;
+      }
+      if (perSecond <= EVENTS_PER_SECOND_MAX) return null;
+      return `nobody asks for anything, and there are still ${perSecond} events a second`;
+    },
+  };
+  const gone: Claim = {
+    name: "no-dead-connections",
+    withinUs: GONE_WITHIN_US,
+    pending: () => {
+      const dead = nodes.map((name) => ({ name, count: network.deadConnections(control.host(name)) }));
+      const kept = dead.filter(({ count }) => count > 0).map(({ name, count }) => `${name} (${count})`);
+      return kept.length === 0 ? null : `connections whose other end is gone are still open on ${kept.join(", ")}`;
+    },
+  };
+  return { eventually: [calm, gone, timersAreBack(control, nodes)] };
+}
+
+/** One more of each callback is no leak: programs start their housekeeping at the first request. */
+function timersAreBack(control: Control, nodes: readonly string[]): Claim {
+  let sinceUs: number | null = null;
+  return {
+    name: "no-leaked-timers",
+    withinUs: GONE_WITHIN_US,
+    pending: () => {
+      sinceUs ??= control.nowUs;
+      // A connection that stays may have a heartbeat. One that is about to close must not excuse a leak.
+      const areConnectionsStaying = control.nowUs >= sinceUs + IDLE_CLOSED_US;
+      for (const name of nodes.filter((node) => control.stateOf(node) === "up"))
+        for (const { callback, before, now, connections } of timerGrowthOn(name)) {
+          if (now <= before + 1 + (areConnectionsStaying ? connections : 0)) continue;
+          const source = callback.replace(/\s+/g, " ").trim().slice(0, 80);
+          return `${name} has ${now} timers, and had ${before} before its first client, that call ${source}`;
+        }
+      return null;
+    },
+  };
+}

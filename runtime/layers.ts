@@ -1,0 +1,89 @@
+/**
+ * The layers of the repository, from the bottom up. The linter's import rules, the source hashes in repros, patched
+ * builds and the test projects follow this list. After a change, `npm run layers` rewrites tests/lint/layers.json.
+ */
+export type Layer = {
+  /** A key of the source hashes in stored repros: it never changes. */
+  readonly name: string;
+  /** Its folder. A layer nested in another one's folder is not part of that layer. */
+  readonly path: string;
+  /** What its files may import besides their own layer: paths of layers, or globs of single files. */
+  readonly imports: readonly string[];
+  /** False: it is pure, or part of the simulated world, and imports no `node:` module. */
+  readonly usesNode: boolean;
+  /** Its code can change a run: it is hashed into every repro and copied into patched builds. */
+  readonly changesRuns: boolean;
+  /** It only passes on the calls of a scenario, so the place of an error is looked for outside of it. */
+  readonly carries: boolean;
+};
+
+type Traits = Pick<Layer, "usesNode" | "changesRuns" | "carries">;
+
+const SIMULATOR: Traits = { usesNode: false, changesRuns: true, carries: true };
+const CONTENT: Traits = { usesNode: false, changesRuns: true, carries: false };
+const DRIVER: Traits = { usesNode: true, changesRuns: true, carries: true };
+const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
+
+const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
+const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
+const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
+const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
+
+export const LAYERS: readonly Layer[] = [
+  { name: "sim", path: "sim", imports: [], ...SIMULATOR },
+  { name: "checkers", path: "checkers", imports: [], ...CONTENT },
+  // From the record files they import only types: what systems observe and monitors check.
+  { name: "systems", path: "systems", imports: ["sim/host.ts", "checkers/*/record.ts"], ...CONTENT },
+  { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
+  { name: "tla", path: "tla", imports: [], ...CONTENT },
+  { name: "runtime", path: "runtime", imports: ["sim"], ...DRIVER },
+  { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
+  { name: "guests", path: "runtime/guests", imports: ["sim", "runtime"], ...DRIVER },
+  { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
+  {
+    name: "scenarios",
+    path: "scenarios",
+    imports: ["sim", "systems", "nemesis", "checkers", "tla", "run"],
+    ...CONTENT,
+  },
+  { name: "campaign", path: "campaign", imports: CAMPAIGN_IMPORTS, ...DRIVER },
+  { name: "tla-runner", path: "tla/runner", imports: ["tla", "runtime"], ...TOOL },
+  { name: "bugs", path: "campaign/bugs", imports: [...CAMPAIGN_IMPORTS, "campaign"], ...TOOL, carries: false },
+  { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
+  // `try` inspects a guest in a process of its own, and imports only the type of the result.
+  { name: "cli", path: "cli", imports: [...REPORT_IMPORTS, "cli/report", "runtime/guests/look/looked.ts"], ...TOOL },
+  // It starts the command line as a process of its own, and imports nothing of it.
+  { name: "vitest", path: "cli/vitest", imports: TESTING_IMPORTS, ...TOOL },
+  { name: "fast-check", path: "run/fast-check", imports: TESTING_IMPORTS, ...TOOL },
+];
+
+/** The top-level folders that hold layers. */
+export const SOURCE_FOLDERS: readonly string[] = LAYERS.map(({ path }) => path).filter((path) => !path.includes("/"));
+
+/** The layer of a file or folder, given relative to the root with slashes; undefined for one outside all layers. */
+export function layerOf(file: string): Layer | undefined {
+  const around = LAYERS.filter(({ path }) => `${file}/`.startsWith(`${path}/`));
+  return around.sort((a, b) => b.path.length - a.path.length)[0];
+}
+
+/** The layer whose runs a file or folder can change. Tests, their support and the bug catalogue change none. */
+export function runLayerOf(file: string): Layer | undefined {
+  const layer = layerOf(file);
+  const isExcluded = /\.(test|fixture)\.[jt]s$|\/(fixtures|node_modules)(\/|$)|^scenarios\/([^/]+\/)?bugs\b/.test(file);
+  return layer?.changesRuns === true && !isExcluded ? layer : undefined;
+}
+
+/** What users import, and the folder whose index.ts it is. */
+export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
+  seedbed: ".",
+  "seedbed/sim": "sim",
+  "seedbed/runtime": "runtime",
+  "seedbed/nemesis": "nemesis",
+  "seedbed/checkers": "checkers",
+  "seedbed/crdt": "systems/crdt",
+  "seedbed/tla": "tla",
+  "seedbed/guests": "runtime/guests",
+  "seedbed/histogram": "cli/report/histogram",
+  "seedbed/vitest": "cli/vitest",
+  "seedbed/fast-check": "run/fast-check",
+};

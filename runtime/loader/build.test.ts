@@ -1,0 +1,62 @@
+/** The boot of a tool of two files in a folder of its own, as a repository or a mutant has it. */
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+const LOADER = import.meta.dirname;
+let folder = "";
+
+beforeEach(() => {
+  folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-build-")));
+  fs.cpSync(path.join(LOADER, "..", "boot.mjs"), path.join(folder, "runtime", "boot.mjs"));
+  for (const name of fs.readdirSync(LOADER).filter((each) => each.endsWith(".mjs")))
+    fs.cpSync(path.join(LOADER, name), path.join(folder, "runtime", "loader", name));
+  fs.symlinkSync(path.join(LOADER, "../../node_modules"), path.join(folder, "node_modules"));
+  write("package.json", JSON.stringify({ type: "module", sideEffects: false, exports: {} }));
+  write("main.ts", `import "./said.ts";\nimport { fail } from "./inner/fail.ts";\nfail();\n`);
+  write("said.ts", `console.log("first" satisfies string);\n`);
+  fs.mkdirSync(path.join(folder, "inner"));
+  write(
+    "inner/fail.ts",
+    `type Unused = {\n  readonly a: string;\n};\nexport function fail(): void {\n  console.log(import.meta.url, new Error("here").stack);\n}\n`,
+  );
+});
+
+afterEach(() => fs.rmSync(folder, { recursive: true, force: true }));
+
+function write(name: string, text: string): void {
+  fs.writeFileSync(path.join(folder, name), text);
+}
+
+function boot(): string {
+  return execFileSync(process.execPath, ["runtime/boot.mjs", "main.ts"], { cwd: folder, encoding: "utf8" });
+}
+
+function builds(): readonly string[] {
+  return fs.readdirSync(path.join(folder, ".built", "main-ts")).filter((name) => name !== "last.json");
+}
+
+it("builds once, and again when a source has changed", async () => {
+  // A source that was written just before its build is not trusted.
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  expect(boot()).toContain("first");
+  expect(boot()).toContain("first");
+  expect(builds()).toHaveLength(1);
+  write("said.ts", `console.log("other" satisfies string);\n`);
+  expect(boot()).toContain("other");
+  expect(builds()).toHaveLength(2);
+});
+
+it("leaves each source its place: import.meta.url, and lines of stacks", () => {
+  const text = boot();
+  expect(text).toContain(`${folder}/inner/fail.ts Error: here`);
+  expect(text).toContain(`${folder}/inner/fail.ts:5:`);
+  expect(text).toContain(`${folder}/main.ts:3:`);
+});
+
+it("reports a source that does not compile by its name", () => {
+  write("said.ts", "const = 1;\n");
+  expect(() => boot()).toThrow(/said\.ts:1:6/);
+});

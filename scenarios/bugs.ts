@@ -1,0 +1,28 @@
+/** The bug catalogue. Each bug is a patch on the current sources: scenarios/<system>/bugs/<id>.patch. */
+import type { Bug } from "./bug.ts";
+import { BUGS as balancer } from "./balancer/bugs/index.ts";
+import { BUGS as crdt } from "./crdt/bugs/index.ts";
+import { BUGS as etcd } from "./etcd/bugs/index.ts";
+import { BUGS as kv } from "./kv/bugs/index.ts";
+import { BUGS as membership } from "./membership/bugs/index.ts";
+
+/** By the name of the system's folder. */
+export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = { kv, etcd, crdt, membership, balancer };
+
+export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();
+
+/** The path of a bug's patch, relative to the root of the package. */
+export function patchPath({ id }: Bug): string {
+  const system = Object.keys(BUGS_BY_SYSTEM).find((name) => BUGS_BY_SYSTEM[name]!.some((bug) => bug.id === id));
+  return `scenarios/${system}/bugs/${id}.patch`;
+}
+
+/** Throws RangeError with the list when there is no such bug. */
+export function bugById(id: string): Bug {
+  const bug = BUGS.find((other) => other.id === id);
+  if (bug === undefined)
+    throw new RangeError(
+      `there is no bug ${JSON.stringify(id)} (bugs are ${BUGS.map((other) => other.id).join(", ")})`,
+    );
+  return bug;
+}

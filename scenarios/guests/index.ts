@@ -1,0 +1,73 @@
+/** The scenarios of unmodified Node programs. */
+import { type Listed, type Listing, listingIn } from "../listed.ts";
+
+export const SCENARIOS: readonly Listed[] = [
+  {
+    name: "guest-http",
+    title: "unmodified Node programs: a service on node:http, and clients with fetch",
+    default: false,
+    load: async () => (await import("./http.ts")).guestHttp,
+  },
+  {
+    name: "guest-redis",
+    title: "counters in a Redis server, and clients with ioredis",
+    default: false,
+    load: async () => (await import("./redis.ts")).guestRedis,
+  },
+  {
+    name: "guest-bullmq",
+    title: "BullMQ: no job is lost, or started more often than it may stall",
+    default: false,
+    load: async () => (await import("./bullmq.ts")).guestBullmq,
+  },
+  {
+    name: "guest-ws",
+    title: "a log over ws, and clients that reconnect",
+    default: false,
+    load: async () => (await import("./messaging.ts")).guestWs,
+  },
+  {
+    name: "guest-socket-io",
+    title: "socket.io: a recovered connection has missed nothing",
+    default: false,
+    load: async () => (await import("./messaging.ts")).guestSocketIo,
+  },
+  {
+    name: "guest-mqtt",
+    title: "mqtt on aedes: at most once, at least once, exactly once",
+    default: false,
+    load: async () => (await import("./messaging.ts")).guestMqtt,
+  },
+  {
+    name: "guest-yjs",
+    title: "peers on y-websocket converge after healing",
+    default: false,
+    load: async () => (await import("./documents.ts")).guestYjs,
+  },
+  {
+    name: "guest-automerge",
+    title: "peers on automerge-repo converge after healing",
+    default: false,
+    load: async () => (await import("./documents.ts")).guestAutomerge,
+  },
+  {
+    name: "guest-nedb",
+    title: "express on NeDB: what was acknowledged survives a kill",
+    default: false,
+    load: async () => (await import("./files.ts")).guestNedb,
+  },
+  {
+    name: "guest-write-file-atomic",
+    title: "express on write-file-atomic: a whole file after a power loss",
+    default: false,
+    load: async () => (await import("./files.ts")).guestWriteFileAtomic,
+  },
+  {
+    name: "guest-postgres",
+    title: "a bank in Postgres (PGlite), and clients with pg",
+    default: false,
+    load: async () => (await import("./postgres.ts")).guestPostgres,
+  },
+];
+
+export const listed: (name: string) => Listing = listingIn(SCENARIOS);

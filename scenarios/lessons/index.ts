@@ -1,0 +1,31 @@
+/** The scenarios of the systems that are wrong on purpose. */
+import { type Listed, type Listing, listingIn } from "../listed.ts";
+
+export const SCENARIOS: readonly Listed[] = [
+  {
+    name: "lesson-stale-read",
+    title: "wrong on purpose: a register that reads from any replica",
+    default: false,
+    load: async () => (await import("./stale-read.ts")).lessonStaleRead,
+  },
+  {
+    name: "lesson-wall-clock-lock",
+    title: "wrong on purpose: a lock whose leases end by the wall clock",
+    default: false,
+    load: async () => (await import("./wall-clock-lock.ts")).lessonWallClockLock,
+  },
+  {
+    name: "lesson-unfenced-lock",
+    title: "wrong on purpose: a store that does not ask who holds the lock that guards it",
+    default: false,
+    load: async () => (await import("./unfenced-lock.ts")).lessonUnfencedLock,
+  },
+  {
+    name: "lesson-early-ack-log",
+    title: "wrong on purpose: a log that acknowledges before it syncs",
+    default: false,
+    load: async () => (await import("./early-ack-log.ts")).lessonEarlyAckLog,
+  },
+];
+
+export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -1,0 +1,23 @@
+/** How a system registers a built-in scenario. Commands read names and titles without loading any system. */
+import type { Scenario } from "../run/scenario.ts";
+
+export type Listing = {
+  readonly name: string;
+  readonly title: string;
+  /** False: it runs only by name, or with --all. */
+  readonly default: boolean;
+};
+
+export type Listed = Listing & { readonly load: () => Promise<Scenario> };
+
+/**
+ * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
+ * The index of a system imports its scenarios only when they are loaded, so this import cycle is harmless.
+ */
+export function listingIn(scenarios: readonly Listed[]): (name: string) => Listing {
+  return (name) => {
+    const found = scenarios.find((each) => each.name === name);
+    if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
+    return { name, title: found.title, default: found.default };
+  };
+}

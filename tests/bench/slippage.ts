@@ -1,0 +1,127 @@
+/**
+ * `npm run bench:slippage`: does a failure that is made smaller stay the failure of its bug? Twenty builds have two bugs
+ * of the museum each, which fail with one signature. A failure of the first is shrunk, and what is left must hold in the
+ * build in which the first alone is mended. Else the shrinker has slipped to the second.
+ *
+ * The failures are those that `seedbed bugs run --starts 1` has kept, with the signatures that `npm run bench:shrinking`
+ * has found for them.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Bug } from "../../scenarios/bug.ts";
+import { BUGS } from "../../scenarios/bugs.ts";
+import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
+import { buildMutant, buildPatched, patchText } from "../../campaign/bugs/mutant.ts";
+import { PatchError } from "../../campaign/bugs/patch.ts";
+import { loadScenario } from "../../campaign/catalog.ts";
+import { readRepro } from "../../campaign/repro.ts";
+import type { FailureDetails } from "../../campaign/protocol.ts";
+import { failingOf } from "../../campaign/shrink/failing.ts";
+import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
+import { everyPass } from "../../campaign/shrink/passes.ts";
+import { shrink } from "../../campaign/shrink/shrink.ts";
+import { describeSignature, isSameSignature, type Signature, signaturesOf } from "../../campaign/signature.ts";
+import type { RunInput } from "../../run/result.ts";
+
+const BUILDS = 20;
+/** Seeds that are tried for a failure of the first bug alone. */
+const SEEDS_MAX = 20;
+const ATTEMPTS_MAX = 500;
+
+type Pair = { readonly first: Bug; readonly second: Bug; readonly signature: Signature };
+
+/** Scenarios with one suffix less run the same system; only those of CRDTs have a type of data each. */
+function systemOf({ scenario }: Bug): string {
+  return scenario.startsWith("crdt-") ? scenario : scenario.split("-")[0]!; // split gives at least one
+}
+
+/** How the kept failure fails; null where none was shrunk. */
+function signatureOf({ id }: Bug): Signature | null {
+  const file = path.join(REPROS_FOLDER, `${id}-shrunk.json`);
+  return fs.existsSync(file) ? (readRepro(file).shrunk?.signatures[0] ?? null) : null;
+}
+
+/** Pairs of one system and signature. The signatures take turns, so that none has most of the builds. */
+function pairs(): readonly Pair[] {
+  const kinds = new Map<string, { readonly bug: Bug; readonly signature: Signature }[]>();
+  for (const bug of BUGS) {
+    const signature = signatureOf(bug);
+    if (signature === null) continue;
+    const kind = JSON.stringify([systemOf(bug), signature]);
+    kinds.set(kind, [...(kinds.get(kind) ?? []), { bug, signature }]);
+  }
+  const byKind = [...kinds.values()].map((members) =>
+    members.flatMap(({ bug: first, signature }, i) =>
+      members.toSpliced(i, 1).map(({ bug: second }): Pair => ({ first, second, signature })),
+    ),
+  );
+  const rounds = Math.max(0, ...byKind.map(({ length }) => length));
+  return Array.from({ length: rounds }, (_, round) => byKind.flatMap((each) => each[round] ?? [])).flat();
+}
+
+/** What became of a pair; null where the two patches do not go together, or no seed shows the first bug alone. */
+async function judged({ first, second, signature }: Pair): Promise<string | null> {
+  const both = new RunnerLaboratory(
+    { workers: 1 },
+    buildPatched(`${first.id}+${second.id}`, textOf(first, second)).runnerEntry,
+  );
+  const mended = new RunnerLaboratory({ workers: 1 }, buildMutant(second).runnerEntry);
+  const as = { scenario: { name: first.scenario, file: null } };
+  const runIn = async (laboratory: RunnerLaboratory, input: RunInput): Promise<FailureDetails | null> => {
+    const [result] = await laboratory.run({ ...as, soleProperty: signature.property }, [input]);
+    if (result?.type === "killed") throw new PatchError(`${first.id} with ${second.id}: a run does not end`);
+    if (result?.type !== "done") throw new Error(`${first.id} with ${second.id}: a run has no result`);
+    return result.summary.verdict === "failed" ? result.details : null;
+  };
+  try {
+    for (const input of inputsOf(first)) {
+      const details = await runIn(both, input);
+      const signatures = details === null ? [] : signaturesOf(details);
+      const isOfBoth = signatures.length > 0 && isSameSignature(signatures[0]!, signature);
+      if (!isOfBoth || (await runIn(mended, input)) !== null) continue;
+      const limits = { attemptsMax: ATTEMPTS_MAX, pass: everyPass(await loadScenario(as.scenario)) };
+      const { smallest, record } = await shrink(both, as, failingOf(details!)!, signatures, limits);
+      const { faults, messages = 0, operations } = record.after;
+      const isSlipped = (await runIn(mended, smallest.input)) !== null;
+      return `${faults + messages} / ${operations} | ${isSlipped ? "fails" : "holds"}`;
+    }
+    return null;
+  } finally {
+    both.close();
+    mended.close();
+  }
+}
+
+function textOf(first: Bug, second: Bug): string {
+  return `${patchText(first)}\n${patchText(second)}`;
+}
+
+function keptFailure({ id }: Bug): string {
+  return path.join(REPROS_FOLDER, `${id}-0.json`);
+}
+
+/** The failure that was kept, then other seeds. */
+function inputsOf(bug: Bug): readonly RunInput[] {
+  const { id, settings } = bug;
+  const kept = readRepro(keptFailure(bug));
+  const seeds = Array.from({ length: SEEDS_MAX }, (_, i) => ({ seed: `${id}/1/${i}`, ...(settings && { settings }) }));
+  return [kept.input, ...seeds];
+}
+
+process.stdout.write("| first bug | second bug | failure | left | the first mended |\n|---|---|---|---|---|\n");
+let built = 0;
+for (const pair of pairs()) {
+  if (built === BUILDS) break;
+  try {
+    const became = await judged(pair);
+    if (became === null) continue;
+    built++;
+    const { first, second, signature } = pair;
+    process.stdout.write(
+      `| ${first.id} | ${second.id} | ${describeSignature(signature).replaceAll("|", "\\|")} | ${became} |\n`,
+    );
+  } catch (error) {
+    // Two patches of the same lines, or an endless loop that they make together.
+    if (!(error instanceof PatchError)) throw error;
+  }
+}

@@ -1,0 +1,11 @@
+// A connection breaks between the missed event and the CONNECT packet that follows it.
+import { once } from "node:events";
+import { dropBuffered } from "../../../scenarios/guests/programs/socket-io-workarounds.mjs";
+import { client, disconnect, isFixed, proxy, report, server } from "../socket-io.mjs";
+
+if (isFixed) dropBuffered(client);
+await disconnect();
+server.emit("value", "second");
+proxy.cutAfter = "second";
+await once(client, "connect");
+await report();

@@ -1,0 +1,97 @@
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { ENTRY_POINTS, LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { repository } from "../docs/pages.ts";
+import { RULES_FILE, rulesText } from "./rules.ts";
+
+const read = (name: string): string => fs.readFileSync(path.join(repository, name), "utf8");
+const planted: string[] = [];
+
+afterEach(() => {
+  for (const file of planted.splice(0)) fs.rmSync(file, { force: true });
+});
+
+/** What the linter says of a file that is written for this. One rule only: others would read the whole project. */
+function lint(name: string, text: string): string {
+  const file = path.join(repository, name);
+  planted.push(file);
+  fs.writeFileSync(file, text);
+  try {
+    return execFileSync(
+      path.join(repository, "node_modules/.bin/biome"),
+      ["lint", "--only=style/noRestrictedImports", name],
+      {
+        cwd: repository,
+        encoding: "utf8",
+        stdio: "pipe",
+      },
+    );
+  } catch (error) {
+    const { stdout, stderr } = error as { stdout: string; stderr: string };
+    return stdout + stderr;
+  }
+}
+
+test("the linter's rules are those of the list (npm run layers writes them)", () => {
+  expect(read(path.relative(repository, RULES_FILE))).toBe(rulesText());
+});
+
+test("no layer may import one above it", () => {
+  for (const [at, layer] of LAYERS.entries())
+    for (const name of layer.imports) expect(LAYERS.slice(0, at)).toContain(layerOf(name));
+});
+
+test.each([
+  ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
+  ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts, checkers/*/record.ts"],
+  ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
+  ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
+  ["run", "../runtime/guests/guest.ts", "run/ imports only"],
+  ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],
+  ["cli/report/html", "../../terminal.ts", "cli/report/ imports only"],
+])("the linter refuses an import in %s of %s", (folder, imported, message) => {
+  expect(lint(`${folder}/planted-import.ts`, `export * from "${imported}";\n`)).toContain(message);
+});
+
+test("systems import only types from checkers", () => {
+  const files = fs.readdirSync(path.join(repository, "systems"), { recursive: true, encoding: "utf8" });
+  const imports = files
+    .filter((file) => /(?<!\.test|\.fixture)\.ts$/.test(file) && !file.includes("planted-import"))
+    .flatMap((file) => read(`systems/${file}`).match(/^(import|export)[^;]*"[./]+checkers\/[^"]+";/gm) ?? []);
+  expect(imports.length).toBeGreaterThan(4);
+  expect(imports.filter((text) => !/^(import|export) type /.test(text))).toEqual([]);
+});
+
+test("only code that can change a run belongs to the layer of a run", () => {
+  const files = ["runtime/guards.ts", "runtime/guests/boot.ts", "scenarios/kv/kv.ts", "tla/runner/worker.ts"];
+  expect(files.map((file) => runLayerOf(file)?.name)).toEqual(["runtime", "guests", "scenarios", undefined]);
+  const others = ["scenarios/kv/bugs/index.ts", "scenarios/bugs.ts", "sim/a.test.ts", "sim/a.fixture.ts", "tests/a.ts"];
+  expect(others.filter((file) => runLayerOf(file) !== undefined)).toEqual([]);
+});
+
+test("every top-level folder with source code is a layer, and ARCHITECTURE.md has a line for each layer", () => {
+  const folders = fs
+    .readdirSync(repository, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && !/^\.|^(node_modules|dist|tests|docs)$/.test(entry.name))
+    .filter(({ name }) =>
+      fs.readdirSync(path.join(repository, name), { recursive: true }).some((file) => String(file).endsWith(".ts")),
+    );
+  expect(folders.map(({ name }) => name).sort()).toEqual([...SOURCE_FOLDERS].sort());
+  const page = read("ARCHITECTURE.md");
+  for (const layer of LAYERS) expect(page).toContain(`| \`${layer.path}/\` |`);
+});
+
+test("the package exports the entry points", () => {
+  const { exports } = JSON.parse(read("package.json")) as { exports: { [name: string]: { default?: string } } };
+  const entryPoints = Object.entries(ENTRY_POINTS).map(([specifier, folder]) => [
+    specifier.replace(/^seedbed/, "."),
+    `./${path.posix.join("dist", folder, "index.js")}`,
+  ]);
+  expect(
+    Object.entries(exports)
+      .filter(([name]) => name !== "./package.json")
+      .map(([name, { default: file }]) => [name, file]),
+  ).toEqual(entryPoints);
+});

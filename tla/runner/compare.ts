@@ -1,0 +1,44 @@
+/**
+ * Our result next to TLC's. Where both explored everything, counts and depth must be equal; where a violation ended the
+ * search, the kind of violation and the length of the counterexample must be (counts then depend on when each stopped).
+ */
+import type { ViolationKind } from "../index.ts";
+import type { EngineReport } from "./protocol.ts";
+import type { TlcResult } from "./tlc.ts";
+
+export type Comparison = {
+  /** Null: cannot be told, for the reasons among the differences. */
+  readonly agrees: boolean | null;
+  readonly differences: readonly string[];
+};
+
+/** TLC tells fewer kinds of violations apart. */
+export const TLC_KINDS: { readonly [kind in ViolationKind]: string } = {
+  assumption: "assumption",
+  invariant: "safety",
+  step: "safety",
+  initial: "safety",
+  postcondition: "safety",
+  deadlock: "deadlock",
+  liveness: "liveness",
+  evaluation: "evaluation",
+};
+
+export function compareWithTlc(told: EngineReport, tlc: TlcResult): Comparison {
+  if (tlc.verdict === "unknown") return { agrees: null, differences: [`TLC gave no verdict: ${tlc.said}`] };
+  const first = told.violations[0];
+  const ours = first === undefined ? "held" : TLC_KINDS[first.kind];
+  const theirs = tlc.violation ?? "held";
+  const differences: string[] = [];
+  if (ours !== theirs) differences.push(`the engine says ${ours}, TLC says ${theirs}`);
+  else if (first === undefined) {
+    for (const name of ["total", "distinct", "depth"] as const) {
+      if (tlc[name] !== null && tlc[name] !== told[name])
+        differences.push(`${name}: the engine has ${told[name]}, TLC has ${tlc[name]}`);
+    }
+    if (tlc.total === null) return { agrees: null, differences: ["TLC printed no counts"] };
+  } else if (ours === "safety" && tlc.states !== null && first.states !== tlc.states) {
+    differences.push(`the counterexample has ${first.states} states, TLC's has ${tlc.states}`);
+  }
+  return { agrees: differences.length === 0, differences };
+}

@@ -1,0 +1,107 @@
+/** Runs the engine in a thread, so that limits and signals can end it even inside one long evaluation. */
+import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
+import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
+import { MIB } from "../../runtime/text-file.ts";
+import { isStackOverflow, type Progress } from "../index.ts";
+import {
+  backlogOf,
+  type FromEngine,
+  INTERRUPTED,
+  type Job,
+  OUT_OF_MEMORY,
+  type Scope,
+  type EngineReport,
+} from "./protocol.ts";
+import { readScope } from "./scope.ts";
+import { createWatchdog, type Watchdog } from "./watchdog.ts";
+
+export type EngineRun = { readonly told: EngineReport; readonly wallMs: number };
+/** Where progress is shown; `clear` makes room for other output. */
+export type ProgressLine = { draw(progress: Progress): void; clear(): void };
+export type EngineOptions = {
+  readonly progress: ProgressLine;
+  /** Where the output of Print and PrintT goes. */
+  readonly onPrint: (text: string) => void;
+};
+
+/** Throws UsageError for a specification or configuration that cannot be read, parsed or resolved. */
+export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options: EngineOptions): Promise<EngineRun> {
+  const { progress: line } = options;
+  const scope = readScope(job.config, job.configName);
+  const [stop, printBacklog] = [sharedCell(), sharedCell()];
+  const startMs = performance.now();
+  const worker = startThread({ ...job, stop, printBacklog });
+  let last: Progress = { distinct: 0, total: 0, depth: 0, queued: 0 };
+  let watchdog: Watchdog | undefined;
+  const told = await new Promise<EngineReport>((resolve, reject) => {
+    const onAbandon = (reason: string): void => resolve(abandoned(last, reason, scope));
+    watchdog = createWatchdog({ ...job, stop, onAbandon });
+    worker.on("message", (message: FromEngine) => {
+      if (message.type === "started") watchdog?.start();
+      else if (message.type === "progress") line.draw((last = message.progress));
+      else if (message.type === "print") {
+        line.clear();
+        options.onPrint(message.text);
+        Atomics.sub(printBacklog, 0, backlogOf(message.text));
+        Atomics.notify(printBacklog, 0);
+      } else if (message.type === "done") resolve({ ...message.told, scope });
+      else reject(new UsageError(message.message));
+    });
+    worker.on("error", (error: NodeJS.ErrnoException) => {
+      if (isStackOverflow(error)) reject(new UsageError(`${job.spec}: an expression in it is nested too deep.`));
+      // Any other RangeError is an array, a string or a table that cannot grow any more.
+      else if (error.code === "ERR_WORKER_OUT_OF_MEMORY" || error instanceof RangeError) onAbandon(OUT_OF_MEMORY);
+      else reject(error);
+    });
+  }).finally(() => {
+    watchdog?.dispose();
+    line.clear();
+    worker.removeAllListeners("message");
+    void worker.terminate();
+  });
+  return { told, wallMs: Math.round(performance.now() - startMs) };
+}
+
+/** 1 violated; 130 interrupted; 2 stopped by a budget, or something not checked; 0 held. */
+export function exitCodeOf(told: EngineReport): number {
+  if (told.stopped === INTERRUPTED) return EXIT.interrupted;
+  return exitOfVerdict(told.verdict);
+}
+
+function sharedCell(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+}
+
+function startThread(job: Job): Worker {
+  const memoryMib = job.memoryBytesMax / MIB;
+  const entry = new URL(import.meta.url.endsWith(".ts") ? "./worker.ts" : "./worker.js", import.meta.url);
+  const isTypeScript = entry.pathname.endsWith(".ts");
+  const boot = new URL("../../runtime/boot.mjs", import.meta.url);
+  return new Worker(isTypeScript ? boot : entry, {
+    argv: isTypeScript ? [fileURLToPath(entry)] : [],
+    workerData: job,
+    // The watchdog must act before the heap is full: V8 aborts the whole process if a large allocation does not fit.
+    resourceLimits: {
+      maxOldGenerationSizeMb: Math.ceil(memoryMib * 1.5) + 1_024,
+      maxYoungGenerationSizeMb: Math.min(96, Math.ceil(memoryMib / 8)),
+      stackSizeMb: 4,
+    },
+  });
+}
+
+function abandoned({ distinct, total, depth }: Progress, reason: string, scope: Scope): EngineReport {
+  return {
+    verdict: "unknown",
+    distinct,
+    total,
+    depth,
+    walks: undefined,
+    notChecked: [`states beyond the budget: ${reason}`],
+    warnings: [],
+    stopped: reason,
+    violations: [],
+    coverage: [],
+    scope,
+  };
+}

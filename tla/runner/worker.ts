@@ -1,0 +1,163 @@
+/**
+ * The thread that runs the engine, so that the command stays able to draw progress and to hear Ctrl-C while it
+ * searches.
+ *
+ * Takes one job, answers with plain data. What is thrown next to errors of the specification is a bug of ours and ends
+ * the thread with it.
+ */
+import { parentPort, workerData } from "node:worker_threads";
+import { UsageError } from "../../runtime/errors.ts";
+import {
+  type CheckResult,
+  type Counterexample,
+  checkNames,
+  checkSpecification,
+  counterexampleToItf,
+  describeError,
+  type FoundViolation,
+  isStackOverflow,
+  showCounterexample,
+  simulateSpecification,
+  TlaError,
+} from "../index.ts";
+import { readDataFile } from "./data-file.ts";
+import { moduleLoader } from "./model-files.ts";
+import {
+  backlogOf,
+  type CheckMode,
+  type FromEngine,
+  type Job,
+  type SimulateMode,
+  STOP_CODES,
+  type StopCause,
+  stopText,
+  type EngineReport,
+  type ViolationReport,
+} from "./protocol.ts";
+
+const PROGRESS_EVERY_MS = 100;
+/** The engine waits while this much output is unwritten: a flood of messages would delay timers and signals. */
+const PRINT_BACKLOG_MAX = 1_000_000;
+
+const say = (message: FromEngine): void => parentPort!.postMessage(message);
+const job = workerData as Job;
+const startedMs = performance.now();
+const source = {
+  load: moduleLoader(job),
+  spec: job.spec,
+  config: job.config,
+  configName: job.configName,
+  surroundings: {
+    print,
+    readText: readDataFile,
+    rejectFile: (message: string): never => {
+      throw new UsageError(message);
+    },
+    secondsElapsed: () => Math.floor((performance.now() - startedMs) / 1000),
+    environment: Object.fromEntries(Object.entries(process.env).map(([name, text]) => [name, text ?? ""])),
+  },
+};
+
+say({ type: "started" });
+try {
+  checkNames(source);
+  const told = job.mode.kind === "check" ? check(job.mode) : simulate(job.mode);
+  say({ type: "done", told });
+} catch (error) {
+  if (isStackOverflow(error))
+    say({
+      type: "unusable",
+      message: `${job.spec}: a definition, or an expression in it, is nested or recurses too deep`,
+    });
+  else if (error instanceof TlaError) say({ type: "unusable", message: describeError(error) });
+  else if (error instanceof UsageError) say({ type: "unusable", message: error.message });
+  else throw error;
+}
+
+function print(text: string): void {
+  say({ type: "print", text });
+  Atomics.add(job.printBacklog, 0, backlogOf(text));
+  for (;;) {
+    const backlog = Atomics.load(job.printBacklog, 0);
+    if (backlog <= PRINT_BACKLOG_MAX) return;
+    Atomics.wait(job.printBacklog, 0, backlog);
+  }
+}
+
+function check(mode: CheckMode): Omit<EngineReport, "scope"> {
+  let toldMs = performance.now();
+  const result = checkSpecification({
+    ...source,
+    order: mode.order,
+    continueAfterViolation: mode.continueAfterViolation,
+    budget: {
+      distinctMax: mode.distinctMax,
+      generatedMax: mode.generatedMax,
+      depthMax: mode.depthMax,
+      memoryBytesMax: mode.memoryBytesMax,
+      shouldStop: stopReason,
+    },
+    onProgress: (progress) => {
+      if (performance.now() - toldMs < PROGRESS_EVERY_MS) return;
+      toldMs = performance.now();
+      say({ type: "progress", progress });
+    },
+  });
+  return { ...pick(result), walks: undefined, violations: result.violations.map(plain) };
+}
+
+function pick({ verdict, distinct, total, depth, notChecked, warnings, stopped, coverage }: CheckResult) {
+  return { verdict, distinct, total, depth, notChecked, warnings, stopped, coverage };
+}
+
+function plain({ kind, name, message, count, span, counterexample }: FoundViolation): ViolationReport {
+  const place = span && { module: span.module, line: span.line, column: span.column };
+  return { kind, name, message, place, count, ...behaviour(counterexample) };
+}
+
+function behaviour(counterexample: Counterexample | undefined): Pick<ViolationReport, "trace" | "states" | "itf"> {
+  if (counterexample === undefined || counterexample.states.length === 0)
+    return { trace: undefined, states: undefined, itf: undefined };
+  return {
+    trace: showCounterexample(counterexample),
+    states: counterexample.states.length,
+    itf: counterexampleToItf(counterexample),
+  };
+}
+
+function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
+  const result = simulateSpecification({ ...source, ...mode, shouldStop: stopReason });
+  const { violation } = result;
+  return {
+    verdict: result.verdict,
+    distinct: null,
+    total: result.states,
+    depth: result.depth,
+    walks: result.walks,
+    notChecked: result.notChecked,
+    warnings: result.warnings,
+    stopped: result.notChecked.find((text) => text === stopReason()),
+    violations:
+      violation === undefined
+        ? []
+        : [
+            {
+              kind: violation.kind,
+              name: violation.name,
+              message: violation.message,
+              place: undefined,
+              count: 1,
+              ...behaviour(violation.counterexample),
+            },
+          ],
+    coverage: [],
+  };
+}
+
+/** Why the watchdog has asked the engine to stop, if it has. */
+function stopReason(): string | undefined {
+  const code = Atomics.load(job.stop, 0);
+  if (code === 0) return undefined;
+  const cause = (Object.keys(STOP_CODES) as StopCause[]).find((name) => STOP_CODES[name] === code);
+  return stopText(cause!, job);
+}
