@@ -45,5 +45,8 @@ test("a line that is not a command, or claims another exit code, is noticed", ()
   expect(commandsOf("```sh\nnpm run -s seedbed -- run x --seed 'a b'   # exit 64\n```\n")).toEqual([
     { words: ["run", "x", "--seed", "a b"], exitCode: 64, line: 2 },
   ]);
+  expect(commandsOf("```sh\nnpx seedbed list --json\n```\n")).toEqual([
+    { words: ["list", "--json"], exitCode: 0, line: 2 },
+  ]);
   expect(commandsOf("```sh long\nnpm start\n```\n")).toEqual([]);
 });

@@ -41,7 +41,8 @@ export function blocksOf(markdown: string): Block[] {
   return blocks;
 }
 
-const PREFIX = "npm run -s seedbed -- ";
+/** How a page calls the tool: in a project that has installed it, and in a clone. */
+const PREFIXES = ["npx seedbed ", "npm run -s seedbed -- "];
 
 /** The commands of the blocks that are executed. Throws for a line that is none: a reader would stumble over it too. */
 export function commandsOf(markdown: string): Command[] {
@@ -57,9 +58,9 @@ export function commandsOf(markdown: string): Command[] {
 function parseCommand(text: string, line: number): Command {
   const match = /^(?<command>.*?)(?:\s+# exit (?<code>\d+))?$/.exec(text);
   const command = match?.groups?.["command"] ?? "";
-  if (!command.startsWith(PREFIX))
-    throw new Error(`line ${line}: expected "${PREFIX}…", found ${JSON.stringify(text)}`);
-  const words = command.slice(PREFIX.length).match(/'[^']*'|\S+/g) ?? [];
+  const prefix = PREFIXES.find((candidate) => command.startsWith(candidate));
+  if (prefix === undefined) throw new Error(`line ${line}: expected "${PREFIXES[0]}…", found ${JSON.stringify(text)}`);
+  const words = command.slice(prefix.length).match(/'[^']*'|\S+/g) ?? [];
   return {
     words: words.map((word) => word.replace(/^'(.*)'$/, "$1")),
     exitCode: Number(match?.groups?.["code"] ?? "0"),
