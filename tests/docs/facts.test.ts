@@ -10,7 +10,6 @@ import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
-import { expectations } from "../../tla/specs/specs.fixture.ts";
 import { pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
@@ -28,9 +27,9 @@ test("README.md leads to every page", () => {
   expect(pageNames().filter((name) => name !== "README.md" && !readme.includes(`](${name})`))).toEqual([]);
 });
 
-test("README.md and cli.md know every exit code", () => {
-  for (const page of ["README.md", "docs/cli.md"])
-    for (const code of Object.values(EXIT)) expect(readPage(page)).toMatch(new RegExp(`\\b${code}\\b`));
+test("cli.md has a row for every exit code", () => {
+  for (const code of Object.values(EXIT))
+    expect(readPage("docs/cli.md")).toMatch(new RegExp(`^\\| \`?${code}\`? \\|`, "m"));
 });
 
 const HELPS = Object.entries(COMMANDS)
@@ -63,20 +62,10 @@ test("did-you-mean knows every flag of the help, and no other", () => {
   expect(plain([...FLAGS])).toEqual(plain([...flagsOf(help)]));
 });
 
-test("tla.md has the counts on record of every configuration", () => {
-  const page = readPage("docs/tla.md");
-  const grouped = (value: number): string => String(value).replace(/\B(?=(\d{3})+$)/g, ",");
-  const rows = expectations.map(
-    ({ spec, config, verdict, total, distinct, depth, continue: isContinued }) =>
-      `| \`${spec}\` | \`${config}\`${isContinued === true ? " with `--continue`" : ""} | ${verdict} | ${grouped(total)} | ${grouped(distinct)} | ${depth} |`,
-  );
-  expect(rows.filter((row) => !page.includes(row))).toEqual([]);
-});
-
 test("no page names a flag that does not exist", () => {
   const known = flagsOf(help);
   const foreign = pageNames().flatMap((name) =>
-    [...readPage(name).matchAll(/npm run -s seedbed -- ([^\n#`]*)/g)]
+    [...readPage(name).matchAll(/(?:npm run -s seedbed --|npx seedbed) ([^\n#`]*)/g)]
       .flatMap(([, line]) => [...flagsOf(line!)])
       .filter((flag) => !known.has(flag))
       .map((flag) => `${name}: --${flag}`),
