@@ -8,7 +8,7 @@ export function huntLines(results: readonly HuntResult[], by: HuntJudge): string
   return by === "specification" ? describeBySpecification(results) : describe(results);
 }
 
-/** The museum: titles, how hard each bug is to find, and the scenario that finds it. */
+/** The bug catalogue: titles, how hard each bug is to find, and the scenario that finds it. */
 export function museumLines(bugs: readonly Bug[]): string[] {
   return table(bugs.map((bug) => [`${bug.id}  ${bug.title}`, bug.difficulty, bug.scenario]));
 }
@@ -35,7 +35,7 @@ export function huntJson(result: KeptHunt): unknown {
 
 /** The action that the first failing run of each start was at, and the guard that was false. */
 function describeBySpecification(results: readonly HuntResult[]): string[] {
-  const head = ["bug", "caught", "median seeds", "most", "action, and where its first false conjunct stands"];
+  const head = ["bug", "caught", "median seeds", "max seeds", "action, location of its first false conjunct"];
   const rows = results.map((result) => {
     const caught = result.starts.filter((start) => start.caught);
     const places = caught.map(({ mismatch }) => `${mismatch?.action}${mismatch?.at == null ? "" : `, ${mismatch.at}`}`);
@@ -51,7 +51,7 @@ function describeBySpecification(results: readonly HuntResult[]): string[] {
 }
 
 function describe(results: readonly HuntResult[]): string[] {
-  const head = ["bug", "caught", "median seeds", "most", "which check", "clients alone", "median seeds"];
+  const head = ["bug", "caught", "median seeds", "max seeds", "caught by", "by history alone", "median seeds"];
   const rows = results.map((result) => {
     const caught = result.starts.filter((start) => start.caught);
     const clients = result.starts.filter(({ client }) => client.caught);

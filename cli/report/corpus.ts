@@ -2,5 +2,5 @@
 import type { AddedRepro } from "../../campaign/corpus-add.ts";
 
 export function corpusLines(added: readonly AddedRepro[]): string[] {
-  return added.map(({ target, isNew }) => (isNew ? `added to ${target}` : `${target} has it already`));
+  return added.map(({ target, isNew }) => (isNew ? `added to ${target}` : `already in ${target}`));
 }

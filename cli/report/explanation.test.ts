@@ -40,13 +40,14 @@ test("a stale read: what is violated, the fault, what led to the wrong answer, a
     '  process 0   write "v70" ok                       1032.8 - 1087.6 ms',
     '  process 0   read -> "v70"                        2089.0 - 2093.8 ms',
     "  process 1   read -> null                         2089.0 - 2093.8 ms",
-    "needs 1 of 2 faults, partition: 12 of 12 schedules fail with it, 0 without",
-    "   1037.570 ms  n1 loses copy to n3 (partition)",
-    "   2089.000 ms  c2 asks read",
-    "   2089.000 ms  c2 sends read to n3  <- decides it",
+    "needs 1 of 2 faults, partition: 12 of 12 randomized reruns fail with it, 0",
+    "  without",
+    "   1037.570 ms  n1 loses its copy message to n3 (partition)",
+    "   2089.000 ms  c2 invokes read",
+    "   2089.000 ms  c2 sends read to n3  <- turning point",
     "   2091.387 ms  n3 sends value to c2",
-    "   2093.774 ms  c2 is answered read -> null  <- wrong",
-    "decided at 2089.000 ms (event 18): 3 of 12 schedules fail before it, 12 after",
+    "   2093.774 ms  c2 completes read -> null  <- violation",
+    "turning point at 2089.000 ms (event 18): 3 of 12 reruns fail before, 12 after",
   ]);
 });
 
@@ -62,14 +63,17 @@ test("is at most 15 lines of 80 columns, whatever is in the run", async () => {
   const lines = explanationLines({ ...explanation, wrong }, { ...outcome, trace });
   expect(lines.length).toBeLessThanOrEqual(15);
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
-  expect(lines.filter((line) => line.includes("<- wrong"))).toHaveLength(1);
+  expect(lines.filter((line) => line.includes("<- violation"))).toHaveLength(1);
 });
 
 test.each([
   ["needs no fault", { faults: [], redundant: null }],
-  ["needs none of 2 faults: 12 of 12 schedules fail with them, 11 without", { faults: [part(0, 11), part(1, 11)] }],
   [
-    "needs any one of partition (2x): 12 of 12 schedules fail with all of them, 0",
+    "needs none of 2 faults: 12 of 12 randomized reruns fail with them, 11 without",
+    { faults: [part(0, 11), part(1, 11)] },
+  ],
+  [
+    "needs any one of partition (2x): 12 of 12 randomized reruns fail with all of",
     {
       faults: [part(0, 11), part(1, 11)],
       redundant: { faults: [0, 1], without: share(0), alone: [share(12), share(11)] },

@@ -7,6 +7,7 @@ import { type FaultPart, isClearlyLess } from "../../campaign/explain/faults.ts"
 import type { Share } from "../../campaign/explain/futures.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
+import { isFate } from "../../sim/fates.ts";
 import { operationLines } from "./failure.ts";
 import { describeFates } from "./fates.ts";
 import { storyOf, wrongRecord } from "./story.ts";
@@ -26,7 +27,7 @@ export type CauseLine = {
 type Step = {
   readonly event: number;
   readonly timeUs: number;
-  /** "decides it", "wrong", both, or nothing. */
+  /** "turning point", "violation", both, or nothing. */
   readonly mark: string;
 };
 
@@ -60,7 +61,7 @@ function stepLines(explanation: Explanation, outcome: RunOutcome, linesMax: numb
   const wrongAt = wrong === null ? null : wrongRecord(outcome, wrong);
   const decisive = story.findLast(({ at }) => trace[at]!.event === decision?.event);
   return story.map((line) => {
-    const marks = [...(line === decisive ? ["decides it"] : []), ...(line.at === wrongAt ? ["wrong"] : [])];
+    const marks = [...(line === decisive ? ["turning point"] : []), ...(line.at === wrongAt ? ["violation"] : [])];
     const { event, timeUs } = trace[line.at]!;
     return { text: line.text, step: { event, timeUs, mark: marks.join(", ") } };
   });
@@ -88,7 +89,7 @@ function sentenceOf({ lines }: Evidence): string {
 function faultLines({ faults, redundant, messages }: Explanation): readonly string[] {
   const [first] = faults;
   if (first === undefined) return messages === undefined ? ["needs no fault"] : [];
-  const all = `${shareOf(first.with)} fail`;
+  const all = `${rerunsOf(first.with)} fail`;
   if (redundant !== null) {
     const kinds = kindsOf(redundant.faults.map((index) => faults[index]!));
     const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= first.with.failed);
@@ -112,7 +113,7 @@ function faultLines({ faults, redundant, messages }: Explanation): readonly stri
 function messageLines({ messages }: Explanation, { result }: RunOutcome): readonly string[] {
   if (messages === undefined) return [];
   const verb = isClearlyLess(messages.without, messages.with) ? "needs" : "has";
-  const shares = `${shareOf(messages.with)} fail with that, ${messages.without.failed} without`;
+  const shares = `${rerunsOf(messages.with)} fail with ${result.input.choices.filter(isFate).length === 1 ? "it" : "them"}, ${messages.without.failed} without`;
   return wrapped(`${verb} ${describeFates(result.input.choices)}: ${shares}`);
 }
 
@@ -120,14 +121,21 @@ function messageLines({ messages }: Explanation, { result }: RunOutcome): readon
 function decisionLine({ decision, whole }: Explanation): string {
   if (decision === null) {
     const isLikely = whole.failed * 2 > whole.of;
-    return isLikely ? `likely from the start: ${shareOf(whole)} fail` : "no single event decided it";
+    return isLikely
+      ? `no turning point: ${rerunsOf(whole)} fail from the start`
+      : "no turning point: no single event made the failure likely";
   }
   const { before, after, event, timeUs } = decision;
-  return `decided at ${ms(timeUs)} (event ${event}): ${shareOf(before)} fail before it, ${after.failed} after`;
+  return `turning point at ${ms(timeUs)} (event ${event}): ${shareOf(before)} fail before, ${after.failed} after`;
 }
 
 function shareOf({ failed, of }: Share): string {
-  return `${failed} of ${of} schedules`;
+  return `${failed} of ${of} reruns`;
+}
+
+/** The first mention of reruns says how they differ from the run. */
+function rerunsOf({ failed, of }: Share): string {
+  return `${failed} of ${of} randomized reruns`;
 }
 
 /** "partition, kill (2x) and pause" */

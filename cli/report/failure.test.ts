@@ -38,7 +38,7 @@ test("names the first broken property, the others next to it, and ends with the 
     "  linearizable; also one-leader",
     "    it is not",
     "  faults: none",
-    "  10 ok, 2 fail, 1 info in 5.12 virtual s; digest d2753817abacd69d",
+    "  ops: 10 ok, 2 fail (no effect), 1 info (outcome unknown) in 5.12 virtual s; trace digest d2753817abacd69d",
     "  replay: replay x.json",
   ]);
 });
@@ -64,7 +64,7 @@ test("operations that prove it stand instead of all but the first sentences, the
   expect(lines).toContain("    … and 2 more operations in verdict.json");
 });
 
-test("of many faults the last four before the failure are told", () => {
+test("of many faults the last four before the failure are listed", () => {
   const faultWindows = [1, 2, 3, 4, 5, 6].map((i) => ({
     kind: "kill" as const,
     startUs: i * 1e6,
@@ -73,5 +73,17 @@ test("of many faults the last four before the failure are told", () => {
   const [faults] = textOf([broken("sane", "no")], { faultWindows } as Partial<FailureText>).slice(-3);
   expect(faults).toBe(
     "  faults: 2 earlier, kill 3000-3500 ms, kill 4000-4500 ms, kill 5000-5500 ms, kill 6000-6500 ms",
+  );
+});
+
+test("faults are listed in order, and those that began after the proving operations are only counted", () => {
+  const verdict = invalidVerdict("sane", 9, ["one"]);
+  if (verdict.kind !== "invalid") throw new Error("unreachable");
+  const verdicts = [
+    { name: "sane", verdict: { ...verdict, evidence: { ...verdict.evidence, proof: [operation(0)] } } },
+  ];
+  const faultWindows = [9, 2, 8, 1, 7, 6].map((ms) => ({ kind: "kill", startUs: ms * 1000, endUs: 10_000 }));
+  expect(textOf([broken("sane", "one")], { verdicts, faultWindows })).toContain(
+    "  faults: kill 1-10 ms, kill 2-10 ms, 4 after these operations",
   );
 });

@@ -12,6 +12,7 @@ import { describeFates } from "./fates.ts";
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
 const PROOF_MAX = 6;
+const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 2;
 
 export type FailureText = {
@@ -36,12 +37,13 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
   const others = broken.slice(1).map(({ name }) => name);
   if (first !== undefined) {
-    const monitor = first.monitor ? " (seen by a monitor)" : "";
+    const monitor = first.monitor ? " (detected by a monitor)" : "";
     head.push(`  ${style.bold(first.name)}${monitor}${others.length > 0 ? `; also ${others.join(", ")}` : ""}`);
   }
+  const { ok, fail, info } = result.operations;
   const tail = [
-    `  faults: ${describeFaults(failure.faultWindows, describeFates(result.input.choices))}`,
-    `  ${result.operations.ok} ok, ${result.operations.fail} fail, ${result.operations.info} info in ${(result.virtualUs / 1e6).toFixed(2)} virtual s; digest ${result.digest}`,
+    `  faults: ${describeFaults(failure.faultWindows, provenAtUs(failure), describeFates(result.input.choices))}`,
+    `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${(result.virtualUs / 1e6).toFixed(2)} virtual s; trace digest ${result.digest}`,
     `  replay: ${style.bold(failure.replay)}`,
   ];
   const room = LINES_MAX - head.length - tail.length;
@@ -81,7 +83,7 @@ function describeOperation(operation: Operation): string {
     .join(" ");
   // A write is often answered with nothing; a read of nothing says so.
   const isDone = input !== null && (output === input || output === null);
-  const answer = isPending ? "(no answer)" : isDone ? "ok" : `-> ${show(output)}`;
+  const answer = isPending ? "(no response)" : isDone ? "ok" : `-> ${show(output)}`;
   const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
   return `process ${String(process).padEnd(3)} ${`${what} ${answer}`.padEnd(36)} ${when}`;
 }
@@ -90,12 +92,25 @@ function cut(line: string): string {
   return line.length > WIDTH_MAX ? `${line.slice(0, WIDTH_MAX - 1)}…` : line;
 }
 
-/** The last fault windows before the end, as the nearest to the failure; the others as a number. */
-function describeFaults(windows: readonly FaultWindow[], fates: string | null): string {
-  if (windows.length === 0) return fates ?? "none";
-  const shown = windows.slice(-4).map(({ kind, startUs, endUs }) => `${kind} ${ms(startUs)}-${ms(endUs)} ms`);
-  const before = windows.length - shown.length;
-  return `${before > 0 ? `${before} earlier, ` : ""}${shown.join(", ")}${fates === null ? "" : `, ${fates}`}`;
+/** When the last operation that proves the first violation completed; Infinity if no completed operation proves it. */
+function provenAtUs({ verdicts }: FailureText): number {
+  const [proof = []] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence.proof] : []));
+  const completed = proof.filter(({ isPending }) => !isPending);
+  return completed.length === 0 ? Infinity : completed.reduce((last, { returnUs }) => Math.max(last, returnUs), 0);
+}
+
+/** Names the last faults that began before the violation, in order, and counts the others. */
+function describeFaults(windows: readonly FaultWindow[], violationUs: number, fates: string | null): string {
+  const before = windows.filter(({ startUs }) => startUs <= violationUs).sort((x, y) => x.startUs - y.startUs);
+  const earlier = before.length - FAULTS_MAX;
+  const later = windows.length - before.length;
+  const parts = [
+    ...(earlier > 0 ? [`${earlier} earlier`] : []),
+    ...before.slice(-FAULTS_MAX).map(({ kind, startUs, endUs }) => `${kind} ${ms(startUs)}-${ms(endUs)} ms`),
+    ...(later > 0 ? [`${later} after these operations`] : []),
+    ...(fates === null ? [] : [fates]),
+  ];
+  return parts.length === 0 ? "none" : parts.join(", ");
 }
 
 function ms(us: number): string {

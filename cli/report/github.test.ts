@@ -47,7 +47,7 @@ test("there are never more annotations than GitHub keeps, and the last one count
   expect(githubAnnotations(failedIn(ANNOTATIONS_MAX, "no"), wish)).toHaveLength(ANNOTATIONS_MAX);
   const many = githubAnnotations(failedIn(30, "no"), wish);
   expect(many).toHaveLength(ANNOTATIONS_MAX);
-  expect(many.at(-1)).toBe("::error title=seedbed::21 more like these are in the summary of the job");
+  expect(many.at(-1)).toBe("::error title=seedbed::21 more are listed in the job summary");
 });
 
 test("a message that is too long keeps its replay command", () => {
@@ -64,9 +64,9 @@ test("two executions that differ are an error, and what was not looked at is a w
   expect(
     githubAnnotations({ ...report, unreached: [{ name: "torn", scenario: "kv", runs: 2, seed: "7" }] }, wish),
   ).toEqual([
-    "::error title=nondeterminism::1 run differed when executed again (docs/determinism.md)",
+    "::error title=nondeterminism::1 run differed when repeated (docs/determinism.md)",
     "::warning title=seedbed::stopped by --time-limit: 3 of 4 runs were not run (kv 3 of 4)",
-    "::warning title=seedbed::never reached: torn (kv: 2 runs asked, the first with seed 7)",
+    "::warning title=seedbed::never reached: torn (kv: evaluated in 2 runs, first with seed 7)",
   ]);
 });
 
@@ -97,7 +97,7 @@ test("a summary is never larger than GitHub takes", () => {
   const smallestOf = (): readonly string[] => ["é".repeat(4000)];
   const text = githubSummary(failedIn(300, ""), { ...wish, smallestOf });
   expect(Buffer.byteLength(text)).toBeLessThan(SUMMARY_BYTES_MAX);
-  expect(text).toMatch(/\n\d+ more kinds of failure: see the store\.\n$/);
+  expect(text).toMatch(/\n\d+ more kinds of failure: see the stored campaign\.\n$/);
 });
 
 test("the summary of a campaign whose runs differed does not say that it held", () => {

@@ -45,7 +45,7 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
   return [
     ...(differed === 0
       ? []
-      : [finding("nondeterminism", `${counted(differed, "run")} differed when executed again (docs/determinism.md)`)]),
+      : [finding("nondeterminism", `${counted(differed, "run")} differed when repeated (docs/determinism.md)`)]),
     ...findingsOf(report, wish),
   ];
 }
@@ -118,7 +118,7 @@ function finding(title: string, text: string): Finding {
 function annotations(level: "error" | "warning", findings: readonly Finding[]): string[] {
   if (findings.length <= ANNOTATIONS_MAX) return findings.map((found) => annotation(level, found));
   const shown = findings.slice(0, ANNOTATIONS_MAX - 1);
-  const more = finding("seedbed", `${findings.length - shown.length} more like these are in the summary of the job`);
+  const more = finding("seedbed", `${findings.length - shown.length} more are listed in the job summary`);
   return [...shown, more].map((found) => annotation(level, found));
 }
 
@@ -172,7 +172,9 @@ function withinBytes(head: readonly string[], findings: readonly string[]): stri
   for (const [i, text] of findings.entries()) {
     bytes += Buffer.byteLength(text) + 2;
     if (bytes > most) {
-      parts.push(`${counted(findings.length - i, "more kind of failure", "more kinds of failure")}: see the store.`);
+      parts.push(
+        `${counted(findings.length - i, "more kind of failure", "more kinds of failure")}: see the stored campaign.`,
+      );
       break;
     }
     parts.push(text);

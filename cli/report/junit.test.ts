@@ -59,9 +59,7 @@ const wish = (isVerbose: boolean): SummaryWish => ({
 
 test("the summary says what was not run, why a run is unknown, and one of a thing in the singular", () => {
   const report = reportOf([line("kv", "4", "unknown")], { kv: 2, set: 3 });
-  expect(notRunLines(report)).toEqual([
-    "stopped by --time-limit: 5 of 6 runs were not run (kv 2 of 3, set not at all)",
-  ]);
+  expect(notRunLines(report)).toEqual(["stopped by --time-limit: 5 of 6 runs were not run (kv 2 of 3, all of set)"]);
   const text = formatSummary(report, makeStyle(false, false, {}), wish(false)).join("\n");
   expect(text).toContain('unknown: 1 run of kv: linearizable: a "<&>"');
   expect(text).toContain(": 1 run, 0 failed, 1 unknown");
@@ -109,9 +107,9 @@ test("a campaign of many scenarios ends with a line for each, a line of faults, 
   const report: CampaignReport = { ...reportOf(runs), verdict: "held" };
   const text = formatSummary(report, makeStyle(false, false, {}), wish(false));
   expect(text.length).toBeLessThanOrEqual(31);
-  expect(text).toContain("faults: 66 effective of 132 of 2 kinds; 44 planned never struck");
-  expect(text).toContain("  never effective: pause");
-  expect(text.at(-1)).toBe("next: more seeds with --seeds N, details with --verbose; seedbed list");
+  expect(text).toContain("faults: 132 injected (2 kinds), 66 had an effect; 44 not injected");
+  expect(text).toContain("  kinds that had no effect: pause");
+  expect(text.at(-1)).toBe("next: --seeds N for more runs, --verbose for details, or seedbed list");
   const all = formatSummary(report, makeStyle(false, false, {}), wish(true)).join("\n");
   expect(all).toContain("kill 66/88");
   expect(all).toContain("2: their target matched no host");

@@ -43,7 +43,7 @@ function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undef
   const troubleMs = [...scenario.failures, ...unknownRuns].reduce((sum, found) => sum + found.wallMs, 0);
   if (held > 0) cases.push(plain(`${held} ${held === 1 ? "run" : "runs"} held`, "", Math.max(0, wallMs - troubleMs)));
   if (notRun > 0) {
-    const message = escapeAttribute(`the campaign was stopped before: ${stopped ?? "error"}`);
+    const message = escapeAttribute(`the campaign stopped early: ${stopped ?? "error"}`);
     cases.push(plain(`${notRun} ${notRun === 1 ? "run" : "runs"} not run`, `<skipped message="${message}"/>`, 0));
   }
   return (

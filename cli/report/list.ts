@@ -16,8 +16,8 @@ export function listLines({ scenarios, faults, checkers, formats }: ListDocument
     scenarios.filter((scenario) => scenario.default === isDefault).map(({ name, title }) => [name, title]);
   return [
     ...section("Scenarios that run by default", titles(true)),
-    ...section("Scenarios that run by name", titles(false)),
-    bold("Faults"),
+    ...section("Scenarios that run only when named", titles(false)),
+    bold("Faults (kind, family, damage)"),
     ...table(faults.map(({ kind, family, harm }) => [kind, family, harm])).map((line) => `  ${line}`),
     ...section(
       "Checkers (check --model)",

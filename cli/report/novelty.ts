@@ -6,11 +6,11 @@ import { counted, grouped } from "./style.ts";
 export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetailed: boolean): string[] {
   const runs = scenarios.reduce((sum, scenario) => sum + scenario.runs + scenario.corpusRuns, 0);
   if (runs < ESTIMATE_RUNS_MIN) return [];
-  const rate = Math.round(1 / newPerRun) <= 1 ? "every run" : `about 1 run in ${grouped(1 / newPerRun)}`;
+  const rate = Math.round(1 / newPerRun) <= 1 ? "every run" : `1 run in ${grouped(1 / newPerRun)}`;
   // The rate of the whole is halved when that of each scenario is.
   const after = scenarios.reduce((sum, { novelty }) => sum + (novelty.halvedAfter ?? 0), 0);
-  const halved = after === 0 ? "" : `; half of that after ${grouped(after)} more`;
-  const line = `new: ${rate} still shows something that no other did${halved}`;
+  const halved = after === 0 ? "" : `; ${counted(after, "more run")} would halve that`;
+  const line = `coverage: ${rate} finds new behaviour${halved}`;
   if (!isDetailed) return [line];
   return [line, ...scenarios.filter((scenario) => scenario.novelty.curve.length > 0).map(curveLine)];
 }
@@ -18,5 +18,5 @@ export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetaile
 /** The whole curve is in the report. */
 function curveLine({ name, novelty }: CampaignReport["scenarios"][0]): string {
   const points = novelty.curve.filter(({ runs }) => /^10*$/.test(String(runs)));
-  return `  new things of ${name} in a run: ${points.map(({ runs, perRun }) => `${perRun} after ${counted(runs, "run")}`).join(", ")}`;
+  return `  ${name}, new behaviours per run: ${points.map(({ runs, perRun }) => `${perRun} after ${counted(runs, "run")}`).join(", ")}`;
 }

@@ -21,7 +21,7 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
     printTrace(terminal, outcome);
     printStory(terminal, outcome);
   }
-  printVerdict(terminal, outcome, `  ${result.scenario}: it does not fail any more.`, replay);
+  printVerdict(terminal, outcome, `  ${result.scenario}: the run no longer fails.`, replay);
   terminal.out(
     result.digest === recordedDigest
       ? `digest ${result.digest} = recorded\n`
@@ -34,10 +34,10 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
 /** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */
 export function divergenceText(unhashed: readonly string[], tellsEdits: boolean): string {
   if (unhashed.length === 0 && tellsEdits)
-    return "Sources, input, tool and Node are the same, and yet the digest is another: this run is not deterministic. --verify-determinism shows where.";
+    return "The digest differs although the sources, input, Seedbed version and Node version are the same: this run is not deterministic. Use --verify-determinism to find the first difference.";
   const why =
     unhashed.length > 0
-      ? `whether the code is the same cannot be determined (${unhashed.join(", ")} could not be followed)`
-      : "the repro is of an older kind that does not show whether it was edited";
-  return `The digest is another one, and ${why}: this says nothing about determinism.`;
+      ? `Seedbed cannot determine whether the code changed (${unhashed.join(", ")} could not be followed)`
+      : "the repro has an older format that does not record whether it was edited";
+  return `The digest differs, but ${why}, so this is no evidence of nondeterminism.`;
 }

@@ -147,7 +147,7 @@ function failurePrinter(terminal: Terminal, before: () => void): (event: Campaig
     }
     if (event.type !== "failure") return;
     shown++;
-    if (shown === FAILURES_SHOWN_MAX + 1) say(["Further failures are in the store; they are not shown here."]);
+    if (shown === FAILURES_SHOWN_MAX + 1) say(["Further failures are stored with the results, but not printed."]);
     if (shown > FAILURES_SHOWN_MAX) return;
     const { line } = event;
     const replay = terminal.replayCommand(line.repro, line.scenario, line.seed);

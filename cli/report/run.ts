@@ -48,13 +48,13 @@ export function warningsOf(result: RunResult): string[] {
   const warnings: string[] = [];
   for (const [kind, { injected, effective }] of Object.entries(result.faults)) {
     if (injected > 0 && effective === 0)
-      warnings.push(`${kind} struck ${counted(injected, "time")} and changed nothing that anyone could see`);
+      warnings.push(`${kind} was injected ${counted(injected, "time")} and had no observable effect`);
   }
   const { unstruck, planned, thrown } = result;
   for (const { index, kind, reason } of unstruck.slice(0, WARNINGS_MAX))
-    warnings.push(`faults[${index}] (${kind}) never struck: ${reason}`);
+    warnings.push(`faults[${index}] (${kind}) was not injected: ${reason}`);
   if (unstruck.length > WARNINGS_MAX)
-    warnings.push(`${unstruck.length} of the ${planned} faults of the plan never struck`);
+    warnings.push(`${unstruck.length} of the ${planned} planned faults were not injected`);
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
   return warnings;

@@ -28,13 +28,13 @@ const words = (lines: readonly string[] | null): string[] =>
 
 test("shows what led to the answer that proves a failure, and nothing else", () => {
   expect(words(showLines(outcome, NONE))).toEqual([
-    "what led to #5",
-    "c1       asks read",
+    "causes of #5",
+    "c1       invokes read",
     "c1       sends read to n1",
     "n1       receives read from c1",
     "n1       sends value to c1",
     "c1       receives value from n1",
-    "c1       is answered read 7",
+    "c1       completes read 7",
   ]);
 });
 
@@ -42,7 +42,7 @@ test("shows the records that are asked for; null when there is none", () => {
   expect(words(showLines(outcome, { ...NONE, hosts: ["n1"], types: ["append"] }))).toEqual([
     "n1       receives append from n2",
   ]);
-  expect(words(showLines(outcome, { ...NONE, only: ["nemesis"] }))).toEqual(["nemesis  kill strikes n1"]);
+  expect(words(showLines(outcome, { ...NONE, only: ["nemesis"] }))).toEqual(["nemesis  injects kill on n1"]);
   expect(showLines(outcome, { ...NONE, hosts: ["n9"] })).toBeNull();
   expect(showLines(outcome, { ...NONE, around: 99 })).toBeNull();
 });
@@ -51,17 +51,14 @@ test("around an event stands what is nearest to it, also behind the last record 
   const nearest = (around: number, hosts: readonly string[], trace = TRACE): string[] =>
     words(showLines({ ...outcome, trace }, { ...NONE, around, hosts }));
   const boots = Array.from({ length: 20 }, (_, i) => record(1, "n9", "host.boot", { incarnation: i + 2 }, 0));
-  expect(nearest(4, ["n9"], [...boots, ...TRACE]).at(-1)).toBe("n9       boots again (21)");
-  expect(nearest(4, [], TRACE.toSpliced(5, 1))[0]).toBe("event 4 left no record");
+  expect(nearest(4, ["n9"], [...boots, ...TRACE]).at(-1)).toBe("n9       restarts (boot 21)");
+  expect(nearest(4, [], TRACE.toSpliced(5, 1))[0]).toBe("event 4 has no trace record");
   expect(showLines(outcome, { ...NONE, around: 4, hosts: ["n9"] })).toBeNull();
 });
 
 test("two runs part at the first record that differs, or where one of them ends", () => {
   expect(diffLines(TRACE, TRACE)).toBeNull();
   const other = TRACE.with(7, record(5, "c1", "client.ok", { process: 0, f: "read", value: 8 }, 3));
-  expect(words(diffLines(TRACE, other)).slice(-2)).toEqual([
-    "c1       is answered read 7",
-    "c1       is answered read 8",
-  ]);
-  expect(diffLines(TRACE, TRACE.slice(0, 7))!.at(-1)).toBe("2 it ends here");
+  expect(words(diffLines(TRACE, other)).slice(-2)).toEqual(["c1       completes read 7", "c1       completes read 8"]);
+  expect(diffLines(TRACE, TRACE.slice(0, 7))!.at(-1)).toBe("2 (end of trace)");
 });

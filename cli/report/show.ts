@@ -6,6 +6,7 @@ import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
 import { wrongRecord } from "./story.ts";
+import { counted } from "./style.ts";
 import { causesOf, chainOf } from "./trace/causes.ts";
 import { formatRecord } from "./trace/describe.ts";
 
@@ -35,9 +36,9 @@ export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly str
     const place = next < 0 ? near.length : next;
     const isRecorded = trace[at]!.event === filter.around;
     return [
-      ...(isRecorded ? ["what led to it"] : [`event ${filter.around} left no record`]),
+      ...(isRecorded ? [`causes of #${filter.around}`] : [`event ${filter.around} has no trace record`]),
       ...(isRecorded ? chainOf(trace, causes, at).map((i) => formatRecord(trace[i]!)) : []),
-      "around it",
+      "records before and after",
       ...near.slice(Math.max(0, place - AROUND), place + AROUND + 1).map((i) => formatRecord(trace[i]!)),
     ];
   }
@@ -50,7 +51,7 @@ export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly str
   const answers = answersOf(outcome);
   const violation = answers.length > 0 || outcome.result.verdict !== "failed" ? null : wrongRecord(outcome, null);
   return [...answers, ...(violation === null ? [] : [violation])].flatMap((i) => [
-    `what led to #${trace[i]!.event}`,
+    `causes of #${trace[i]!.event}`,
     ...chainOf(trace, causes, i).map((each) => formatRecord(trace[each]!)),
   ]);
 }
@@ -95,10 +96,10 @@ export function diffLines(first: readonly TraceRecord[], second: readonly TraceR
   if (at === undefined) return null;
   const lines = (trace: readonly TraceRecord[], sign: string): string[] =>
     at >= trace.length
-      ? [`${sign} it ends here`]
+      ? [`${sign} (end of trace)`]
       : trace.slice(at, at + AROUND).map((each) => `${sign} ${formatRecord(each)}`);
   return [
-    `the same up to here: ${at} records`,
+    `identical for the first ${counted(at, "record")}`,
     ...first.slice(Math.max(0, at - 3), at).map((record) => `  ${formatRecord(record)}`),
     ...lines(first, "1"),
     ...lines(second, "2"),

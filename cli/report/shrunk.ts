@@ -15,7 +15,7 @@ export function printShrunk(terminal: Terminal, { smallest, record }: Shrunk, re
 
 /** How much was taken away. */
 export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecord): readonly string[] {
-  const more = isComplete ? "" : "; a limit ended the search, more may go";
+  const more = isComplete ? "" : "; stopped at a limit, so it may shrink further";
   return [
     `shrunk from ${describeSize(before)}`,
     `       to ${describeSize(after)} in ${counted(attempts, "attempt")}${more}`,
@@ -26,13 +26,13 @@ export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecor
 export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, recorded: string | null): string {
   switch (found.kind) {
     case "held":
-      return "it does not fail any more.";
+      return "the run no longer fails.";
     case "unknown":
       return `${found.reason}.`;
     case "another":
-      return `it fails in another way now (${found.property}, recorded ${recorded ?? "none"}).`;
+      return `the run now fails differently (${found.property}, recorded ${recorded ?? "none"}).`;
     case "diverged":
-      return "nothing differs, and yet the digest is another: this run is not deterministic.";
+      return "the digest differs although code and input are the same: this run is not deterministic.";
   }
 }
 

@@ -129,7 +129,7 @@ function stateBefore(causal: CausalTrace, act: number, isAnswer: boolean): reado
     ...(isBack ? [{ at: boot, text: inWords(trace[boot]!), weight: WEIGHT.past }] : []),
     ...leads.map(({ at, host, term }, i) => ({
       at,
-      text: `${host} leads${term === null ? "" : ` in term ${term}`}`,
+      text: `${host} becomes leader${term === null ? "" : ` in term ${term}`}`,
       weight: i === leads.length - 1 ? WEIGHT.state : WEIGHT.past - 1,
     })),
   ];

@@ -3,6 +3,9 @@
  * is a terminal.
  */
 import { Chalk, type ChalkInstance } from "chalk";
+import { grouped } from "./numbers.ts";
+
+export { counted, grouped } from "./numbers.ts";
 
 export type ColorWish = boolean | undefined;
 
@@ -17,16 +20,6 @@ function isColored(wish: ColorWish, isTerminal: boolean, env: NodeJS.ProcessEnv)
   const forced = env["FORCE_COLOR"];
   if (forced !== undefined) return forced !== "0" && forced !== "false";
   return isTerminal && env["TERM"] !== "dumb";
-}
-
-/** 1234567 as "1,234,567", whatever the locale. */
-export function grouped(value: number): string {
-  return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");
-}
-
-/** "1 run", "2,000 runs". */
-export function counted(count: number, noun: string, plural: string = `${noun}s`): string {
-  return `${grouped(count)} ${count === 1 ? noun : plural}`;
 }
 
 /** 12345678 as "12.3 M". */

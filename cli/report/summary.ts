@@ -18,12 +18,13 @@ export type SummaryWish = {
 };
 
 const WIDTH_MAX = 80;
+const OPERATIONS_LEGEND = "(ops: client operations; fail = had no effect, info = outcome unknown)";
 
 export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
   // An interrupted campaign says of the others that they were not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
-  const lines = ["", ...scenarioTable(scenarios), ""];
+  const lines = ["", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND)];
   if (isDetailed) {
     lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines));
     if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));
@@ -62,7 +63,7 @@ function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
   }[report.verdict];
   return [
     `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,
-    `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual s per second, ${counted(report.workers, "worker")}`,
+    `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual seconds per second, ${counted(report.workers, "worker")}`,
   ];
 }
 
@@ -77,7 +78,7 @@ function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWis
     if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
   }
   if (report.verdict !== "held" || report.scenarios.length <= 1) return [];
-  return [`next: more seeds with --seeds N, details with --verbose; ${command("list")}`];
+  return [`next: --seeds N for more runs, --verbose for details, or ${command("list")}`];
 }
 
 /** Runs that were executed twice, and where one line is to do, those that were compared with a specification. */
@@ -85,8 +86,8 @@ function executedAgain(report: CampaignReport, style: ChalkInstance, isDetailed:
   const { checked, differed } = report.determinism;
   const parts: string[] = [];
   if (checked > 0 || differed > 0) {
-    const result = differed === 0 ? "all digests equal" : style.red(`${differed} differed`);
-    parts.push(`determinism: ${counted(checked, "run")} executed again in another process, ${result}`);
+    const result = differed === 0 ? "all identical" : style.red(`${differed} differed`);
+    parts.push(`determinism: ${counted(checked, "run")} repeated in another process, ${result}`);
   }
   const compared = isDetailed ? [] : report.scenarios.flatMap(({ specification }) => specification ?? []);
   if (compared.length > 0) {
@@ -106,10 +107,10 @@ function faultSum(scenarios: readonly ScenarioReport[]): string[] {
   const unstruck = scenarios
     .flatMap(({ plans }) => Object.values(plans.unstruck))
     .reduce((all, count) => all + count, 0);
-  const missed = unstruck === 0 ? "" : `; ${grouped(unstruck)} planned never struck`;
-  const line = `faults: ${grouped(sum("effective"))} effective of ${grouped(sum("injected"))} of ${counted(kinds.length, "kind")}${missed}`;
+  const missed = unstruck === 0 ? "" : `; ${grouped(unstruck)} not injected`;
+  const line = `faults: ${grouped(sum("injected"))} injected (${counted(kinds.length, "kind")}), ${grouped(sum("effective"))} had an effect${missed}`;
   const idle = kinds.filter(([, { effective }]) => effective === 0).map(([kind]) => kind);
-  return idle.length === 0 ? [line] : [line, ...wrapped("  never effective: ", idle, ", ")];
+  return idle.length === 0 ? [line] : [line, ...wrapped("  kinds that had no effect: ", idle, ", ")];
 }
 
 const UNREACHED_SHOWN_MAX = 5;
@@ -117,8 +118,8 @@ const UNREACHED_SHOWN_MAX = 5;
 /** Where the campaign is blind, and a run to begin with: it came to the place and found the condition false. */
 export function unreachedLines({ unreached }: CampaignReport): string[] {
   const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, seed, distance }) => {
-    const which = distance === undefined ? "the first" : `the nearest, at distance ${distance},`;
-    return `never reached: ${name} (${scenario}: ${counted(runs, "run")} asked, ${which} with seed ${seed})`;
+    const which = distance === undefined ? "first" : `closest (distance ${distance})`;
+    return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with seed ${seed})`;
   });
   const more = unreached.length - UNREACHED_SHOWN_MAX;
   return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
@@ -140,9 +141,7 @@ export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignRep
   const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
   const cut = scenarios.filter(({ notRun }) => notRun > 0);
   const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
-    runs + corpusRuns === 0
-      ? `${name} not at all`
-      : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
+    runs + corpusRuns === 0 ? `all of ${name}` : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
   );
   return [
     `${STOPPED_BY[stopped]}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`,
@@ -160,7 +159,7 @@ function specificationLines({ name, specification }: ScenarioReport, style: Chal
 }
 
 function scenarioTable(scenarios: readonly ScenarioReport[]): string[] {
-  const head = ["scenario", "runs", "failed", "unknown", "events", "ok", "fail", "info"];
+  const head = ["scenario", "runs", "failed", "unknown", "events", "ops ok", "ops fail", "ops info"];
   const rows = scenarios.map((scenario) => [
     scenario.name,
     grouped(scenario.runs + scenario.corpusRuns),
@@ -193,7 +192,7 @@ function faultLines(scenarios: readonly ScenarioReport[]): string[] {
   if (cells.length === 0) return [];
   const width = Math.max(...cells.map((cell) => cell.length)) + 2;
   const columns = Math.max(1, Math.floor((WIDTH_MAX - 2) / width));
-  const lines = ["faults, effective of injected:"];
+  const lines = ["faults by kind (had an effect / injected):"];
   for (let i = 0; i < cells.length; i += columns) {
     lines.push(
       `  ${cells
@@ -206,21 +205,22 @@ function faultLines(scenarios: readonly ScenarioReport[]): string[] {
 }
 
 const WHY: { readonly [code in MissCode]: string } = {
-  "after-end": "their time was after the faults had ended",
-  "point-never-reached": "no point of the name of their trigger was reached",
-  "too-few-points": "too few points of their trigger were reached",
+  "after-end": "scheduled after the end of the fault phase",
+  "point-never-reached": "their trigger event never occurred",
+  "too-few-points": "their trigger event occurred too few times",
   "no-target": "their target matched no host",
-  "over-budget": "the budget of harm did not cover them",
+  "over-budget": "they would have exceeded the damage budget",
 };
 
-/** How many faults were planned, and why some of them never struck. */
+/** How many faults were planned, and why some of them were not injected. */
 function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
   const codes = Object.entries(unstruck).sort(([, x], [, y]) => y - x);
   if (codes.length === 0) return [];
   const all = codes.reduce((sum, [, count]) => sum + count, 0);
-  const why = codes.map(([code, count]) => `${grouped(count)}: ${WHY[code as MissCode] ?? code}`);
-  const head = `${name}: ${grouped(all)} of ${counted(faults, "planned fault")} never struck (`;
-  return wrapped(head, why, "; ", ")");
+  return [
+    `${name}: ${grouped(all)} of ${counted(faults, "planned fault")} not injected:`,
+    ...codes.map(([code, count]) => `  ${grouped(count)}: ${WHY[code as MissCode] ?? code}`),
+  ];
 }
 
 const UNKNOWNS_SHOWN_MAX = 5;
@@ -248,9 +248,9 @@ function floorLines(scenario: ScenarioReport): string[] {
   const parts = [
     `${floors.completedMedian} operations ok`,
     `${floors.invokedInFaultWindowPerCent} % invoked during faults`,
-    `${floors.effectiveFaultsMedian} effective faults`,
-    `${floors.hottestKeyConcurrencyMedian} at once on the hottest key`,
-    `info ${floors.infoPerCent} %`,
+    `${floors.effectiveFaultsMedian} faults with an effect`,
+    `${floors.hottestKeyConcurrencyMedian} concurrent on the busiest key`,
+    `${floors.infoPerCent} % with unknown outcome`,
     `${floors.wallMsMedian} ms`,
     ...counts,
   ];
@@ -258,11 +258,11 @@ function floorLines(scenario: ScenarioReport): string[] {
 }
 
 /** The parts in as many lines as they need; a part that is wider alone stays whole. */
-function wrapped(head: string, parts: readonly string[], separator: string, end = ""): string[] {
+function wrapped(head: string, parts: readonly string[], separator: string): string[] {
   const lines: string[] = [];
   let line = head;
   parts.forEach((part, i) => {
-    const text = `${part}${i === parts.length - 1 ? end : separator}`;
+    const text = `${part}${i === parts.length - 1 ? "" : separator}`;
     if (line.trim() !== "" && line.length + text.trimEnd().length > WIDTH_MAX) {
       lines.push(line.trimEnd());
       line = "    ";

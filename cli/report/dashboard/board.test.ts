@@ -52,9 +52,9 @@ test("every line fits its column, and the selected one stays in sight", () => {
   expect(headLines(selected, 40).map(({ text }) => text)).toMatchInlineSnapshot(`
     [
       "killed: 3 runs, 2 failed, 0 unknown",
-      "events/s ███ to 7",
-      "failures ▁██ to 1/run",
-      "new      ██▁ to 1/run",
+      "events/s ███ max 7",
+      "failures ▁██ max 1/run",
+      "coverage ██▁ max 1/run",
     ]
   `);
   expect(taskLines(tasksOf(selected), 0, 34)).toEqual([
@@ -70,5 +70,5 @@ test("a store that was moved keeps its failures, and damage hides neither them n
   expect(campaigns.map(({ damage }) => damage)).toEqual([expect.stringContaining("line 3 is damaged"), null, null]);
   expect(taskLines(campaigns[0]!.tasks, 0, 40)[0]!.text).toBe("fixed own:  [2J (1 run)");
   const other = itemsOf(campaigns, null).find(({ scenario }) => scenario === "other")!;
-  expect(headLines(other, 40)[2]!.text).toBe("failures ▁ to 0/run");
+  expect(headLines(other, 40)[2]!.text).toBe("failures ▁ max 0/run");
 });

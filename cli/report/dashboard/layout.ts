@@ -42,11 +42,11 @@ export function headLines({ campaign, scenario }: Item, width: number): Line[] {
   const state = campaign.damage === null ? campaign.state : "damaged";
   const { events, failures, fresh } = (scenario === null ? campaign : rows[0]!).series;
   // Beside the name, and the highest value.
-  const columns = Math.max(1, width - 23);
+  const columns = Math.max(1, width - 24);
   const series = [
     ["events/s", events.draw(columns), compact],
     ["failures", failures.draw(columns), perRun],
-    ["new", fresh.draw(columns), perRun],
+    ["coverage", fresh.draw(columns), perRun],
   ] as const;
   return [
     {
@@ -55,7 +55,7 @@ export function headLines({ campaign, scenario }: Item, width: number): Line[] {
         width,
       ),
     },
-    ...series.map(([name, { bars, max }, shown]) => ({ text: `${name.padEnd(9)}${bars} to ${shown(max)}` })),
+    ...series.map(([name, { bars, max }, shown]) => ({ text: `${name.padEnd(9)}${bars} max ${shown(max)}` })),
   ];
 }
 

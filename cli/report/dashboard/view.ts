@@ -17,7 +17,7 @@ export type DashboardActions = {
   readonly replay: (task: Task) => string;
 };
 
-const KEYS = "arrows: move   tab: campaigns, failures   k: keep in the corpus   q: quit";
+const KEYS = "arrows: move   tab: switch pane   k: add failure to corpus   q: quit";
 const REFRESH_MS = 1_000;
 const FOOTER_LINES_MIN = 2;
 const OTHER_SCREEN = { enter: "\u001b[?1049h\u001b[H", leave: "\u001b[?1049l" };
@@ -82,7 +82,7 @@ function Dashboard({ board, actions }: { readonly board: Board; readonly actions
       column(right, [...head, { text: "" }, ...windowed(failures, room - head.length - 1)]),
     ),
     element(Box, { height: footerLines }, element(Text, null, printable(footer))),
-    element(Text, { dimColor: true, wrap: "truncate" }, campaigns.length === 0 ? "no campaign yet   q: quit" : KEYS),
+    element(Text, { dimColor: true, wrap: "truncate" }, campaigns.length === 0 ? "no campaigns yet   q: quit" : KEYS),
   );
 }
 

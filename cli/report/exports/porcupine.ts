@@ -73,5 +73,5 @@ export function toPorcupine({ history, verdicts, faultWindows, result }: RunOutc
 
 function describe({ f, key, input, output, isPending }: Operation): string {
   const asked = [f, key, input === null ? undefined : show(input)].filter((word) => word !== undefined).join(" ");
-  return `${asked}${isPending ? " (no answer)" : ` -> ${show(output)}`}`;
+  return `${asked}${isPending ? " (no response)" : ` -> ${show(output)}`}`;
 }

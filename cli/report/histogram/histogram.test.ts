@@ -63,6 +63,6 @@ test("an empty histogram has no quantile, and what cannot be counted is refused"
   expect([histogram.quantile(0.5), histogram.min, histogram.max, histogram.mean]).toEqual([null, null, null, null]);
   for (const value of [-1, Number.NaN, Number.POSITIVE_INFINITY])
     expect(() => histogram.record(value)).toThrow(RangeError);
-  expect(() => histogram.record(1, 0.5)).toThrow("a positive integer of times");
-  expect(() => histogram.quantile(2)).toThrow("a share from 0 to 1");
+  expect(() => histogram.record(1, 0.5)).toThrow("must be a positive integer");
+  expect(() => histogram.quantile(2)).toThrow("between 0 and 1");
 });

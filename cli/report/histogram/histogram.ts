@@ -29,9 +29,9 @@ export class Histogram {
   /** Counts a value, `times` times. Throws RangeError for what is negative or not finite, or for broken times. */
   record(value: number, times: number = 1): void {
     if (!(value >= 0 && Number.isFinite(value)))
-      throw new RangeError(`A histogram counts finite values from 0 on, and this is ${value}.`);
+      throw new RangeError(`A histogram value must be finite and at least 0, got ${value}.`);
     if (!Number.isSafeInteger(times) || times < 1)
-      throw new RangeError(`A value is recorded a positive integer of times, and this is ${times}.`);
+      throw new RangeError(`The count must be a positive integer, got ${times}.`);
     const bucket = bucketOf(value);
     this.#counts.set(bucket, (this.#counts.get(bucket) ?? 0) + times);
     this.#count += times;
@@ -75,7 +75,7 @@ export class Histogram {
    * recorded. 0 and 1 give the least and the greatest value exactly.
    */
   quantile(share: number): number | null {
-    if (!(share >= 0 && share <= 1)) throw new RangeError(`A quantile is a share from 0 to 1, and this is ${share}.`);
+    if (!(share >= 0 && share <= 1)) throw new RangeError(`A quantile must be between 0 and 1, got ${share}.`);
     if (this.#count === 0) return null;
     if (share === 0) return this.#min;
     const wanted = Math.ceil(share * this.#count);

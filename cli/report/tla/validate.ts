@@ -19,18 +19,20 @@ export function validationLines(
   if (mismatch !== null) {
     const { timeUs, event, step, action, message } = mismatch;
     lines.push(
-      `    then, at ${(timeUs / 1000).toFixed(3)} ms (event ${event}), "${step}", which it does not: ${action}`,
+      `    then, at ${(timeUs / 1000).toFixed(3)} ms (event ${event}), "${step}", which it does not allow: ${action}`,
       ...message.split("\n").map((line) => `    ${line}`),
       `    ${replay}`,
     );
     return lines;
   }
-  if (verdict === "unknown") lines.push("    the run could not be followed to its end");
+  if (verdict === "unknown") lines.push("    the run could not be validated to its end");
   if (isVerbose) {
     const rows = Object.entries(matched).map(([action, count]) => [action, grouped(count)]);
     for (const line of table([["action", "steps"], ...rows])) lines.push(`    ${line}`);
   } else {
-    lines.push(`    ${Object.keys(matched).length - never.length} of its ${Object.keys(matched).length} actions`);
+    lines.push(
+      `    ${Object.keys(matched).length - never.length} of its ${Object.keys(matched).length} actions occurred`,
+    );
   }
   if (never.length > 0) lines.push(`    not in this run: ${never.join(", ")}`);
   return lines;

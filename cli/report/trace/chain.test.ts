@@ -51,7 +51,7 @@ test("of what a client tried several times the last time is there, with its coun
     deliver(10, "n2", "c1", "get", 9),
     send(10, "n2", "c1", "value", 9),
   ];
-  expect(told(trace)).toEqual(["c1 asks get k", "c1 sends get to n2 (try 2)", "n2 sends value to c1"]);
+  expect(told(trace)).toEqual(["c1 invokes get k", "c1 sends get to n2 (attempt 2)", "n2 sends value to c1"]);
 });
 
 test("who led when, by the roles that hosts observe; a boot ends a role", () => {
@@ -102,7 +102,7 @@ test("what comes over a connection is there as data that was read, with what the
   expect(told(trace)).toEqual([
     "n2 reads data from n1 (answer)",
     "n1 reads data from n2 (count)",
-    "n1 violates it (count)",
+    "n1 violates the property (count)",
   ]);
 });
 

@@ -64,7 +64,7 @@ export function chainTo(causal: CausalTrace, last: number): readonly ChainLine[]
     // What else was sent in the same event led to nothing here.
     const isMoreToCome = trace[records[i + 1] ?? -1]?.event === record.event;
     if (at !== last && (!isShown(record) || (isMoreToCome && record.action === "net.send"))) return [];
-    const notes = tries > 1 && at === tried ? [`try ${tries}`] : [];
+    const notes = tries > 1 && at === tried ? [`attempt ${tries}`] : [];
     // Only what is read from a connection is not named by its message.
     if (record.action === "net.data") notes.push(...stepsAfter(trace, at));
     const isViolation = record.action === "property.violated";
@@ -93,7 +93,7 @@ function answersIn(trace: readonly TraceRecord[], records: readonly number[]): R
 export function inWords(record: TraceRecord, notes: readonly string[] = []): string {
   const { content: _, property: __, ...data } = record.data ?? {};
   const words = describeRecord({ ...record, data });
-  return `${record.host ?? "nemesis"} ${words}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
+  return `${record.host ?? "fault injector"} ${words}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
 }
 
 function isShown({ action, data }: TraceRecord): boolean {

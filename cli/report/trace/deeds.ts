@@ -31,7 +31,7 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
   const kind = String(trace[effect]!.data!["kind"]);
   const notes = [
     ...(trace[at]!.action === `host.${kind}` || trace[at]!.action === "disk.harm" ? [] : [kind]),
-    ...(effects.length > 1 ? [`one of ${effects.length}`] : []),
+    ...(effects.length > 1 ? [`1 of ${effects.length} effects`] : []),
   ];
   // Why it was lost, or went down, is the fault.
   const { reason: _, ...data } = trace[at]!.data ?? {};

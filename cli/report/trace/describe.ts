@@ -1,48 +1,50 @@
 /** Records of a trace in words: who did what, to whom. */
 import { show } from "../../../checkers/history.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
+import { counted } from "../numbers.ts";
 
 type Data = { readonly [key: string]: unknown };
 
-const WORDS: { readonly [action: string]: (data: Data) => string } = {
+const WORDS: { readonly [action: string]: (data: Data, host: string | null) => string } = {
   "net.send": ({ type, to, content }) =>
     `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
-  "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? ", a copy" : ""}`,
-  "net.drop": ({ type, to, reason }) => `loses ${type ?? "a packet"} to ${to}${because(reason)}`,
+  "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
+  "net.drop": ({ type, to, reason }) =>
+    `loses ${message(type)} to ${to}${because(reason === "choice" ? "message fault" : reason)}`,
   "net.segment": ({ segment, from, length }) =>
     `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,
   "net.data": ({ peer }) => `reads data from ${peer}`,
   "net.write": ({ to, length }) => `sends ${length} bytes to ${to}`,
-  "net.late": ({ type, to, afterUs }) => `has ${type ?? "a packet"} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
+  "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
   "net.hold": ({ to }) => `has a packet to ${to} held back`,
   "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,
   "disk.sync": (data) => `syncs ${fileIn(data)}`,
-  "disk.harm": ({ kind, what }) => `suffers ${kind}: ${what}`,
-  "client.invoke": (data) => `asks ${operation(data)}`,
+  "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
+  "client.invoke": (data) => `invokes ${operation(data)}`,
   "client.ok": (data) =>
-    `is answered ${operation(data)}${data["value"] === null && data["result"] === undefined ? " -> null" : ""}`,
-  "client.fail": (data) => `fails to ${operation(data)}`,
-  "client.info": (data) => `does not learn whether ${operation(data)} happened`,
-  "host.boot": ({ incarnation }) => (incarnation === 1 ? "boots" : `boots again (${incarnation})`),
+    `completes ${operation(data)}${data["value"] === null && data["result"] === undefined ? " -> null" : ""}`,
+  "client.fail": (data) => `fails ${operation(data)}`,
+  "client.info": (data) => `has no known outcome for ${operation(data)}`,
+  "host.boot": ({ incarnation }) => (incarnation === 1 ? "boots" : `restarts (boot ${incarnation})`),
   "host.kill": ({ reason }) => `is killed${because(reason)}`,
-  "host.power-loss": ({ reason }) => `loses its power${because(reason)}`,
+  "host.power-loss": ({ reason }) => `loses power${because(reason)}`,
   "host.pause": () => "is paused",
-  "host.resume": ({ waited }) => `goes on; ${waited} events had waited`,
+  "host.resume": ({ waited }) => `resumes (${counted(Number(waited), "queued event")})`,
   "host.wipe": () => "has its disk wiped",
   "host.log": ({ message, ...details }) => `logs: ${message}${rest(details)}`,
   "host.print": ({ text }) => `prints: ${text}`,
-  "host.observe": ({ observed, ...fields }) => `shows ${observed}${rest(fields)}`,
-  "nemesis.strike": ({ kind, hosts, links }) => `${kind} strikes ${listed(hosts)}${listed(links)}`.trimEnd(),
-  "nemesis.heal": ({ kind, effects }) => `${kind} ends, ${effects} effects`,
-  "nemesis.effect": ({ kind }) => `meets ${kind}`,
-  "property.violated": ({ property }) => `violates ${property ?? "it"}`,
-  "nemesis.miss": ({ kind, reason }) => `${kind} does not strike: ${reason}`,
+  "host.observe": ({ observed, ...fields }) => `reports ${observed}${rest(fields)}`,
+  "nemesis.strike": ({ kind, hosts, links }) => `injects ${kind}${targets(hosts, links)}`,
+  "nemesis.heal": ({ kind, effects }) => `ends ${kind} (${counted(Number(effects), "effect")})`,
+  "nemesis.effect": ({ kind }, host) => (host === null ? `applies ${kind}` : `is affected by ${kind}`),
+  "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
+  "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
 };
 
 export function describeRecord(record: TraceRecord): string {
   const data: Data = record.data ?? {};
   const words = WORDS[record.action];
-  if (words !== undefined) return words(data);
+  if (words !== undefined) return words(data, record.host);
   const { path, result, ...others } = data;
   const outcome = result === undefined || result === "ok" ? "" : ` -> ${result}`;
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
@@ -56,6 +58,10 @@ export function formatRecord(record: TraceRecord): string {
 
 function fileIn({ path, result }: Data): string {
   return `${path}${result === undefined || result === "ok" ? "" : ` -> ${result}`}`;
+}
+
+function message(type: unknown): string {
+  return type === undefined || type === null ? "a packet" : `its ${type} message`;
 }
 
 function because(reason: unknown): string {
@@ -79,6 +85,7 @@ function shortened(text: string): string {
   return text.length > CONTENT_MAX ? `${text.slice(0, CONTENT_MAX - 1)}…` : text;
 }
 
-function listed(names: unknown): string {
-  return Array.isArray(names) && names.length > 0 ? `${names.join(" ")} ` : "";
+function targets(...lists: readonly unknown[]): string {
+  const names = lists.filter(Array.isArray).flat();
+  return names.length === 0 ? "" : ` on ${names.join(" ")}`;
 }

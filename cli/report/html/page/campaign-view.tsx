@@ -2,6 +2,7 @@
  * The page of a campaign: its verdict, what failed, a row for each scenario, and which faults made a difference where.
  */
 import type { JSX } from "preact";
+import { counted, grouped } from "../../numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
@@ -12,14 +13,14 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
         <h1>
           <span class={`verdict ${verdict}`}>{verdict}</span> {grouped(runs)} runs{" "}
           <small>
-            {base === null ? "" : `base ${base}, `}
+            {base === null ? "" : `base seed ${base}, `}
             {(wallMs / 1000).toFixed(0)} s, {grouped(eventsPerSecond)} events/s
           </small>
         </h1>
         {findings.map((finding) => (
           <Finding key={`${finding.scenario} ${finding.property} ${finding.reason}`} finding={finding} />
         ))}
-        {missed.length > 0 && <p>Never reached, so the campaign is blind there: {missed.join(", ")}</p>}
+        {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
       <Scenarios page={page} />
       <Faults page={page} />
@@ -44,7 +45,7 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
       </p>
       {smallest !== null && (
         <p>
-          smallest: {counted(smallest.faults, "fault")}, {counted(smallest.operations, "operation")}{" "}
+          shrunk to {counted(smallest.faults, "fault")}, {counted(smallest.operations, "operation")}{" "}
           <code>{smallest.replay}</code>
         </p>
       )}
@@ -62,8 +63,8 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
     "events",
     "ms per run",
     "completed per run",
-    "during faults",
-    "without answer",
+    "invoked during faults",
+    "outcome unknown",
     "effective faults per run",
   ];
   return (
@@ -119,15 +120,15 @@ function cellsOf({
 /** The share of strikes that made an observable difference. */
 function Faults({ page }: { readonly page: CampaignPage }): JSX.Element {
   const kinds = [...new Set(page.scenarios.flatMap(({ faults }) => Object.keys(faults)))].sort();
-  if (kinds.length === 0) return <p>No fault struck.</p>;
+  if (kinds.length === 0) return <p>No fault was injected.</p>;
   return (
     <Matrix
-      title="Faults: how many struck, and darker where more of them made a difference"
+      title="Injected faults (darker: a larger share had an effect)"
       page={page}
       rows={kinds}
       cellOf={({ name, faults }, kind) => {
         const { injected = 0, effective = 0 } = faults[kind] ?? {};
-        const title = `${kind} in ${name}: ${injected} struck, ${effective} made a difference`;
+        const title = `${kind} in ${name}: ${injected} injected, ${effective} had an effect`;
         return { count: injected, share: injected === 0 ? 0 : effective / injected, title };
       }}
     />
@@ -140,7 +141,7 @@ function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   if (marks.length === 0) return null;
   return (
     <details>
-      <summary>How often {marks.length} rare branches of the systems were reached</summary>
+      <summary>Coverage: how often each of {marks.length} marked code paths was reached</summary>
       <Matrix
         title="Marks"
         page={page}
@@ -197,14 +198,4 @@ function Matrix(props: {
       </table>
     </div>
   );
-}
-
-function counted(count: number, noun: string): string {
-  return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
-}
-
-function grouped(count: number): string {
-  return Math.round(count)
-    .toString()
-    .replace(/\B(?=(\d{3})+$)/g, ",");
 }

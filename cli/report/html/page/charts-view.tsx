@@ -60,7 +60,7 @@ function drawCharts(
     context.fillStyle = colors.faint;
     context.fillText(decade < 1_000_000 ? `${decade / 1000} ms` : `${decade / 1e6} s`, 8, y(decade));
   }
-  context.fillText("answers", 8, HEIGHT - THROUGHPUT / 2);
+  context.fillText("ops done", 8, HEIGHT - THROUGHPUT / 2);
   const bars = { ok: new Map<number, number>(), fail: new Map<number, number>(), info: new Map<number, number>() };
   for (const { callUs, returnUs, outcome } of model.page.operations) {
     if (returnUs === null || returnUs < view.fromUs || returnUs > view.toUs) continue;
@@ -110,18 +110,18 @@ export function LatencyHistograms({ model }: { readonly model: RunModel }): JSX.
         (isHit(operation) ? hit : calm).record(operation.returnUs - operation.callUs);
     }
     return [
-      { name: "without a fault", color: "ok", histogram: calm },
+      { name: "without faults", color: "ok", histogram: calm },
       { name: "during faults", color: "fault", histogram: hit },
     ].filter(({ histogram }) => histogram.count > 0);
   }, [model]);
-  if (rows.length === 0) return <p class="hint">No operation was answered.</p>;
+  if (rows.length === 0) return <p class="hint">No operation succeeded.</p>;
   return (
     <div class="wide">
       <table class="latencies">
         <thead>
           <tr>
-            <th>latency of what succeeded</th>
-            {["operations", "median", "90 %", "99 %", "longest"].map((head) => (
+            <th>latency of successful operations</th>
+            {["operations", "median", "p90", "p99", "max"].map((head) => (
               <th key={head} class="number">
                 {head}
               </th>

@@ -4,6 +4,7 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { counted } from "../../numbers.ts";
 import type { HostState } from "../host-states.ts";
 import { milliseconds, type RunModel } from "./model.ts";
 import { wordsOf } from "./words.ts";
@@ -39,12 +40,12 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
       <div>
         <section>
           <h2>Causes</h2>
-          {chain.length === 0 && <p>The scenario did this.</p>}
+          {chain.length === 0 && <p>Started directly by the scenario.</p>}
           {chain.length > 0 && <Records model={model} records={chain.slice(-EFFECTS_MAX)} onSelect={onSelect} />}
         </section>
         <section>
           <h2>Effects</h2>
-          {effects.length === 0 && <p>It caused nothing that left a record.</p>}
+          {effects.length === 0 && <p>No recorded effects.</p>}
           {effects.length > 0 && <Records model={model} records={effects} onSelect={onSelect} />}
         </section>
       </div>
@@ -52,7 +53,7 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
         {model.host[selected]! >= 0 && <Around model={model} selected={selected} onSelect={onSelect} />}
         {logs.length > 0 && (
           <section>
-            <h2>Logs around it</h2>
+            <h2>Nearby log lines</h2>
             <Records model={model} records={logs} selected={selected} onSelect={onSelect} />
           </section>
         )}
@@ -68,7 +69,7 @@ function Around({ model, selected, onSelect }: Props): JSX.Element {
   const near = [...records.subarray(Math.max(0, place - AROUND), place + AROUND + 1)];
   return (
     <section>
-      <h2>Around it on {model.hostOf(selected)}</h2>
+      <h2>Nearby records on {model.hostOf(selected)}</h2>
       <Records model={model} records={near} selected={selected} onSelect={onSelect} />
     </section>
   );
@@ -98,10 +99,10 @@ function States(props: Props & { readonly onPreviousChange: () => void }): JSX.E
   ));
   return (
     <section class="states">
-      {own >= 0 && (
+      {own >= 0 && model.hasState[own] && (
         <>
           <h2>
-            {model.hostOf(selected)} at this moment{" "}
+            State of {model.hostOf(selected)}{" "}
             <button type="button" onClick={onPreviousChange} title="p">
               previous change
             </button>
@@ -138,14 +139,14 @@ function OtherHost(props: OfHost & { readonly isFirstOpen: boolean }): JSX.Eleme
 
 function StateOf({ model, host, selected }: OfHost): JSX.Element {
   const state = model.stateAt(host, selected);
-  return state === null ? <p>Reading …</p> : <State state={state} />;
+  return state === null ? <p>Loading …</p> : <State state={state} />;
 }
 
 function State({ state: { observed, files } }: { readonly state: HostState }): JSX.Element {
   const open = [...files].filter(([, { unsynced }]) => unsynced > 0);
   return (
     <>
-      {observed.size === 0 && <p>It has reported nothing of itself (host.observe).</p>}
+      {observed.size === 0 && files.size === 0 && <p>No state recorded yet.</p>}
       {[...observed].map(([name, fields]) => (
         <p key={name}>
           <b>{name}</b> {[...fields].map(([field, value]) => `${field} ${textOf(value)}`).join(", ")}
@@ -153,10 +154,10 @@ function State({ state: { observed, files } }: { readonly state: HostState }): J
       ))}
       {files.size > 0 && (
         <p>
-          <b>durable</b>{" "}
+          <b>disk</b>{" "}
           {open.length === 0
-            ? `all of ${files.size === 1 ? "its file" : `${files.size} files`}`
-            : open.map(([path, { unsynced }]) => `not the last ${unsynced} writes to ${path}`).join(", ")}
+            ? `all writes synced (${counted(files.size, "file")})`
+            : open.map(([path, { unsynced }]) => `${counted(unsynced, "unsynced write")} to ${path}`).join(", ")}
         </p>
       )}
     </>

@@ -129,7 +129,7 @@ export function DiagramView(props: {
         </div>
       </div>
       <p class="pointed" aria-hidden="true">
-        {hovered ?? "Drag to move, Shift and the wheel to zoom, click for causes and effects."}
+        {hovered ?? "Drag to pan, Shift+wheel to zoom, click a record for its causes and effects."}
       </p>
     </>
   );

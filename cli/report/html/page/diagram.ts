@@ -47,11 +47,16 @@ function drawLanes(painter: Painter): void {
   }
 }
 
-/** Whoever leads stands out, whoever wants to a little; those who follow are the usual case. */
+/** The shade of a lane while its host has this role. Followers, the usual case, have none. */
+export function shadeOf(role: string): "down" | "leader" | "candidate" | null {
+  if (role === "down" || role === "paused") return "down";
+  if (/leader|primary/.test(role)) return "leader";
+  return /candidate/.test(role) ? "candidate" : null;
+}
+
 export function roleColor(role: string, colors: Colors): string | null {
-  if (role === "down" || role === "paused") return colors.down;
-  if (/leader|primary/.test(role)) return colors.leader;
-  return /candidate/.test(role) ? colors.candidate : null;
+  const shade = shadeOf(role);
+  return shade === null ? null : colors[shade];
 }
 
 /** A line under each host that a fault strikes. */
@@ -119,7 +124,7 @@ function drawParting({ context, model, picture, x, head }: Painter): void {
   context.setLineDash([]);
   context.lineWidth = 1;
   context.fillStyle = picture.colors.background;
-  const label = `parts from the run without ${comparison.without}`;
+  const label = "the passing run diverges here";
   const shown = cutTo(label, Math.max(picture.width - left - 12, left - GUTTER - 12));
   const isRight = picture.width - left > left - GUTTER;
   const width = context.measureText(shown).width + 8;

@@ -42,8 +42,8 @@ function drawCurve({ context, model, picture, x }: Painter): void {
   const [top, bottom] = [AXIS + 5, AXIS + CURVE - 6];
   const y = (share: number): number => bottom - share * (bottom - top);
   context.fillStyle = colors.faint;
-  context.fillText("fails in", 8, AXIS + CURVE / 2 - 6);
-  context.fillText("futures", 8, AXIS + CURVE / 2 + 6);
+  context.fillText("failure", 8, AXIS + CURVE / 2 - 6);
+  context.fillText("rate", 8, AXIS + CURVE / 2 + 6);
   context.fillStyle = colors.line;
   for (const share of [0, 1]) context.fillRect(GUTTER, y(share), width - GUTTER, 1);
   context.save();
@@ -75,9 +75,9 @@ function drawCurve({ context, model, picture, x }: Painter): void {
     context.beginPath();
     context.arc(left, y(decisive.share), 3.5, 0, 2 * Math.PI);
     context.fill();
-    const label = `decided by #${decisive.event}`;
-    const isRoomRight = left + 110 < width;
+    const label = `turning point (event ${decisive.event})`;
     const room = context.measureText(label).width;
+    const isRoomRight = left + room + 16 < width;
     const start = isRoomRight ? left + 8 : left - 8 - room;
     // The curve must not strike it out.
     context.fillStyle = colors.background;

@@ -55,5 +55,5 @@ unpack(textIn("data"))
     return undefined;
   })
   .catch((error: unknown) => {
-    root.textContent = `This report cannot be read: ${String(error)}. Was the file cut off?`;
+    root.textContent = `This report cannot be read: ${String(error)}. The file may be truncated.`;
   });

@@ -1,8 +1,9 @@
 /** The page of one run: its verdict and why, the diagram, and everything about the record that is selected. */
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { ChartsView, LatencyHistograms } from "./charts-view.tsx";
 import { Details } from "./details.tsx";
+import { shadeOf } from "./diagram.ts";
 import { DiagramView } from "./diagram-view.tsx";
 import type { RunModel } from "./model.ts";
 import type { View } from "./picture.ts";
@@ -22,11 +23,27 @@ import { Summary } from "./summary.tsx";
 const CATEGORIES = ["client", "net", "disk", "host", "log", "observe", "nemesis"] as const;
 type Category = (typeof CATEGORIES)[number];
 
+const LABELS: { readonly [category in Category]: string } = {
+  client: "clients",
+  net: "network",
+  disk: "disk",
+  host: "processes",
+  log: "logs",
+  observe: "state changes",
+  nemesis: "faults",
+};
+
 function categoryOf(action: string): Category {
   if (action === "host.observe") return "observe";
   if (action === "host.log" || action === "host.print") return "log";
   const component = action.slice(0, action.indexOf("."));
   return CATEGORIES.find((category) => category === component) ?? "host";
+}
+
+/** The lane colours that this run uses: a system without elections has no leader or candidate. */
+function legendOf({ roles }: RunModel): readonly string[] {
+  const used = new Set(roles.flat().map(({ role }) => shadeOf(role)));
+  return (["leader", "candidate", "down"] as const).filter((shade) => used.has(shade));
 }
 
 /** `read`: goes up as more of the texts of records are there. */
@@ -88,6 +105,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     if (!next.delete(category)) next.add(category);
     setHidden(next);
   };
+  const states = useMemo(() => legendOf(model), [model]);
   // A picture that moves must not make the lists around it again.
   const summary = useMemo(() => <Summary model={model} onSelect={select} />, [model]);
   const histograms = useMemo(() => <LatencyHistograms model={model} />, [model]);
@@ -105,11 +123,15 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
         {CATEGORIES.map((category) => (
           <label key={category}>
             <input type="checkbox" checked={!hidden.has(category)} onChange={() => toggle(category)} />
-            <i class={`dot ${category}`} /> {category}
+            <i class={`dot ${category}`} /> {LABELS[category]}
           </label>
         ))}
         <span class="legend">
-          <i class="swatch leader" /> leads <i class="swatch candidate" /> wants to <i class="swatch down" /> down
+          {states.map((state) => (
+            <Fragment key={state}>
+              <i class={`swatch ${state}`} /> {state === "down" ? "down or paused" : state}{" "}
+            </Fragment>
+          ))}
         </span>
         <input
           id="search"
@@ -145,7 +167,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
       <ChartsView model={model} view={view} />
       {details || (
         <p class="hint">
-          Click a record, or press j and k. Arrow keys move, + and − zoom, 0 shows the whole run, e the failure.
+          Click a record, or press j and k. Arrow keys pan, + and − zoom, 0 shows the whole run, e selects the failure.
         </p>
       )}
       {histograms}
@@ -153,7 +175,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   );
 }
 
-/** Keys of the page; none while somebody types. */
+/** Keys of the page; none while the search box has the focus. */
 function useKeys(keys: { readonly [key: string]: () => void }): void {
   useEffect(() => {
     const listen = (event: KeyboardEvent): void => {

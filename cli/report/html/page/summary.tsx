@@ -1,5 +1,6 @@
 /** The top of a run's page: the verdict, what is violated, why, and where a run that holds goes another way. */
 import type { JSX } from "preact";
+import { counted, grouped } from "../../numbers.ts";
 import type { PageComparison, PageExplanation, PageProperty } from "../page-data.ts";
 import { milliseconds, type RunModel } from "./model.ts";
 import { recordOf } from "./selection.ts";
@@ -28,7 +29,7 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
         </div>
         {explanation !== null && (
           <section>
-            <h2>Why</h2>
+            <h2>Why it fails</h2>
             {explanation.lines.map((line, i) => (
               <Reason key={`${i} ${line.text}`} model={model} line={line} onSelect={onSelect} />
             ))}
@@ -38,7 +39,7 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
       {window !== null && (
         <p>
           This page has {grouped(model.count)} of {grouped(window.records)} records, from {milliseconds(window.fromUs)}{" "}
-          to {milliseconds(window.toUs)}. <code>report --around EVENT</code> makes one of another part.
+          to {milliseconds(window.toUs)}. <code>report --around EVENT</code> writes a page for another part.
         </p>
       )}
       <details>
@@ -48,7 +49,7 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
             `${(page.virtualUs / 1e6).toFixed(2)} virtual s`,
             counted(page.operations.length, "operation"),
             counted(page.faults.length, "fault"),
-            `digest ${page.digest ?? "none"}`,
+            `trace digest ${page.digest ?? "none"}`,
           ].join(", ")}
         </summary>
         <p>
@@ -104,9 +105,9 @@ function Comparison(props: Props & { readonly comparison: PageComparison }): JSX
   const others = answers.filter(({ operation, there: text }) => text !== model.page.operations[operation]!.text);
   return (
     <section class="comparison">
-      <h2>Without {without} it holds</h2>
+      <h2>The run passes without {without}</h2>
       <p>
-        Both runs are the same up to{" "}
+        Both runs are identical up to event{" "}
         <button type="button" class="link" onClick={() => onSelect(model.firstOf(event))}>
           #{event}
         </button>
@@ -116,27 +117,27 @@ function Comparison(props: Props & { readonly comparison: PageComparison }): JSX
         <table class="answers">
           <thead>
             <tr>
-              <th>here</th>
-              <th>there</th>
+              <th>this run</th>
+              <th>passing run</th>
             </tr>
           </thead>
           <tbody>
             {others.map(({ operation, there: text }) => (
               <tr key={operation}>
                 <td>{model.page.operations[operation]!.text}</td>
-                <td>{text === "" ? "never asked" : text}</td>
+                <td>{text === "" ? "not invoked" : text}</td>
               </tr>
             ))}
           </tbody>
         </table>
       )}
       <details>
-        <summary>What happened next in each</summary>
-        <h3>Here</h3>
+        <summary>What happens next in each run</summary>
+        <h3>This run</h3>
         {here.map((line) => (
           <Line key={line} model={model} text={line} onSelect={onSelect} />
         ))}
-        <h3>Without {without}</h3>
+        <h3>Passing run</h3>
         {there.map((line) => (
           <p key={line} class="line">
             {line.trim()}
@@ -185,12 +186,4 @@ function Line({ model, text, onSelect }: Props & { readonly text: string }): JSX
       )}
     </p>
   );
-}
-
-function grouped(count: number): string {
-  return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
-}
-
-function counted(count: number, noun: string): string {
-  return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
