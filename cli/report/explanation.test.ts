@@ -47,7 +47,7 @@ test("a stale read: what is violated, the fault, what led to the wrong answer, a
     "   2089.000 ms  c2 sends read to n3  <- turning point",
     "   2091.387 ms  n3 sends value to c2",
     "   2093.774 ms  c2 completes read -> null  <- violation",
-    "turning point at 2089.000 ms (event 18): 3 of 12 reruns fail before, 12 after",
+    "turning point at 2089.000 ms (event 18): 12 of 12 reruns fail, up from 3",
   ]);
 });
 

@@ -126,14 +126,9 @@ function decisionLine({ decision, whole }: Explanation): string {
       : "no turning point: no single event made the failure likely";
   }
   const { before, after, event, timeUs } = decision;
-  return `turning point at ${ms(timeUs)} (event ${event}): ${shareOf(before)} fail before, ${after.failed} after`;
+  return `turning point at ${ms(timeUs)} (event ${event}): ${after.failed} of ${after.of} reruns fail, up from ${before.failed}`;
 }
 
-function shareOf({ failed, of }: Share): string {
-  return `${failed} of ${of} reruns`;
-}
-
-/** The first mention of reruns says how they differ from the run. */
 function rerunsOf({ failed, of }: Share): string {
   return `${failed} of ${of} randomized reruns`;
 }

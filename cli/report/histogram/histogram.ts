@@ -1,23 +1,22 @@
 /**
- * A histogram with logarithmic buckets: it counts every value, and needs the same memory for a thousand as for a
- * billion.
+ * A histogram with logarithmic buckets. It counts every value, and its memory does not grow with their number.
  *
- * A bucket is about one percent wide, so a percentile is within one percent of the value that was recorded, at any
- * scale: nothing has to be known of the values before. Below about 0.5 that is an absolute error of 0.01. Source of the
- * buckets: spacejam/loghisto.
+ * A bucket is about 1% wide, so percentiles are accurate to 1% at any scale, with no range to configure. Below about
+ * 0.5, the error is at most 0.01. The bucketing scheme is that of spacejam/loghisto.
  */
 
 /** Buckets by the natural logarithm: this many for each power of e. */
 const PRECISION = 100;
 
 export type HistogramBucket = {
-  /** Values from here on. */
+  /** The lower bound, inclusive. */
   readonly from: number;
-  /** Values below this. */
+  /** The upper bound, exclusive. */
   readonly to: number;
   readonly count: number;
 };
 
+/** Counts non-negative values in logarithmic buckets, and reports quantiles to within 1%. */
 export class Histogram {
   /** By number of the bucket; never an entry of 0. */
   readonly #counts: Map<number, number> = new Map();
@@ -26,7 +25,7 @@ export class Histogram {
   #min = Number.POSITIVE_INFINITY;
   #max = Number.NEGATIVE_INFINITY;
 
-  /** Counts a value, `times` times. Throws RangeError for what is negative or not finite, or for broken times. */
+  /** Records a value. Throws RangeError if it is negative or not finite, or if `times` is not a positive integer. */
   record(value: number, times: number = 1): void {
     if (!(value >= 0 && Number.isFinite(value)))
       throw new RangeError(`A histogram value must be finite and at least 0, got ${value}.`);
@@ -40,7 +39,7 @@ export class Histogram {
     this.#max = Math.max(this.#max, value);
   }
 
-  /** Adds what another histogram counted. */
+  /** Adds the counts of another histogram. */
   merge(other: Histogram): void {
     for (const [bucket, count] of other.#counts) this.#counts.set(bucket, (this.#counts.get(bucket) ?? 0) + count);
     this.#count += other.#count;
@@ -57,7 +56,7 @@ export class Histogram {
     return this.#sum;
   }
 
-  /** Null while nothing was recorded; so are `max` and `mean`. */
+  /** Null if the histogram is empty, as are `max` and `mean`. */
   get min(): number | null {
     return this.#count === 0 ? null : this.#min;
   }
@@ -71,8 +70,8 @@ export class Histogram {
   }
 
   /**
-   * The value that this share of all values, from 0 to 1, does not exceed, within one percent. Null while nothing was
-   * recorded. 0 and 1 give the least and the greatest value exactly.
+   * The quantile for `share`, from 0 to 1, accurate to 1%. Null if the histogram is empty. 0 and 1 return the exact
+   * minimum and maximum.
    */
   quantile(share: number): number | null {
     if (!(share >= 0 && share <= 1)) throw new RangeError(`A quantile must be between 0 and 1, got ${share}.`);
@@ -88,7 +87,7 @@ export class Histogram {
     return this.#max;
   }
 
-  /** What was counted, ascending; buckets without a value are left out. */
+  /** The non-empty buckets, in ascending order. */
   buckets(): readonly HistogramBucket[] {
     return this.#sorted().map(([bucket, count]) => ({
       from: Math.max(valueAt(bucket - 0.5), 0),

@@ -1,2 +1,2 @@
-/** The face `seedbed/histogram`. */
+/** The entry point `seedbed/histogram`. */
 export { Histogram, type HistogramBucket } from "./histogram.ts";

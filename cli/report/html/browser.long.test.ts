@@ -50,6 +50,12 @@ test("opens with the verdict and the operations that prove it, and a click on on
   expect(page.url()).toContain(`#event=${/event (\d+)/.exec(await selected())![1]}`);
 });
 
+test("a system without roles or observed state gets no legend for them and no state panel", async () => {
+  expect(await page.locator(".legend").textContent()).toBe("");
+  expect(await page.locator(".details .record").count()).toBe(1);
+  expect(await page.locator(".states").count()).toBe(0);
+});
+
 test("j and k step over the records of the host, Escape leaves them", async () => {
   const before = await selected();
   await page.keyboard.press("j");

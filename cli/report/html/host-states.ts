@@ -26,7 +26,7 @@ type StateText = readonly (readonly [
   files: readonly (readonly [string, number, number | null])[],
 ])[];
 
-const WRITES = new Set(["disk.write", "disk.append", "disk.truncate"]);
+export const WRITES: ReadonlySet<string> = new Set(["disk.write", "disk.append", "disk.truncate"]);
 /** Where a renamed file is now, a trace does not say. */
 const GONE = new Set(["disk.rename", "disk.unlink"]);
 const CHANGES = new Set(["host.observe", "host.boot", "host.power-loss", "disk.sync", ...WRITES, ...GONE]);

@@ -113,7 +113,7 @@ function comparisonPart(
   const proof = [...new Set(properties.flatMap((property) => property.proof))];
   const [first] = here;
   return {
-    without: describeFates(fates) ?? (faults.length === 1 ? nameOf(faults[0]!) : `the last ${faults.length} faults`),
+    without: removedText(faults, fates),
     event: first?.event ?? 0,
     timeUs: first?.timeUs ?? there[0]?.timeUs ?? 0,
     here: here.map(formatRecord),
@@ -131,6 +131,13 @@ function byClient(operations: readonly PageOperation[]): ReadonlyMap<number, rea
   const found = new Map<number, PageOperation[]>();
   for (const operation of operations) found.set(operation.host, [...(found.get(operation.host) ?? []), operation]);
   return found;
+}
+
+/** Completes "The run passes without …". */
+function removedText(faults: Comparison["faults"], fates: Comparison["fates"]): string {
+  const messages = describeFates(fates);
+  if (messages !== null) return messages.replace(/^1 /, "one ");
+  return faults.length === 1 ? `the fault "${nameOf(faults[0]!)}"` : `the last ${faults.length} faults`;
 }
 
 function nameOf(fault: Fault): string {

@@ -87,19 +87,21 @@ function logsAround(model: RunModel, selected: number): number[] {
   return found;
 }
 
-function States(props: Props & { readonly onPreviousChange: () => void }): JSX.Element {
+function States(props: Props & { readonly onPreviousChange: () => void }): JSX.Element | null {
   const { model, selected, onPreviousChange } = props;
   const own = model.host[selected]!;
+  const hasOwnState = model.hasState[own] === true;
   const clients = new Set(model.page.operations.map(({ host }) => host));
   const others = model.page.hosts.flatMap((_, host) =>
     host === own || clients.has(host) || !model.hasState[host]! ? [] : [host],
   );
+  if (!hasOwnState && others.length === 0) return null;
   const list = others.map((host) => (
     <OtherHost key={host} model={model} host={host} selected={selected} isFirstOpen={others.length <= HOSTS_OPEN} />
   ));
   return (
     <section class="states">
-      {own >= 0 && model.hasState[own] && (
+      {hasOwnState && (
         <>
           <h2>
             State of {model.hostOf(selected)}{" "}

@@ -1,5 +1,5 @@
 /** A run as the page works with it: typed columns, and the questions that a reader asks of them. */
-import { changesState, type HostState } from "../host-states.ts";
+import { WRITES, changesState, type HostState } from "../host-states.ts";
 import type { PageRole, RunPage } from "../page-data.ts";
 import { RecordTexts, SLICE } from "../texts.ts";
 
@@ -30,7 +30,7 @@ export class RunModel {
   readonly lostTo: Int16Array;
   /** By fault: its row, so that faults at one time lie below each other. */
   readonly faultRows: readonly number[];
-  /** By host: whether it ever showed anything of itself, or wrote a file. */
+  /** By host: whether it ever reported an observation or wrote a file. */
   readonly hasState: readonly boolean[];
   /** By kind of record: whether it says something new about its host. */
   readonly #changes: readonly boolean[];
@@ -63,7 +63,7 @@ export class RunModel {
     this.faultRows = rowsOf(page.faults.map(({ startUs, endUs }) => ({ fromUs: startUs, toUs: endUs ?? this.endUs })));
     this.ofHost = this.#byHost();
     this.#changes = page.actions.map(changesState);
-    const isState = page.actions.map((action) => action === "host.observe" || action.startsWith("disk."));
+    const isState = page.actions.map((action) => action === "host.observe" || WRITES.has(action));
     this.hasState = this.ofHost.map((records) => records.some((i) => isState[this.action[i]!]!));
     const roles: PageRole[][] = page.hosts.map(() => []);
     for (const role of [...page.roles, ...page.away]) roles[role.host]!.push(role);

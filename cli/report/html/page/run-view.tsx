@@ -27,9 +27,9 @@ const LABELS: { readonly [category in Category]: string } = {
   client: "clients",
   net: "network",
   disk: "disk",
-  host: "processes",
+  host: "hosts",
   log: "logs",
-  observe: "state changes",
+  observe: "state",
   nemesis: "faults",
 };
 
