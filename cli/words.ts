@@ -4,77 +4,32 @@
  */
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { nearest } from "../nemesis/suggest.ts";
+import { type Command, withSubcommands } from "./definitions/command.ts";
+import { COLOR } from "./definitions/flags.ts";
+import { DEFINITIONS } from "./definitions/index.ts";
 import { toolCommand } from "./tool-command.ts";
 
-/** Every command, with those below it. */
-export const COMMANDS: { readonly [name: string]: readonly string[] } = {
-  campaign: [],
-  merge: [],
-  run: [],
-  replay: [],
-  shrink: [],
-  report: [],
-  export: [],
-  explain: [],
-  show: [],
-  diff: [],
-  check: [],
-  tla: ["check", "coverage", "cross-check", "validate"],
-  list: [],
-  bugs: ["run"],
-  corpus: ["add"],
-  keep: [],
-  work: [],
-  dashboard: [],
-  lesson: [],
-  try: [],
-  init: [],
-  doctor: [],
-  completion: [],
-};
+/** Every command, with the names of its subcommands. */
+export const COMMANDS: { readonly [name: string]: readonly string[] } = Object.fromEntries(
+  DEFINITIONS.map(({ name, subcommands = [] }) => [name, subcommands.map((subcommand) => subcommand.name)]),
+);
 
-/**
- * What stands behind a command without a name. yargs would take `--files b` for it, and then drop one of the two
- * without a word.
- */
-const POSITIONALS: { readonly [command: string]: readonly string[] } = {
-  campaign: ["scenarios"],
-  merge: ["folders"],
-  run: ["scenario"],
-  replay: ["target"],
-  shrink: ["target"],
-  report: ["target"],
-  export: ["target"],
-  explain: ["target"],
-  show: ["target"],
-  diff: ["first", "second"],
-  check: ["files"],
-  tla: ["spec", "target"],
-  bugs: ["ids"],
-  corpus: ["repros"],
-  keep: ["repros"],
-  dashboard: ["folder"],
-  try: ["service"],
-  init: ["folder"],
-};
+/** The long flags of all commands, for "did you mean". */
+export const FLAGS: readonly string[] = flagNames();
 
 /** Characters of one word in a message. */
 const WORD_MAX = 80;
-
-/** The long flags of all commands, for "did you mean"; a test compares them with the help. */
-export const FLAGS: readonly string[] =
-  "all around bail base budget by client client-seeds color config continue dashboard depth-first durable env format grep help host itf json last-failed library max-depth max-distinct max-failures max-generated max-memory model monitors nemesis no-color no-explain no-monitors no-shrink no-validate only open option out partial plan queue quiet replicas reporter resume run-timeout scenario seed seeds set shard shrink-attempts shrink-budget simulate starts strategy time-limit type until validate verbose verify-determinism version walks workers".split(
-    " ",
-  );
 
 const SHELLS = ["bash", "zsh"];
 
 /** Throws UsageError for words that are none, and for commands that do not exist. Returns what yargs must read. */
 export function demandWords(words: readonly string[]): readonly string[] {
+  // A shell that asks for completions passes unfinished words, the last of them often empty.
+  if (isCompleting(words)) return words;
   const empty = words.indexOf("");
   if (empty >= 0) {
     const before = empty === 0 ? "The first argument" : `The argument after ${words[empty - 1]}`;
-    throw new UsageError(`${before} is empty. Is a variable of the shell not set?${helpOf(words)}`);
+    throw new UsageError(`${before} is empty. Is a shell variable not set?${helpOf(words)}`);
   }
   const end = words.indexOf("--");
   // Behind it everything is an argument and nothing a flag; a file with such a name has a path without one.
@@ -94,15 +49,35 @@ export function demandWords(words: readonly string[]): readonly string[] {
   return words;
 }
 
+export function isCompleting(words: readonly string[]): boolean {
+  return words[0] === "--get-yargs-completions";
+}
+
+/** The first command that the words name. Global flags may come before it. */
+export function commandIn(words: readonly string[]): Command | undefined {
+  const word = words.find((candidate) => Object.hasOwn(COMMANDS, candidate));
+  return DEFINITIONS.find(({ name }) => name === word);
+}
+
+function flagNames(): string[] {
+  const defined = DEFINITIONS.flatMap(withSubcommands).flatMap(({ flags = {} }) => Object.entries(flags));
+  const names = [...defined, ["color", COLOR] as const].flatMap(([name, { isNegatable }]) =>
+    isNegatable ? [name, `no-${name}`] : [name],
+  );
+  return [...new Set([...names, "help", "version"])].sort();
+}
+
+/** yargs would accept `--files b` for the positional `files`, and then silently drop one of the two values. */
 function demandNoNamedPositional(words: readonly string[]): void {
-  const command = words.find((word) => Object.hasOwn(COMMANDS, word));
-  for (const name of command === undefined ? [] : (POSITIONALS[command] ?? [])) {
+  const command = commandIn(words);
+  if (command === undefined) return;
+  for (const name of withSubcommands(command).flatMap(({ positionals = {} }) => Object.keys(positionals))) {
     const found = words.find(
       (word) => word === `--${name}` || word === `--no-${name}` || word.startsWith(`--${name}=`),
     );
     if (found === undefined) continue;
     throw new UsageError(
-      `Unknown argument: ${shortened(found)}. What it names stands behind ${command} without a flag.${helpOf(words)}`,
+      `Unknown argument: ${shortened(found)}. Give its value as a positional argument.${helpOf(words)}`,
     );
   }
 }
@@ -128,7 +103,7 @@ function completionWords(words: readonly string[]): readonly string[] {
   if (shell === undefined || shell.startsWith("-")) return words;
   if (!SHELLS.includes(shell))
     throw new UsageError(
-      `completion: there is no script for ${quoted(shell)}; there is one for ${SHELLS.join(" and ")}.`,
+      `completion: there is no script for ${quoted(shell)}; the supported shells are ${SHELLS.join(" and ")}.`,
     );
   process.env["SHELL"] = shell;
   return words.filter((_word, i) => i !== 1);
@@ -162,7 +137,8 @@ function suggestion(text: string, words: readonly string[]): string {
   const unknown = /^Unknown arguments?: ([^,]+)/.exec(text)?.[1];
   if (unknown === undefined) return "";
   const isFlag = words.some(
-    (word) => word.startsWith("--") && dashed(word.replace(/=.*$/s, "")) === `--${dashed(unknown)}`,
+    (word) =>
+      word.startsWith("--") && dashed(word.replace(/=.*$/s, "").replace(/^--no-/, "--")) === `--${dashed(unknown)}`,
   );
   const near = isFlag ? nearest(dashed(unknown), FLAGS) : null;
   return near === null || near === dashed(unknown) ? "" : ` Did you mean --${near}?`;

@@ -1,0 +1,119 @@
+/** The commands that run scenarios and manage campaigns. */
+import { type CommandGroup, command } from "./command.ts";
+import {
+  BASE,
+  enabled,
+  JSON_OUTPUT,
+  list,
+  OUTPUT,
+  oneOrMore,
+  PLAN,
+  queue,
+  RESULTS_FOLDER,
+  RUN_INPUT,
+  required,
+  SET,
+  STRATEGY,
+  text,
+  toggle,
+  VALIDATE,
+  WORKERS,
+  withDefault,
+  zeroOrMore,
+} from "./flags.ts";
+
+const campaign = command({
+  name: "campaign",
+  summary: "run scenarios with many seeds and report failures",
+  positionals: { scenarios: zeroOrMore("names, globs, or files that export scenarios") },
+  flags: {
+    seed: list("run exactly this seed"),
+    seeds: text("N: this many seeds for each scenario; A..B: exactly these seeds"),
+    base: BASE,
+    set: SET,
+    "time-limit": text("start no more runs after this time: 60s, 5m"),
+    "run-timeout": text("kill a run that takes longer, and report its seed (default 30s)"),
+    workers: WORKERS,
+    bail: toggle("stop at the first failure", "x"),
+    "max-failures": text("stop after this many failures"),
+    "last-failed": toggle("repeat only the failures of the last campaign"),
+    grep: text("run only scenarios whose name matches this regular expression", "g"),
+    nemesis: text("inject only these kinds of faults: partition,kill"),
+    plan: PLAN,
+    strategy: STRATEGY,
+    queue: queue("distribute the runs to `seedbed work` processes through Redis"),
+    until: text("stop when a run is expected to find less new behaviour than this: new<0.001"),
+    shard: text("run one part of the campaign: 1/4 to 4/4, or 0/4 to 3/4; see merge"),
+    reporter: text("output formats: progress (default), dot, json, junit, github, html"),
+    dashboard: toggle("show the dashboard while the campaign runs"),
+    out: RESULTS_FOLDER,
+    resume: text("continue the interrupted campaign in this directory"),
+    all: toggle("include scenarios that are not run by default"),
+    monitors: enabled("check internal invariants (--no-monitors: check only what clients see)"),
+    shrink: enabled("shrink the first failure of each kind (--no-shrink: do not)"),
+    "shrink-attempts": text("shrink each kind of failure for this many runs, with no time limit"),
+    "shrink-budget": text("time limit for all shrinking (default 30s)"),
+    validate: VALIDATE,
+    "verify-determinism": toggle("execute every run twice, in different processes, and compare"),
+    ...OUTPUT,
+  },
+  run: async (args) => (await import("../commands/campaign.ts")).campaignCommand(args),
+});
+
+export const RUNNING: CommandGroup = {
+  title: "Run simulations",
+  commands: [
+    campaign,
+    command({
+      name: "run",
+      summary: "run one seed and print its operations",
+      positionals: { scenario: required("a name, or a file that exports one scenario") },
+      flags: { ...RUN_INPUT, validate: VALIDATE, ...OUTPUT },
+      run: async (args) => (await import("../commands/run.ts")).runCommand(args),
+    }),
+    command({
+      name: "list",
+      summary: "list built-in scenarios, faults, checkers and formats",
+      flags: { json: JSON_OUTPUT },
+      run: async (args) => (await import("../commands/list.ts")).listCommand(args),
+    }),
+  ],
+};
+
+const keep = command({
+  name: "keep",
+  summary: "save repros in corpus/ as regression tests",
+  positionals: { repros: oneOrMore("repro files") },
+  run: async (args) => (await import("../commands/corpus.ts")).corpusAddCommand(args),
+});
+
+export const MORE_CAMPAIGNS: CommandGroup = {
+  title: "Manage campaigns",
+  commands: [
+    keep,
+    {
+      name: "corpus",
+      summary: "manage the corpus (corpus add is the same as keep)",
+      subcommands: [{ ...keep, name: "add" }],
+    },
+    command({
+      name: "merge",
+      summary: "combine the shards of a campaign into one report",
+      positionals: { folders: oneOrMore("directories written by campaign --shard") },
+      flags: { out: RESULTS_FOLDER, partial: toggle("accept missing or interrupted shards"), ...OUTPUT },
+      run: async (args) => (await import("../commands/merge.ts")).mergeCommand(args),
+    }),
+    command({
+      name: "work",
+      summary: "execute runs for a campaign started with --queue",
+      flags: { queue: queue("the campaign's Redis server"), workers: WORKERS, quiet: toggle("print nothing", "q") },
+      run: async (args) => (await import("../commands/work.ts")).workCommand(args),
+    }),
+    command({
+      name: "dashboard",
+      summary: "watch campaigns in the terminal",
+      positionals: { folder: withDefault("a campaign's directory, or a directory of campaigns", ".seedbed/runs") },
+      run: async (args) => (await import("../commands/dashboard.ts")).dashboardCommand(args),
+    }),
+  ],
+};

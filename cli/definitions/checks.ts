@@ -1,0 +1,74 @@
+/** The commands that check recorded histories and TLA+ specifications. */
+import { type CommandGroup, command } from "./command.ts";
+import { list, OUTPUT, oneOrMore, RUN_INPUT, required, TARGET, text, toggle } from "./flags.ts";
+
+const SPEC = { spec: required("a .tla file") };
+
+const MODEL = {
+  config: text("a TLC configuration (default: the .cfg file next to the specification)"),
+  library: list("also look for modules in this directory"),
+  "time-limit": text("stop after this time: 60s, 5m"),
+  "max-distinct": text("stop at this many distinct states"),
+  "max-generated": text("stop at this many generated states"),
+  "max-depth": text("explore behaviours of at most this many states"),
+  "max-memory": text("stop at about this many MiB (default 3072)"),
+  ...OUTPUT,
+};
+
+const TLA_COMMANDS = [
+  command({
+    name: "check",
+    summary: "model-check a specification, with TLC's semantics",
+    positionals: SPEC,
+    flags: {
+      ...MODEL,
+      continue: toggle("continue after a violation, to count all states"),
+      "depth-first": toggle("search depth-first: counterexamples come sooner, but are longer"),
+      itf: text("write the counterexample to this file, as ITF JSON"),
+      simulate: toggle("take random walks instead of exploring all states; this can only find errors"),
+      walks: text("with --simulate: the number of walks (default 1000)"),
+      seed: text("with --simulate: an integer that determines the walks (default 1)"),
+    },
+    run: async (args) => (await import("../commands/tla-check.ts")).tlaCheckCommand(args),
+  }),
+  command({
+    name: "coverage",
+    summary: "count how often model checking takes each action",
+    positionals: SPEC,
+    flags: MODEL,
+    run: async (args) => (await import("../commands/tla-coverage.ts")).tlaCoverageCommand(args),
+  }),
+  command({
+    name: "cross-check",
+    summary: "compare the verdict and state counts with TLC's (set TLA2TOOLS_JAR to its jar)",
+    positionals: SPEC,
+    flags: MODEL,
+    run: async (args) => (await import("../commands/tla-cross-check.ts")).tlaCrossCheckCommand(args),
+  }),
+  command({
+    name: "validate",
+    summary: "replay a run and check each step against the scenario's specification",
+    positionals: { target: TARGET },
+    flags: { ...RUN_INPUT, ...OUTPUT },
+    run: async (args) => (await import("../commands/tla-validate.ts")).tlaValidateCommand(args),
+  }),
+];
+
+export const CHECKING: CommandGroup = {
+  title: "Check histories and specifications",
+  commands: [
+    command({
+      name: "check",
+      summary: "check recorded histories, such as Jepsen's",
+      positionals: { files: oneOrMore("history files") },
+      flags: {
+        format: text("the format of the files (default: detect it)"),
+        model: text("the model or checker, if the file does not name one"),
+        option: list("an option of the checker: name=value"),
+        ...OUTPUT,
+      },
+      run: async (args) => (await import("../commands/check.ts")).supervisedCheckCommand(args),
+    }),
+    { name: "tla", summary: "check TLA+ specifications, and runs against them", subcommands: TLA_COMMANDS },
+  ],
+};

@@ -1,0 +1,44 @@
+/** The definition of a command. The parser, the help and the suggestions for mistyped words are derived from it. */
+import type { Flag, Positional } from "./flags.ts";
+
+type Flags = { readonly [name: string]: Flag<unknown> };
+type Positionals = { readonly [name: string]: Positional<unknown> };
+
+export type Command = {
+  readonly name: string;
+  /** One line of `--help`. */
+  readonly summary: string;
+  /** In the order in which they are given. */
+  readonly positionals?: Positionals;
+  readonly flags?: Flags;
+  readonly subcommands?: readonly Command[];
+  /** Returns the exit code. It imports the implementation itself, so that `--help` loads none. */
+  readonly run?: (args: never) => Promise<number>;
+};
+
+/** A section of `--help`. */
+export type CommandGroup = { readonly title: string; readonly commands: readonly Command[] };
+
+type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Capitalize<CamelCase<Tail>>}` : Name;
+
+type Arguments<P extends Positionals, F extends Flags> = {
+  readonly [Name in keyof P]: P[Name] extends Positional<infer T> ? T : never;
+} & {
+  readonly [Name in keyof F as CamelCase<Name>]: F[Name] extends Flag<infer T> ? T : never;
+} & { readonly color: boolean | undefined };
+
+/** Defines a command, and has the compiler check that its flags are what its implementation expects. */
+export function command<P extends Positionals = Record<never, never>, F extends Flags = Record<never, never>>(
+  definition: Pick<Command, "name" | "summary" | "subcommands"> & {
+    readonly positionals?: P;
+    readonly flags?: F;
+    readonly run: (args: Arguments<P, F>) => Promise<number>;
+  },
+): Command {
+  return definition;
+}
+
+/** The command and all commands below it. */
+export function withSubcommands(definition: Command): Command[] {
+  return [definition, ...(definition.subcommands ?? []).flatMap(withSubcommands)];
+}

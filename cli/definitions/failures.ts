@@ -1,0 +1,114 @@
+/** The commands that examine one run. */
+import { type CommandGroup, command } from "./command.ts";
+import {
+  enabled,
+  JSON_OUTPUT,
+  list,
+  OUTPUT,
+  optional,
+  RUN_INPUT,
+  required,
+  TARGET,
+  text,
+  toggle,
+  VALIDATE,
+  WORKERS,
+} from "./flags.ts";
+
+const REPRO = required("a repro file: repro.json or shrunk.json");
+const SCENARIO_FILE = text("the file that exports the repro's scenario, if it has moved");
+
+export const DEBUGGING: CommandGroup = {
+  title: "Debug a failure",
+  commands: [
+    command({
+      name: "replay",
+      summary: "run a saved failure (a repro) or one seed again",
+      positionals: { target: TARGET },
+      flags: {
+        scenario: SCENARIO_FILE,
+        ...RUN_INPUT,
+        validate: VALIDATE,
+        ...OUTPUT,
+        until: text("stop at this virtual time, in ms, and print each node's state, log and durable files"),
+      },
+      run: async (args) => (await import("../commands/replay.ts")).replayCommand(args),
+    }),
+    command({
+      name: "shrink",
+      summary: "remove faults and operations that a failure does not need",
+      positionals: { target: REPRO },
+      flags: {
+        scenario: SCENARIO_FILE,
+        out: text("output file (default: shrunk.json next to the repro)"),
+        "shrink-attempts": text("stop after this many runs"),
+        "shrink-budget": text("stop after this time, and keep the smallest failure: 30s, 5m"),
+        "time-limit": text("same as --shrink-budget"),
+        workers: WORKERS,
+        ...OUTPUT,
+      },
+      run: async (args) => (await import("../commands/shrink.ts")).shrinkCommand(args),
+    }),
+    command({
+      name: "explain",
+      summary: "find the faults and the event that caused a failure",
+      positionals: { target: REPRO },
+      flags: { scenario: SCENARIO_FILE, workers: WORKERS, json: JSON_OUTPUT },
+      run: async (args) => (await import("../commands/explain.ts")).explainCommand(args),
+    }),
+    command({
+      name: "report",
+      summary: "write an HTML report of a run or a campaign",
+      positionals: {
+        target: optional(
+          "a repro file, a scenario (with --seed), or a campaign's directory (default: the latest campaign)",
+        ),
+      },
+      flags: {
+        scenario: SCENARIO_FILE,
+        ...RUN_INPUT,
+        out: text("output file (default: report.html next to the repro)"),
+        around: text("an event number that the report of a long run must include"),
+        explain: enabled("explain the failure, which takes up to 30 s (--no-explain: do not)"),
+        open: toggle("open the report in the browser"),
+        json: toggle("print the verdict and the file name as JSON"),
+      },
+      run: async (args) => {
+        const target = args.target ?? (await import("../latest-campaign.ts")).latestCampaign();
+        return (await import("../commands/report.ts")).reportCommand({ ...args, target });
+      },
+    }),
+    command({
+      name: "show",
+      summary: "print the events that led to a failure",
+      positionals: { target: TARGET },
+      flags: {
+        scenario: SCENARIO_FILE,
+        ...RUN_INPUT,
+        around: text("print the causes of this event number, and the events near it"),
+        host: list("print only the records of this host"),
+        type: list("print only messages of this type"),
+        only: text("print only these kinds of records: client, net, disk, host, nemesis, log, observe, …"),
+      },
+      run: async (args) => (await import("../commands/show.ts")).showCommand(args),
+    }),
+    command({
+      name: "diff",
+      summary: "find the first event at which two runs differ",
+      positionals: { first: REPRO, second: required("the repro file to compare it with") },
+      run: async (args) => (await import("../commands/diff.ts")).diffCommand(args),
+    }),
+    command({
+      name: "export",
+      summary: "convert a run for Perfetto, ShiViz, Jepsen and other tools",
+      positionals: { target: TARGET },
+      flags: {
+        scenario: SCENARIO_FILE,
+        ...RUN_INPUT,
+        format: text("perfetto, shiviz, porcupine, edn (Jepsen) or itf (Apalache)"),
+        out: text("output file (default: stdout)"),
+      },
+      run: async (args) => (await import("../commands/export.ts")).exportCommand(args),
+    }),
+  ],
+};

@@ -1,0 +1,10 @@
+/** Every command, in the order of `--help`. To add one, define it in its group and document it in docs/cli.md. */
+import { MORE_CAMPAIGNS, RUNNING } from "./campaigns.ts";
+import { CHECKING } from "./checks.ts";
+import type { Command, CommandGroup } from "./command.ts";
+import { DEBUGGING } from "./failures.ts";
+import { OTHER, STARTING } from "./setup.ts";
+
+export const GROUPS: readonly CommandGroup[] = [STARTING, RUNNING, DEBUGGING, MORE_CAMPAIGNS, CHECKING, OTHER];
+
+export const DEFINITIONS: readonly Command[] = GROUPS.flatMap(({ commands }) => commands);

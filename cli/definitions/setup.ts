@@ -1,0 +1,90 @@
+/** The commands for a first start, and those about the tool itself. */
+import { type Command, type CommandGroup, command } from "./command.ts";
+import {
+  BASE,
+  JSON_OUTPUT,
+  list,
+  QUIET,
+  required,
+  STRATEGY,
+  text,
+  toggle,
+  WORKERS,
+  withDefault,
+  zeroOrMore,
+} from "./flags.ts";
+
+export const STARTING: CommandGroup = {
+  title: "Get started",
+  commands: [
+    command({
+      name: "try",
+      summary: "test an unmodified Node service under faults",
+      positionals: { service: required("the service's entry file, as in `node FILE`") },
+      flags: {
+        client: text("a file that exports invoke(operation) (default: generate one)"),
+        replicas: text("number of hosts that run the service (default 1)"),
+        env: list("an environment variable for the service: NAME=value"),
+        durable: toggle("also check that no acknowledged write is lost"),
+        seeds: text("number of runs (default 30)"),
+        base: BASE,
+        workers: WORKERS,
+      },
+      run: async (args) => (await import("../commands/try.ts")).tryCommand(args),
+    }),
+    command({
+      name: "init",
+      summary: "create an example system, scenario and CI workflow",
+      positionals: { folder: withDefault("the directory to write to", ".") },
+      run: async (args) => (await import("../commands/init.ts")).initCommand(args),
+    }),
+    command({
+      name: "lesson",
+      summary: "watch Seedbed find, shrink and explain a bug",
+      run: async ({ color }) => (await import("../commands/lesson.ts")).lessonCommand({ color }),
+    }),
+  ],
+};
+
+/** yargs implements it. */
+export const COMPLETION: Command = { name: "completion", summary: "print a completion script for bash or zsh" };
+
+const bugsRun = command({
+  name: "run",
+  summary: "apply each bug and count the seeds needed to find it",
+  positionals: { ids: zeroOrMore("bug ids (default: all)") },
+  flags: {
+    seeds: text("end a search after this many seeds (default 1000)"),
+    strategy: STRATEGY,
+    budget: text("end a search after this much processor time: 30s"),
+    starts: text("number of searches for each bug (default 3)"),
+    "client-seeds": text(
+      "after the first failure, try this many more seeds for one that clients can see (default 300)",
+    ),
+    by: text("what must detect the bug: checks (default), or specification for TLA+ validation alone"),
+    workers: WORKERS,
+    quiet: QUIET,
+    json: JSON_OUTPUT,
+  },
+  run: async (args) => (await import("../commands/bugs-run.ts")).bugsRunCommand(args),
+});
+
+export const OTHER: CommandGroup = {
+  title: "Other",
+  commands: [
+    command({
+      name: "bugs",
+      summary: "list the bug catalogue, or measure detection (bugs run)",
+      flags: { json: toggle("print one JSON document, with the patches") },
+      subcommands: [bugsRun],
+      run: async (args) => (await import("../commands/bugs.ts")).bugsListCommand(args),
+    }),
+    command({
+      name: "doctor",
+      summary: "print versions and test determinism on this machine",
+      flags: { json: JSON_OUTPUT },
+      run: async (args) => (await import("../commands/doctor.ts")).doctorCommand(args),
+    }),
+    COMPLETION,
+  ],
+};
