@@ -67,7 +67,7 @@ export function newPerRunOf(text: string): number {
   const value = Number(/^new<(\d*\.?\d+)$/.exec(text.replace(/\s/g, ""))?.[1] ?? 0);
   if (value > 0) return value;
   throw new UsageError(
-    `--until: expected new<N, such as new<0.001 for one new thing in a thousand runs, found ${quoted(text)}.`,
+    `--until: expected new<N, such as new<0.001 for one new behaviour in a thousand runs, found ${quoted(text)}.`,
   );
 }
 
@@ -77,7 +77,7 @@ type StrategyFlags = { readonly strategy?: string | undefined; readonly plan?: s
 export function searchStrategyOf({ strategy, plan }: StrategyFlags): { readonly strategy?: SearchStrategy } {
   if (strategy === undefined) return {};
   if (plan !== undefined)
-    throw new UsageError("--strategy says how faults are drawn, and --plan gives them. Leave one of them away.");
+    throw new UsageError("--strategy generates the faults and --plan lists them, so they cannot be given together.");
   const all = [...STRATEGIES, ...GUIDED_STRATEGIES];
   const known = all.find((name) => name === strategy);
   if (known !== undefined) return { strategy: known };
@@ -89,7 +89,7 @@ export function strategyOf(flags: StrategyFlags): { readonly strategy?: Strategy
   const { strategy } = searchStrategyOf(flags);
   if (isGuided(strategy))
     throw new UsageError(
-      `--strategy ${strategy} makes each run from the runs before it, so a seed does not name one. Give its repro.json instead.`,
+      `--strategy ${strategy} derives each run from earlier runs, so a seed does not identify a run. Give its repro.json instead.`,
     );
   return strategy === undefined ? {} : { strategy };
 }

@@ -26,7 +26,9 @@ export class Dashboard {
   /** Throws UsageError without a terminal, and without ink. */
   static async load(terminal: Terminal): Promise<Dashboard> {
     if (process.stdin.isTTY !== true || process.stdout.isTTY !== true)
-      throw new UsageError("dashboard needs a terminal. Programs read report.json of the store (docs/store.md).");
+      throw new UsageError(
+        "dashboard needs a terminal. In a script, read the campaign's report.json instead (docs/store.md).",
+      );
     // The library of colours that ink has does not know NO_COLOR.
     if (terminal.style.level === 0) process.env["FORCE_COLOR"] = "0";
     // Where these are set ink draws nothing but the last frame, also in a terminal.

@@ -90,7 +90,7 @@ function tell(error: unknown): void {
   if (code === "ENOSPC" || code === "EDQUOT" || code === "EIO") {
     const where = file === undefined ? "" : ` (${file})`;
     printError(
-      `seedbed: the results could not be written: ${code}${where}. What was written before is kept; free some space, then go on with --resume.\n`,
+      `seedbed: the results could not be written: ${code}${where}. Earlier results are kept. Free some space, then continue with --resume.\n`,
     );
     return;
   }

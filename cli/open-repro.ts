@@ -1,5 +1,5 @@
 /**
- * Opens a repro: finds its scenario, builds its bug of the museum again where it has one, and says what is not as it
+ * Opens a repro: finds its scenario, builds its catalogued bug again where it has one, and says what is not as it
  * was.
  */
 import { BUGS } from "../scenarios/bugs.ts";
@@ -52,10 +52,10 @@ export async function openRepro(
   const scenario = await scenarioOf(target, ref, code.loadScenario);
   // Its errors would be classes of the mutant: what is wrong with the input is found here.
   if (bug !== null) demandInput(scenario, repro.input, reproPlaces(target));
-  const notices = bug === null ? [] : [`built in: the bug ${bug.bug.id} of the museum (${bug.bug.title})`];
+  const notices = bug === null ? [] : [`applied: bug ${bug.bug.id} of the bug catalogue (${bug.bug.title})`];
   const later =
     repro.isValidated === true && !hasSpecification(scenario)
-      ? ["the run was validated, and the scenario has no specification here"]
+      ? ["the run was validated, but the scenario's specification is not available here"]
       : [];
   tell(later);
   return {
@@ -85,17 +85,19 @@ export function recordedOptions({ repro, entry }: OpenedRepro): RunOptions {
 function mutantOf(target: string, { id }: NonNullable<Repro["bug"]>, file: string | null): Mutant {
   if (file !== null)
     throw new UsageError(
-      `${target}: bug: the museum builds its bugs into the scenarios that come with the tool, and file names ${quoted(file)}.`,
+      `${target}: bug: catalogued bugs apply only to built-in scenarios, but file names ${quoted(file)}.`,
     );
   demandSources();
   const bug = BUGS.find((each) => each.id === id);
   if (bug === undefined)
-    throw new UsageError(`${target}: bug.id: the museum has no bug ${quoted(id)}. Its bugs are listed by: bugs`);
+    throw new UsageError(
+      `${target}: bug.id: the bug catalogue has no bug ${quoted(id)}. Run seedbed bugs to list them.`,
+    );
   try {
     return buildMutant(bug);
   } catch (error) {
     if (!(error instanceof PatchError)) throw error;
-    throw new UsageError(`${target}: the patch of ${id} does not apply to the present sources: ${error.message}`);
+    throw new UsageError(`${target}: the patch of ${id} does not apply to the current sources: ${error.message}`);
   }
 }
 

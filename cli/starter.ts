@@ -6,7 +6,7 @@ export const COMPILER_SETTINGS = `{
 }
 `;
 
-const SYSTEM = `/** A register on one node that survives crashes: what it answers is durable, and a write that arrives twice is applied once. */
+const SYSTEM = `/** A register on one node that survives crashes: acknowledged writes are durable, and a duplicate write is applied once. */
 import { type DatagramSocket, type File, type Host, jsonCodec, type Program } from "seedbed";
 
 type Message = { readonly type: "write" | "written" | "read" | "value"; readonly id: number; readonly value: string | null };
@@ -20,7 +20,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export const register: Program = async (host) => {
-  // Two slots take turns, so that a write torn by a power loss leaves the other one whole.
+  // Writes alternate between two slots, so a write torn by a power loss leaves the other slot intact.
   const slots = [await host.disk.open("/a", { create: true }), await host.disk.open("/b", { create: true })] as const;
   await host.disk.syncDir("/");
   const stored = await Promise.all(slots.map(readSlot));
@@ -51,8 +51,8 @@ export const register: Program = async (host) => {
 };
 
 /**
- * A torn slot is found out by its two halves. After a kill the disk may show what was never synced: sync it before
- * relying on it.
+ * A slot holds two copies of the state; if they differ, the write was torn. After a kill, reads can return data that
+ * was never synced, so sync the file before relying on it.
  */
 async function readSlot(file: File): Promise<State> {
   await file.sync();
@@ -61,10 +61,10 @@ async function readSlot(file: File): Promise<State> {
   return first === second ? (JSON.parse(first!) as State) : EMPTY;
 }
 
-/** The answer, or null after a timeout: then it is unknown whether a write happened. */
+/** ask() returns the response, or null after a timeout. A write that timed out may or may not have happened. */
 export function registerClient(host: Host, node: string): { ask(type: "read" | "write", value: string | null): Promise<Message | null> } {
   const waiting = new Map<number, (answer: Message) => void>();
-  // Rising over all boots of this client: the register tells a new write from an old one by it.
+  // Ids increase across restarts of this client, so the register can recognize duplicate writes.
   let nextId = host.boot.incarnation * 1_000_000;
   const socket = host.net.open<Message>({
     port: PORT,
@@ -94,9 +94,9 @@ import { register, registerClient } from "./register.js";
 
 export const registerScenario = scenario({
   name: "register",
-  title: "a register on one node that syncs before it answers",
+  title: "a register on one node that syncs before it responds",
   settings: {
-    nodes: { kind: "choice", of: [1], about: "the one node" },
+    nodes: { kind: "choice", of: [1], about: "number of nodes" },
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
   },
   faults: { kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"], intensityPerMille: 3000 },
@@ -139,7 +139,7 @@ jobs:
         with: { node-version: 24, cache: "\${{ hashFiles('package-lock.json') != '' && 'npm' || '' }}" }
       # package.json must name seedbed: a git URL, or a tarball that is committed.
       - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi
-      # Repros in corpus/register.jsonl run first. Put one there: npx seedbed keep path/to/repro.json
+      # Repros in corpus/register.jsonl run first. To add one: npx seedbed keep path/to/repro.json
       - run: npx --no-install seedbed campaign register.scenario.ts --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results
       - uses: actions/upload-artifact@v7
         if: failure()

@@ -34,7 +34,7 @@ export async function printUntil(
   const { virtualUs, verdict, events, scenario, seed } = outcome.result;
   if (virtualUs < untilUs) {
     const why = verdict === "failed" ? ", where it fails" : "";
-    throw new UsageError(`--until ${until}: the run ends at ${virtualUs / 1000} ms${why}. Give a time up to then.`);
+    throw new UsageError(`--until ${until}: the run ends at ${virtualUs / 1000} ms${why}. Give an earlier time.`);
   }
   const nodes = nodeReports(outcome);
   const terminal = makeTerminal(args);

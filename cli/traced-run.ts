@@ -47,7 +47,7 @@ export function tracedRun(command: string, args: TracedArguments, as: TracedAs =
 async function ofRepro(command: string, args: TracedArguments, { through, ...more }: TracedAs): Promise<TracedRun> {
   const { target } = args;
   if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined)
-    throw new UsageError(`${command} of a repro takes no --seed, --set or --plan: the file holds them.`);
+    throw new UsageError(`${command} of a repro takes no --seed, --set or --plan: the file contains them.`);
   const terminal = makeTerminal(args);
   const opened = await openRepro(target, args.scenario, (found) => {
     for (const each of found) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
@@ -60,7 +60,8 @@ async function ofRepro(command: string, args: TracedArguments, { through, ...mor
     const run = (input: RunInput): Promise<RunOutcome> => opened.execute(scenario, input, options);
     const outcome = await interruptible(() => run(repro.input));
     const { digest } = outcome.result;
-    if (digest !== repro.digest) terminal.err(`This is digest ${digest}; recorded was ${repro.digest}.\n`);
+    if (digest !== repro.digest)
+      terminal.err(`This run has digest ${digest}; the recorded digest is ${repro.digest}.\n`);
     const as = { scenario: entry.ref, ...recorded };
     const replay = `${toolCommand()} replay ${shellPath(target)}`;
     return { outcome, replay, run, scenario: entry.scenario, as, runnerEntry: opened.runnerEntry };
@@ -74,7 +75,7 @@ async function ofSeed(command: string, args: TracedArguments, { through, ...more
   if (seed === undefined)
     throw new UsageError(`${command} ${target}: give the seed with --seed, or the path of a repro.json.`);
   if (args.scenario !== undefined)
-    throw new UsageError(`--scenario says where the scenario of a repro is, and ${target} is not a repro.`);
+    throw new UsageError(`--scenario applies only to a repro, and ${target} is not a repro.`);
   const entry = await oneScenario(target);
   const scenario = through?.(entry.scenario) ?? entry.scenario;
   const options = { ...TRACED, ...more };

@@ -1,4 +1,4 @@
-/** `seedbed bugs run`: builds bugs of the museum, and counts what a campaign needs to find each. */
+/** `seedbed bugs run`: builds catalogued bugs, and counts what a campaign needs to find each. */
 import type { Bug } from "../../scenarios/bug.ts";
 import { BUGS, bugById } from "../../scenarios/bugs.ts";
 import { type HuntJudge, hunt } from "../../campaign/bugs/hunt.ts";
@@ -58,14 +58,14 @@ export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
       results.push(keepRepros(mutant, await hunt(bug, mutant, options)));
     } catch (error) {
       if (!(error instanceof PatchError)) throw error;
-      terminal.err(`seedbed: the patch of ${bug.id} does not apply to the present sources: ${error.message}\n`);
+      terminal.err(`seedbed: the patch of ${bug.id} does not apply to the current sources: ${error.message}\n`);
       return EXIT.internal;
     }
   }
   if (args.json) terminal.out(`${JSON.stringify({ by, bugs: results.map(huntJson) }, null, 2)}\n`);
   else for (const line of huntLines(results, by)) terminal.out(`${line}\n`);
   if (!args.json && !args.quiet && results.some(({ repros }) => repros.some((file) => file !== null)))
-    terminal.err(`the first failure of each start is in ${REPROS_FOLDER}; replay FILE builds its bug again\n`);
+    terminal.err(`the first failure of each search is in ${REPROS_FOLDER}; replay FILE applies its bug again\n`);
   if (interrupt.signal.aborted) return EXIT.interrupted;
   return results.every(({ starts }) => starts.every(({ caught }) => caught)) ? EXIT.held : EXIT.failed;
 }

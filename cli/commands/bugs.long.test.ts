@@ -54,7 +54,7 @@ test("replay builds the bug again: the same digest and verdict, and it says so",
   const { code, document } = await replayed();
   expect(code).toBe(EXIT.failed);
   expect(document).toMatchObject({ digest: repro.digest, verdict: "failed" });
-  expect(document.warnings[0]).toContain("built in: the bug RAFT-1 of the museum");
+  expect(document.warnings[0]).toContain("applied: bug RAFT-1 of the bug catalogue");
 });
 
 test("without the bug the same input holds", async () => {
@@ -71,7 +71,9 @@ test("a patch that has changed since is told of", async () => {
 });
 
 test("a bug that the museum does not have, and a setting that the scenario does not have, are refused", async () => {
-  await expect(replayed({ bug: { id: "RAFT-99", patch: "x" } })).rejects.toThrow(/bug\.id: the museum has no bug/);
+  await expect(replayed({ bug: { id: "RAFT-99", patch: "x" } })).rejects.toThrow(
+    /bug\.id: the bug catalogue has no bug/,
+  );
   const input = { ...repro.input, settings: { ...repro.input.settings, gremlins: 1 } };
   await expect(replayed({ input })).rejects.toThrow(/changed\.json: input\.settings: /);
 });

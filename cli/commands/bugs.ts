@@ -1,4 +1,4 @@
-/** `seedbed bugs`: the museum. */
+/** `seedbed bugs`: lists the bug catalogue. */
 import { BUGS } from "../../scenarios/bugs.ts";
 import { demandSources, patchText } from "../../campaign/bugs/mutant.ts";
 import { museumLines } from "../report/bugs.ts";

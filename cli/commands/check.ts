@@ -66,7 +66,7 @@ function printResults(results: readonly FileResult[], args: CheckArguments): num
   } else {
     for (const result of checked) for (const line of checkLines(result, terminal.style)) terminal.out(`${line}\n`);
     if (results.length > 1) {
-      const rest = refused.length === 0 ? "" : `, ${refused.length} not judged`;
+      const rest = refused.length === 0 ? "" : `, ${refused.length} not checked`;
       terminal.out(
         `${results.length} files: ${totals.valid} valid, ${totals.invalid} invalid, ${totals.unknown} unknown${rest}\n`,
       );

@@ -8,7 +8,9 @@ export type DashboardArguments = { readonly folder: string; readonly color?: boo
 
 export async function dashboardCommand(args: DashboardArguments): Promise<number> {
   if (fs.statSync(args.folder, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new UsageError(`dashboard: there is no folder ${quoted(args.folder)}. Start a campaign, or name its --out.`);
+    throw new UsageError(
+      `dashboard: there is no folder ${quoted(args.folder)}. Start a campaign, or give its --out directory.`,
+    );
   const dashboard = await Dashboard.load(makeTerminal(args));
   await dashboard.show(args.folder);
   return EXIT.held;

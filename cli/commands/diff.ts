@@ -9,7 +9,7 @@ export type DiffArguments = { readonly first: string; readonly second: string; r
 
 export async function diffCommand({ first, second, color }: DiffArguments): Promise<number> {
   for (const target of [first, second])
-    if (!isReproFile(target)) throw new UsageError(`diff compares two repro.json files, and ${target} is none.`);
+    if (!isReproFile(target)) throw new UsageError(`diff compares two repro.json files, and ${target} is not one.`);
   const left = await tracedRun("diff", { target: first, set: [], color });
   const right = await tracedRun("diff", { target: second, set: [], color });
   const lines = diffLines(left.outcome.trace, right.outcome.trace);

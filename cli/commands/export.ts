@@ -35,7 +35,7 @@ async function itfOf(args: ExportArguments): Promise<string> {
   const through = (scenario: Scenario): Scenario => {
     if (!hasSpecification(scenario))
       throw new UsageError(
-        `--format itf has the states of a specification, and ${scenario.name} has none here. The scenarios of kv with a fixed group have one.`,
+        `--format itf exports the states of a specification, and ${scenario.name} has none here. The kv scenarios with fixed membership have one.`,
       );
     heard = listened(scenario, scenario.specification!);
     return heard.scenario;
@@ -44,5 +44,7 @@ async function itfOf(args: ExportArguments): Promise<string> {
   const { scenario, observations } = heard!; // the run came through
   const text = toItf(scenario.specification!, outcome, observations);
   if (text !== null) return text;
-  throw new UsageError(`--format itf: what runs of ${scenario.name} tell of their steps leaves the states open.`);
+  throw new UsageError(
+    `--format itf: the steps that ${scenario.name} records do not determine the states of its specification.`,
+  );
 }

@@ -10,7 +10,7 @@ import { makeTerminal } from "../terminal.ts";
 export type InitArguments = { readonly folder: string; readonly color?: boolean | undefined };
 
 export function initCommand(args: InitArguments): number {
-  if (args.folder === "") throw new UsageError("init: the folder is empty. Give one, or none for the working folder.");
+  if (args.folder === "") throw new UsageError("init: the folder name is empty. Omit it to use the working directory.");
   const terminal = makeTerminal(args);
   const folder = path.resolve(args.folder);
   const files = { ...STARTER, ...(hasCompilerSettings(folder) ? {} : { "tsconfig.json": COMPILER_SETTINGS }) };

@@ -28,7 +28,7 @@ export type ReplayArguments = Omit<SeedArguments, "scenario"> & {
 export async function replayCommand(args: ReplayArguments): Promise<number> {
   if (!isReproFile(args.target)) {
     if (args.scenario !== undefined)
-      throw new UsageError(`--scenario says where the scenario of a repro is, and ${args.target} is not a repro.`);
+      throw new UsageError(`--scenario applies only to a repro, and ${args.target} is not a repro.`);
     if (args.seed === undefined)
       throw new UsageError(`replay ${args.target}: give the seed with --seed, or the path of a repro.json.`);
     return args.until === undefined
@@ -36,7 +36,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
       : stopSeed({ ...args, scenario: args.target, seed: args.seed, until: args.until });
   }
   if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined) {
-    throw new UsageError("replay of a repro takes no --seed, --set or --plan: the file holds them.");
+    throw new UsageError("replay of a repro takes no --seed, --set or --plan: the file contains them.");
   }
   const validation = validationMode(args.validate);
   const opened = await openRepro(args.target, args.scenario, (found) => {

@@ -24,14 +24,14 @@ export async function showCommand(args: ShowArguments): Promise<number> {
   });
   if (lines === null) {
     const hosts = [...new Set(outcome.trace.map((record) => record.host ?? "nemesis"))].join(", ");
-    terminal.err(`Nothing in this run fits. It has ${outcome.result.events} events, on ${hosts}.\n`);
+    terminal.err(`No record in this run matches. It has ${outcome.result.events} events, on ${hosts}.\n`);
     return EXIT.nothingMatched;
   }
   const { verdict, scenario, seed } = outcome.result;
   terminal.out(`${verdict}  ${scenario}  seed ${quoted(seed)}\n`);
   for (const line of lines) terminal.out(`${line}\n`);
   if (lines.length === 0)
-    terminal.out("No operation proves a failure here. --around, --host, --type and --only show the rest.\n");
+    terminal.out("No operation shows a failure in this run. Select records with --around, --host, --type or --only.\n");
   terminal.err(`the whole run: ${replay} --verbose\n`);
   return EXIT.held;
 }

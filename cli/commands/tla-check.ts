@@ -38,7 +38,7 @@ function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
       ["--walks", args.walks],
       ["--seed", args.seed],
     ]) {
-      if (value !== undefined) throw new UsageError(`${flag} goes with --simulate.`);
+      if (value !== undefined) throw new UsageError(`${flag} requires --simulate.`);
     }
     return {
       ...breadthFirst(args),
@@ -52,7 +52,7 @@ function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
     ["--max-distinct", args.maxDistinct !== undefined],
     ["--max-generated", args.maxGenerated !== undefined],
   ] as const) {
-    if (isGiven) throw new UsageError(`${flag} does not go with --simulate.`);
+    if (isGiven) throw new UsageError(`${flag} cannot be given with --simulate.`);
   }
   const seed = optional("--seed", args.seed, 0) ?? 1;
   if (seed > SEED_MAX) throw new UsageError(`--seed: expected at most ${SEED_MAX}, found ${seed}.`);

@@ -19,7 +19,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
   const reported = { files, ...ours };
   if (jar === undefined || jar === "") {
     const missing =
-      "TLC was not asked: TLA2TOOLS_JAR is not set (it names tla2tools.jar of github.com/tlaplus/tlaplus).";
+      "TLC was not run: TLA2TOOLS_JAR is not set (set it to the path of tla2tools.jar, from github.com/tlaplus/tlaplus).";
     if (args.json) terminal.out(`${JSON.stringify({ ...toJson(reported), tlc: null, agrees: null }, null, 2)}\n`);
     else for (const line of reportLines(reported, terminal.style)) terminal.out(`${line}\n`);
     terminal.err(`seedbed: ${missing}\n`);
@@ -28,7 +28,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
   if (!fs.existsSync(jar)) throw new UsageError(`TLA2TOOLS_JAR: there is no file ${quoted(jar)}.`);
   if (ours.told.stopped !== undefined) {
     for (const line of reportLines(reported, terminal.style)) terminal.err(`${line}\n`);
-    terminal.err("seedbed: TLC was not asked: the engine itself came to no end.\n");
+    terminal.err("seedbed: TLC was not run: Seedbed's own check did not finish.\n");
     return exitCodeOf(ours.told);
   }
   const timeLimitMs = timeLimitMsOf(args);

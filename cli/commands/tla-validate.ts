@@ -47,7 +47,7 @@ async function chosenRun(args: TlaValidateArguments): Promise<Chosen> {
   const { target } = args;
   if (isReproFile(target)) {
     if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined)
-      throw new UsageError("tla validate of a repro takes no --seed, --set or --plan: the file holds them.");
+      throw new UsageError("tla validate of a repro takes no --seed, --set or --plan: the file contains them.");
     const { repro, entry } = await openRepro(target, undefined, () => {});
     demandInput(entry.scenario, repro.input, reproPlaces(target));
     return { entry, input: repro.input, replay: `${toolCommand()} tla validate ${shellPath(target)}` };

@@ -28,7 +28,7 @@ export function shareOf({ cores, maxWorkers }: { readonly cores: number; readonl
 function seedFlags(seeds: NonNullable<SimulateOptions["seeds"]>): string[] {
   if (typeof seeds === "string") return ["--seeds", seeds];
   if (typeof seeds !== "number") {
-    if (seeds.length === 0) throw new UsageError("simulate: the list of seeds is empty. Leave it out for new ones.");
+    if (seeds.length === 0) throw new UsageError("simulate: the list of seeds is empty. Omit it to run new seeds.");
     return seeds.map((seed) => `--seed=${seed}`);
   }
   const commit = process.env["CI"] === undefined ? null : gitCommit();

@@ -15,8 +15,8 @@ const { expect, vi } = vitest;
 declare module "vitest" {
   interface Matchers<T> {
     /**
-     * The run of this input holds: every property of the scenario is valid. `not`: it fails. A run whose verdict is
-     * unknown passes neither way.
+     * Runs the scenario with this input in the test's process, and asserts that every property is satisfied. With
+     * `not`, asserts that the run fails. An unknown verdict fails both assertions.
      */
     toHoldFor(input: RunInput): Promise<void>;
   }
@@ -26,7 +26,7 @@ expect.extend({
   async toHoldFor(scenario: Scenario, input: RunInput) {
     if (fileOf(scenario) === null) throw new UsageError("toHoldFor: expected what scenario({ … }) returns.");
     if (vi.isFakeTimers())
-      throw new UsageError("toHoldFor: the timers are fake (vi.useFakeTimers), and a run needs them.");
+      throw new UsageError("toHoldFor: the timers are fake (vi.useFakeTimers), and a run needs real ones.");
     const result = await run(scenario, input);
     // Without `not` it is undefined, whatever its type says.
     const isNot = this.isNot === true;

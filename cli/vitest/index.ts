@@ -1,4 +1,4 @@
-/** Simulations as tests of vitest (docs/testing.md). */
+/** Scenarios as vitest tests (docs/testing.md). */
 import "./hold.ts";
 
 export { simulate, type SimulateOptions } from "./simulate.ts";

@@ -16,17 +16,17 @@ const { test, vi } = vitest;
 
 export type SimulateOptions = {
   /**
-   * How many seeds, or exactly these: "1..500", or a list. Default: 50. Counted seeds are new ones each time; in CI (the
-   * variable CI is set) they are those of the commit, the same when a job is repeated.
+   * A number of seeds, a range such as "1..500", or a list of seeds. Default: 50. A number means new seeds each time,
+   * unless the environment variable CI is set: then the commit determines them, so a repeated job runs the same seeds.
    */
   readonly seeds?: number | string | readonly string[];
-  /** Settings of the scenario that are held instead of drawn. */
+  /** Fixed values for settings of the scenario. The seed determines the others. */
   readonly settings?: { readonly [name: string]: boolean | number | string };
-  /** No run is started after this time, milliseconds. Default: 60,000. */
+  /** No run starts after this many milliseconds. Default: 60,000. */
   readonly timeLimitMs?: number;
-  /** A run that takes longer is killed, and fails the test with its seed. Default: 30,000. */
+  /** A run that takes more milliseconds is killed, and the test fails with its seed. Default: 30,000. */
   readonly runTimeoutMs?: number;
-  /** Processes. Default: the cores divided by `maxWorkers` of vitest, and at most that many. */
+  /** The number of processes. Default: the cores divided by vitest's `maxWorkers`, and at most `maxWorkers`. */
   readonly workers?: number;
 };
 
@@ -35,11 +35,11 @@ const TIME_LIMIT_MS = 60_000;
 const AFTERWARDS_MS = 120_000;
 
 /**
- * Registers a test that runs the scenario with many seeds, those of its corpus first, in processes of their own, and
- * fails with the smallest failure, its explanation and the command that replays it.
+ * Registers a vitest test that runs the scenario's corpus, then many seeds, in child processes. If a run fails, the
+ * test reports the shrunk failure, its explanation and the command that replays it.
  *
- * The scenario is loaded by its file: it must be defined by `scenario()` in a file other than the test, and be exported.
- * Throws UsageError where it is not.
+ * The scenario must be created with `scenario()` and exported from a file other than the test file, because the child
+ * processes load that file. Otherwise this throws UsageError, or the test fails.
  */
 export function simulate(name: string, scenario: Scenario, options: SimulateOptions = {}): void {
   const place = new Error(name);
@@ -62,7 +62,7 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     if (code === EXIT.nothingMatched && stdout === "")
       throw failureAt(
         place,
-        `${quoted(scenario.name)} is not exported by ${file}. Runs are processes that load it from there: export it.`,
+        `${quoted(scenario.name)} is not exported by ${file}. Export it: runs execute in child processes, which load it from that file.`,
       );
     const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
     const text = isReport ? await failureText(JSON.parse(stdout) as CampaignDocument, context) : stderr.trim();
@@ -76,13 +76,13 @@ function demandFile(scenario: Scenario, place: Error): string {
   if (file === null) throw new UsageError("simulate: expected what scenario({ … }) returns.");
   if (file === callerIn(place.stack ?? "", isOwn))
     throw new UsageError(
-      `simulate: ${quoted(scenario.name)} is defined in the test file. Runs are processes that load it by its file: define it in one of its own, and export it.`,
+      `simulate: ${quoted(scenario.name)} is defined in the test file. Define and export it in a separate file: runs execute in child processes, which load that file.`,
     );
   return file;
 }
 
 function isOwn(file: string): boolean {
-  return /[\\/]testing[\\/]simulate\.[jt]s$/.test(file);
+  return /[\\/]vitest[\\/]simulate\.[jt]s$/.test(file);
 }
 
 /** An error that stands where the test is, and says no more than its text. */
@@ -91,7 +91,7 @@ function failureAt(place: Error, text: string): Error {
   error.name = "SimulationFailure";
   const frames = (place.stack ?? "")
     .split("\n")
-    .filter((line) => /^\s+at /.test(line) && !/[\\/]testing[\\/]simulate\.[jt]s:/.test(line));
+    .filter((line) => /^\s+at /.test(line) && !/[\\/]vitest[\\/]simulate\.[jt]s:/.test(line));
   error.stack = [`${error.name}: ${text}`, ...frames].join("\n");
   return error;
 }

@@ -3,14 +3,17 @@ import type { Arbitrary } from "fast-check";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { fastCheck } from "./library.ts";
 
+/** A call of the operation `f` with the argument `value`, on `key` if the object has keys. */
 export type Invocation = { readonly f: string; readonly key?: string; readonly value: PlainJson };
 
 export type HistoriesOptions<State> = {
+  /** Generates the operations that clients invoke. */
   readonly invocations: Arbitrary<Invocation>;
+  /** The state of the object before the first operation. */
   readonly initial: State;
-  /** The sequential object: its next state, and the value of the completion. It must not change `state`. */
+  /** The sequential specification: returns the next state and the operation's result. It must not mutate `state`. */
   readonly apply: (state: State, invocation: Invocation) => { readonly state: State; readonly value: PlainJson };
-  /** Default: 20. */
+  /** The maximum number of operations in a history. Default: 20. */
   readonly operationsMax?: number;
 };
 
@@ -19,8 +22,9 @@ const STEP_US = 10;
 const MARGIN_US_MAX = 3 * STEP_US;
 
 /**
- * Each operation has a process of its own. One that ends with `fail` had no effect; one that ends with `info` may have
- * had it. Histories shrink to fewer operations that overlap less and succeed.
+ * Generates concurrent histories that are linearizable by construction, so a checker or model must accept them all.
+ * Each operation has its own process. An operation that ends with `fail` had no effect; one that ends with `info` may
+ * have taken effect. Histories shrink towards fewer operations, less overlap and `ok` outcomes.
  */
 export function histories<State>(options: HistoriesOptions<State>): Arbitrary<HistoryEvent[]> {
   const fc = fastCheck();

@@ -5,6 +5,7 @@ import type { ResolvedInput, RunInput } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 import { fastCheck } from "./library.ts";
 
+/** The parts of the input that are fixed instead of generated. */
 export type InputsOptions = Omit<RunInput, "seed">;
 
 const SEED_MAX = 0xffff_ffff;
@@ -16,8 +17,9 @@ export function seeds(): Arbitrary<string> {
 }
 
 /**
- * Inputs for `run(scenario, input)`: a seed, and some of the faults and operations that it draws. They shrink to fewer
- * faults and operations; the seed stays. `held` is what every input has: settings, a plan, a workload.
+ * Generates inputs for `run(scenario, input)`: a seed, and a subset of the faults and operations that the seed produces.
+ * Inputs shrink to fewer faults and operations, with the same seed. `held` fixes the settings, or the plan or workload
+ * from which the subsets are taken.
  */
 export function inputs(scenario: Scenario, held: InputsOptions = {}): Arbitrary<Required<ResolvedInput>> {
   const fc = fastCheck();

@@ -7,7 +7,7 @@ import type { PlannedOperation, Scenario } from "../scenario.ts";
 import { seeds } from "./inputs.ts";
 import { fastCheck } from "./library.ts";
 
-/** Plans for `run(scenario, { ...input, plan })`: they name the hosts that this input has, and shrink to fewer faults. */
+/** Generates plans for `run(scenario, { ...input, plan })`, for this input's hosts. They shrink to fewer faults. */
 export function plans(scenario: Scenario, input: Omit<RunInput, "plan">): Arbitrary<Plan> {
   const fc = fastCheck();
   const { settings } = resolveInput(scenario, input);
@@ -16,7 +16,7 @@ export function plans(scenario: Scenario, input: Omit<RunInput, "plan">): Arbitr
     .map((faults) => ({ format: 1, faults }));
 }
 
-/** Workloads for `run(scenario, { ...input, workload })`. They shrink to fewer operations. */
+/** Generates workloads for `run(scenario, { ...input, workload })`. They shrink to fewer operations. */
 export function workloads(scenario: Scenario, input: Omit<RunInput, "workload">): Arbitrary<PlannedOperation[]> {
   const fc = fastCheck();
   const { settings } = resolveInput(scenario, input);
