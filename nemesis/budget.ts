@@ -10,12 +10,9 @@ import { type FaultKind, harmOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 
 export type HarmOptions = {
-  /** At most this many nodes may suffer lasting harm; 0 refuses every kind that leaves any. */
+  /** How many nodes may suffer permanent damage. With 0, such faults are never injected. */
   readonly lastingHarmMax: number;
-  /**
-   * Undetectable kinds after which the system itself keeps the node out of every quorum (an empty disk refuses to
-   * vote).
-   */
+  /** Undetectable fault kinds after which the system keeps the node out of quorums by itself. */
   readonly selfQuarantined: readonly FaultKind[];
   /** At most this many nodes down or paused at once by faults. */
   readonly downMax: number;

@@ -9,17 +9,20 @@ import { directFault, type FaultKind, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
 export type DirectedOptions = {
-  /** Chooses the host that is struck. */
+  /** Chooses the target host. */
   readonly random: Random;
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
   readonly groups: readonly string[];
   readonly targets: readonly string[];
-  /** When it strikes. */
+  /** When to inject the fault. */
   readonly atUs: number;
 };
 
-/** Throws RangeError for group-crash where there are no groups. */
+/**
+ * Returns a small plan that makes this kind effective on a busy system. Throws RangeError for `group-crash` without
+ * groups.
+ */
 export function directedPlan(kind: FaultKind, options: DirectedOptions): Plan {
   const { random, nodes, groups, targets, atUs } = options;
   const host = random.pick(nodes);

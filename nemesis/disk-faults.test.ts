@@ -169,7 +169,7 @@ test("lasting harm strikes at most f nodes; what would exceed it is refused, and
       index: 1,
       kind: "disk-rot",
       code: "over-budget",
-      reason: "the budget allows no further node to be harmed (wanted n2)",
+      reason: "the limit on nodes that are damaged was reached (target: n2)",
     },
   ]);
   expect(run.nemesis.resolved().faults[3]!.struck!.hosts).toEqual(["n1"]);
@@ -201,5 +201,5 @@ test("no more nodes go down at once than downMax allows", async () => {
     { downMax: 2 },
   );
   expect(run.nemesis.resolved().faults.map((fault) => fault.struck?.hosts)).toEqual([["n1", "n2"], undefined, ["n3"]]);
-  expect(run.nemesis.notInjected()[0]!.reason).toBe("the budget allows no further node to be down (wanted n3)");
+  expect(run.nemesis.notInjected()[0]!.reason).toBe("the limit on nodes that are down was reached (target: n3)");
 });

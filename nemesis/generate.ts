@@ -17,12 +17,12 @@ export type GenerateOptions = {
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
   readonly groups: readonly string[];
-  /** Symbolic targets of the scenario; "leader" is struck often. */
+  /** The scenario's symbolic targets. "leader" is chosen often. */
   readonly targets: readonly string[];
   /** The chaos phase. */
   readonly startUs: number;
   readonly endUs: number;
-  /** More or fewer faults by this factor; 1000 gives about ten over four seconds when all kinds can be executed. */
+  /** Scales the number of faults. With all kinds allowed, 1000 gives about ten in four seconds. */
   readonly intensityPerMille?: number;
   /** The declared bound on drift; default 200. */
   readonly driftPpmMax?: number;
@@ -30,7 +30,10 @@ export type GenerateOptions = {
   readonly points?: Partial<Points>;
   /** Kills hosts of clients as well; default false. */
   readonly killsClients?: boolean;
-  /** Every fault waits for a point of the run, where the scenario has some; default: some of those that strike a moment. */
+  /**
+   * Gives every fault a trigger, if there are points. By default, only some crashes, pauses, partitions and holds have
+   * one.
+   */
   readonly isAtPoints?: boolean;
 };
 
@@ -79,7 +82,7 @@ const DISK_POINTS: readonly string[] = ["sync", "sync-done", "append", "append-d
 /** Clients are killed for a moment, so that answers to one boot find the next one. */
 const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 
-/** Draws a plan. The stream is only forked: what else is drawn from it does not matter. */
+/** Generates a swarm plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
   if (random.fork("calm").chance(CALM_PER_MILLION)) return { format: 1, faults: [] };
   const context = contextOf(options);

@@ -1,4 +1,4 @@
-/** The nemesis: plans as data, what executes them, and what draws them. */
+/** Fault plans: their types, generation, parsing and execution. */
 export type { FaultFamily, HarmClass } from "./kinds/record.ts";
 export { EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, isFaultKind } from "./kinds/registry.ts";
 export { type DeclaredPoints, type PlanContext, PlanError, parsePlan, undeclaredTriggers } from "./parse-plan.ts";

@@ -1,10 +1,9 @@
 /**
- * The nemesis: executes a plan on a running simulation.
+ * The nemesis executes a plan in a running simulation.
  *
- * Every fault strikes at its time or at its trigger, is healed after its duration, and is counted as effective only
- * when somebody observed a difference. A fault whose target matches nobody tries again for a while; one that the harm
- * budget does not cover is refused. Faults never overlap incoherently: what is down cannot be killed, and one
- * oscillator has one drift.
+ * Each fault is injected at its time or trigger, and healed after its duration. It is effective only if it had an
+ * observable effect. A fault whose target matches no host is retried for a while, and one that exceeds the damage
+ * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
  */
 import type { Control } from "../sim/control.ts";
 import { Aim } from "./aim.ts";
@@ -20,15 +19,15 @@ export type NemesisOptions = {
   /** Members of the system. */
   readonly nodes: readonly string[];
   readonly clients?: readonly string[];
-  /** What the scenario's symbolic targets match now. A name that is also built in is the scenario's. */
+  /** Resolvers for the scenario's symbolic targets. They override built-in targets of the same name. */
   readonly targets?: TargetResolvers;
-  /** How long a fault waits for a target that matches nobody; default 1 s. */
+  /** How long to retry a fault whose target matches no host. Default: 1 s. */
   readonly waitUsMax?: number;
 } & Partial<HarmOptions>;
 
 export type FaultWindow = { readonly kind: FaultKind; readonly startUs: number; readonly endUs: number };
 
-/** A fault of the plan that never struck: its place in the plan, and why. */
+/** A planned fault that was never injected, with its index in the plan and the reason. */
 export type Unstruck = {
   readonly index: number;
   readonly kind: FaultKind;
@@ -69,7 +68,7 @@ export class Nemesis {
     this.#strikes = plan.faults.map(makeStrike);
   }
 
-  /** Schedules every fault. A fault whose time has passed strikes at once. */
+  /** Schedules every fault. A fault whose time has passed is injected immediately. */
   start(): void {
     const { world } = this.#control;
     for (const strike of this.#strikes) {
@@ -99,8 +98,8 @@ export class Nemesis {
   }
 
   /**
-   * The end of chaos: every fault ends, paused hosts go on, dead ones boot. Lasting harm and quarantine stay. Hosts
-   * named in `keepDown` are taken down and stay so.
+   * Ends all faults, resumes paused hosts and boots stopped ones. Permanent damage and quarantine remain. The hosts in
+   * `keepDown` are killed and stay down.
    */
   healAll(options: { readonly keepDown?: readonly string[] } = {}): void {
     this.#isOver = true;
@@ -122,13 +121,13 @@ export class Nemesis {
     }
   }
 
-  /** The plan with the point at which each fault struck. Run again as input of the same seed, it gives the same run. */
+  /** Returns the plan with where and when each fault was injected. With the same seed, it reproduces the run. */
   resolved(): Plan {
     const faults = this.#strikes.map(({ fault, struck }): Fault => (struck === null ? fault : { ...fault, struck }));
     return { format: 1, faults };
   }
 
-  /** By kind, in the order of the plan: how many struck, and how many of these made an observed difference. */
+  /** Counts the injected and the effective faults of each kind, in plan order. */
   stats(): FaultStats {
     const stats: Record<string, { injected: number; effective: number }> = {};
     for (const { fault, active, struck } of this.#strikes) {
@@ -141,7 +140,7 @@ export class Nemesis {
     return stats;
   }
 
-  /** When which kinds were active; a fault that is not healed yet lasts until now. */
+  /** Returns when each fault was active. The window of a fault that is still active ends now. */
   windows(): readonly FaultWindow[] {
     return this.#strikes.flatMap(({ fault, struck, state, endUs }) => {
       if (struck === null) return [];
@@ -149,12 +148,12 @@ export class Nemesis {
     });
   }
 
-  /** Nodes with lasting harm, quarantined ones among them. */
+  /** Returns the nodes with permanent damage, including quarantined ones. */
   harmedNodes(): readonly string[] {
     return this.#aim.budget.harmed;
   }
 
-  /** Faults of the plan that did not strike, and why. Those that still wait when the run is over are among them. */
+  /** Returns the faults that have not been injected, including those still waiting, with the reasons. */
   notInjected(): readonly Unstruck[] {
     return this.#strikes.flatMap((strike) => {
       const { index, fault, struck } = strike;
@@ -168,11 +167,11 @@ export class Nemesis {
     const { nowUs } = this.#control;
     const { when, atUs } = strike.fault;
     if (when === undefined && (atUs ?? 0) >= nowUs) {
-      const reason = `it was to strike at ${atUs} us, and the faults ended at ${nowUs} us`;
+      const reason = `it was scheduled for ${atUs} us, but fault injection ended at ${nowUs} us`;
       return { code: "after-end", reason };
     }
     if (when === undefined || this.#fired.has(strike)) {
-      return { code: "no-target", reason: "its target matched no host until the faults ended" };
+      return { code: "no-target", reason: "its target matched no host before fault injection ended" };
     }
     return this.#whyNotFired(strike, when);
   }
@@ -181,17 +180,17 @@ export class Nemesis {
     const reached = this.#triggers.reached(when.on);
     const point = `${when.on} ${JSON.stringify(when.name)}`;
     if (!reached.includes(when.name)) {
-      const others = reached.length === 0 ? `no ${when.on} at all was` : `reached were ${listed(reached)}`;
-      return { code: "point-never-reached", reason: `no ${point} was reached (${others})` };
+      const others = reached.length === 0 ? "none seen" : `seen: ${listed(reached)}`;
+      return { code: "point-never-reached", reason: `its trigger, ${point}, never occurred (${others})` };
     }
     const counted = this.#counted.get(strike)?.() ?? 0;
-    const where = when.target === undefined ? "" : ` of ${when.target}`;
+    const where = when.target === undefined ? "" : ` on ${when.target}`;
     const after = when.afterUs === undefined ? "" : ` after ${when.afterUs} us`;
     const exact = strike.fault.struck?.at;
     const reason =
       exact === undefined
-        ? `only ${counted} of the ${when.count} points ${point}${where}${after} were reached`
-        : `point ${exact.ordinal} of ${point} in boot ${exact.incarnation} of ${exact.host} was not reached`;
+        ? `its trigger, ${point}${where}${after}, occurred only ${counted} of ${when.count} times`
+        : `occurrence ${exact.ordinal} of ${point} in boot ${exact.incarnation} of ${exact.host} was not reached`;
     return { code: "too-few-points", reason };
   }
 
@@ -255,9 +254,9 @@ export class Nemesis {
 
   #refuse(strike: Strike, hosts: readonly string[]): void {
     const isHarm = hosts.every((host) => !this.#aim.budget.allows(strike.fault, host));
-    const what = isHarm ? "harmed" : "down";
+    const what = isHarm ? "damaged" : "down";
     strike.state = "refused";
-    const reason = `the budget allows no further node to be ${what} (wanted ${hosts.join(", ")})`;
+    const reason = `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
     strike.miss = { code: "over-budget", reason };
     const { index, fault } = strike;
     this.#control.world.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });

@@ -251,7 +251,7 @@ test("harm is charged to the nodes that are struck, not to those that downMax sp
     await control.run(500_000);
     return [nemesis.resolved().faults.map((fault) => fault.struck?.hosts), nemesis.notInjected()];
   });
-  const reason = "the budget allows no further node to be harmed (wanted n2)";
+  const reason = "the limit on nodes that are damaged was reached (target: n2)";
   expect(struck).toMatchObject([[["n1"], ["n3"], undefined], [{ index: 2, kind: "wipe", reason }]]);
 });
 

@@ -153,11 +153,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     no time:
     plan.json: faults[0]: has neither "atUs" nor "when".
-    A fault strikes at a time, or when a point is reached.
+    Give either a time ("atUs") or a trigger ("when").
 
     two times:
     plan.json: faults[0]: has both "atUs" and "when".
-    A fault strikes at a time, or when a point is reached.
+    Give either a time ("atUs") or a trigger ("when").
 
     an unknown point:
     plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", found "dsk".
@@ -169,7 +169,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     empty hosts:
     plan.json: faults[0].hosts: is empty.
-    Fill it, or leave the field out.
+    Add a value, or omit the field.
 
     no hosts:
     plan.json: faults[0]: needs "hosts" or "groups".
@@ -181,7 +181,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     links and hosts:
     plan.json: faults[0]: has both "links" and hosts or groups.
-    Links are exact; name one or the other.
+    Use either "links", or hosts and groups.
 
     a direction of nobody:
     plan.json: faults[0].direction: a direction needs hosts or groups.
@@ -205,7 +205,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a drift beyond the bound:
     plan.json: faults[0].driftPpm: 500 is beyond the declared bound of 200 ppm.
-    A clock-rho fault breaks the bound.
+    Use a clock-rho fault to exceed the bound.
 
     a slow link that is not slow:
     plan.json: faults[0]: needs one of "bytesPerSecond", "latencyTimes" and "capacityPackets".
@@ -225,7 +225,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a random trigger target:
     plan.json: faults[0].when.target: "one" is drawn again each time.
-    A trigger watches a host, a target of the scenario, or all nodes."
+    A trigger cannot use a random target. Use a host name, a target of the scenario, or omit it."
   `);
 });
 
@@ -265,7 +265,7 @@ test("the edit distance is a metric that counts a swap as one", () => {
 test("a kind is refused in words that are true also for a scenario without faults", () => {
   expect(complaint([kill], { ...CONTEXT, kinds: [] })).toMatchInlineSnapshot(`
     "plan.json: faults[0].kind: scenario "kv" cannot execute "kill".
-    It has no faults: its faults.kinds is empty."
+    It allows no faults: its faults.kinds is empty."
   `);
 });
 

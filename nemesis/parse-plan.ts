@@ -20,7 +20,7 @@ export type PlanContext = {
   readonly targets: readonly string[];
   /** The kinds that the scenario can execute. */
   readonly kinds: readonly FaultKind[];
-  /** How the scenario is called in messages. */
+  /** The scenario's name, for error messages. */
   readonly scenario?: string;
   /** The declared bound on drift; 200 if absent. clock-drift stays within it. */
   readonly driftPpmMax?: number;
@@ -28,7 +28,7 @@ export type PlanContext = {
   readonly source?: string;
 };
 
-/** A plan that cannot be executed. The message says where, what, and what to do next. */
+/** An invalid plan. The message gives the location, the problem and a suggested fix. */
 export class PlanError extends Error {
   /** "faults[2].hosts[0]"; empty for the plan itself. */
   readonly path: string;
@@ -41,7 +41,7 @@ export class PlanError extends Error {
 
 type Complain = (path: string, what: string, next: string) => never;
 
-/** Throws PlanError for the first thing that is wrong. */
+/** Validates a plan against a scenario. Throws PlanError for the first problem. */
 export function parsePlan(json: unknown, context: PlanContext): Plan {
   const complain: Complain = (path, what, next) => {
     throw new PlanError(context.source ?? "plan.json", path, what, next);
@@ -54,13 +54,12 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
   return result.data;
 }
 
-/** The names of points that a scenario declares, by what they are points of. */
+/** The trigger points that a scenario declares, by type. */
 export type DeclaredPoints = { readonly [on in When["on"]]?: readonly string[] };
 
 /**
- * Triggers of a plan that wait for a message, mark or state that the scenario does not declare in `faults.points`: they
- * may exist all the same, so that this is a warning and no error. Nothing is said of a sort of point that the scenario
- * declares none of.
+ * Returns a warning for each trigger on a message, mark or state that is not in `faults.points`. It is not an error,
+ * because the point may still occur. Types of point with no declarations are not checked.
  */
 export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[] {
   return plan.faults.flatMap(({ when }, index) => {
@@ -78,7 +77,7 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
 const DRIFT_PPM_MAX = 200;
 
 const SEE = "docs/plan.md lists the kinds and their fields.";
-const FILL = "Fill it, or leave the field out.";
+const FILL = "Add a value, or omit the field.";
 
 function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complain): never {
   const path = formatPath(issue.path);
@@ -108,13 +107,13 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
       `${path}.kind`,
       `${scenario} cannot execute ${JSON.stringify(fault.kind)}.`,
       context.kinds.length === 0
-        ? "It has no faults: its faults.kinds is empty."
+        ? "It allows no faults: its faults.kinds is empty."
         : `It executes ${list(context.kinds)}.`,
     );
   }
   if ((fault.atUs === undefined) === (fault.when === undefined)) {
     const what = fault.atUs === undefined ? 'has neither "atUs" nor "when".' : 'has both "atUs" and "when".';
-    complain(path, what, "A fault strikes at a time, or when a point is reached.");
+    complain(path, what, 'Give either a time ("atUs") or a trigger ("when").');
   }
   checkNames(fault, path, context, complain);
   checkAim(fault, path, complain);
@@ -161,7 +160,7 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
   if (target !== undefined) {
     checkEntry(target, `${path}.when.target`);
     if (RANDOM_TARGETS.includes(target)) {
-      const next = "A trigger watches a host, a target of the scenario, or all nodes.";
+      const next = "A trigger cannot use a random target. Use a host name, a target of the scenario, or omit it.";
       complain(`${path}.when.target`, `${show(target)} is drawn again each time.`, next);
     }
   }
@@ -206,7 +205,7 @@ function checkAim(fault: Fault, path: string, complain: Complain): void {
   if ("direction" in fault && fault.direction !== undefined && !hasHosts) {
     complain(`${path}.direction`, "a direction needs hosts or groups.", SEE);
   } else if (links !== undefined && hasHosts) {
-    complain(path, `has both "links" and hosts or groups.`, "Links are exact; name one or the other.");
+    complain(path, `has both "links" and hosts or groups.`, 'Use either "links", or hosts and groups.');
   } else if (!hasHosts && familyOf(fault.kind) !== "network") {
     complain(path, 'needs "hosts" or "groups".', SEE);
   }

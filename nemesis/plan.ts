@@ -1,12 +1,14 @@
-/** A plan: the faults of one run as data. docs/plan.md is the reference for people. */
+/** A plan lists the faults of one run as data. See docs/plan.md. */
 import type { ClockFaults } from "./kinds/clock.ts";
 import type { DiskFaults } from "./kinds/disk.ts";
 import type { LinkFaults } from "./kinds/links.ts";
 import type { ProcessFaults } from "./kinds/process.ts";
 import type { FaultKind, FaultOf } from "./kinds/registry.ts";
 
+/** One planned fault: its kind, timing, target and parameters. See docs/faults.md. */
 export type Fault = FaultOf<FaultKind>;
 
+/** The faults of one run. See docs/plan.md. */
 export type Plan = { readonly format: 1; readonly faults: readonly Fault[] };
 
 export type PartitionFault = FaultOf<"partition">;

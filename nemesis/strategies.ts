@@ -12,13 +12,13 @@ export type Strategy = "swarm" | "targeted" | "pct" | "jepsen";
 type Draw = (random: Random, options: GenerateOptions) => Plan;
 
 const DRAW: { readonly [name in Strategy]: Draw } = {
-  /** Each kind on or off by a coin, faults at any time. */
+  /** Enables a random subset of the kinds, and injects faults at random times. */
   swarm: generatePlan,
-  /** The same faults, but each waits for a point of the run: the k-th message of a type, disk operation or mark. */
+  /** Like swarm, but each fault is triggered by a message, a disk operation or a mark. */
   targeted: (random, options) => generatePlan(random, { ...options, isAtPoints: true }),
-  /** Hosts have priorities that change a few times: what the last one sends arrives after what the others send. */
+  /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
   pct: drawPct,
-  /** One fault after the other, on a fixed beat, as a test of Jepsen does: what the others are measured by. */
+  /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
   jepsen: drawJepsen,
 };
 

@@ -24,17 +24,17 @@ export type Strike = {
   miss: Miss | null;
 };
 
-/** Why a fault never struck, in one word for counting. */
+/** Why a fault was never injected. */
 export type MissCode =
-  /** Its time came after the chaos phase, or the run, had ended. */
+  /** It was scheduled after the end of the chaos phase or the run. */
   | "after-end"
-  /** No point of the name that its trigger waits for was reached. */
+  /** The point in its trigger never occurred. */
   | "point-never-reached"
-  /** Points of the name were reached, but not enough of them, or not on the hosts that count. */
+  /** The point in its trigger occurred too few times on the selected hosts. */
   | "too-few-points"
-  /** What it was to strike matched no host while it tried. */
+  /** Its target matched no host. */
   | "no-target"
-  /** The budget of harm, or of nodes that are down, did not cover it. */
+  /** It would have exceeded the limit on damaged nodes, or on nodes that are down. */
   | "over-budget";
 
 export type Miss = { readonly code: MissCode; readonly reason: string };

@@ -96,7 +96,7 @@ test("a trigger that never fires is told, and counts for nothing", async () => {
       index: 0,
       kind: "kill",
       code: "point-never-reached",
-      reason: expect.stringMatching(/^no disk "rename" was reached \(reached were .*sync-done/),
+      reason: expect.stringMatching(/^its trigger, disk "rename", never occurred \(seen: .*sync-done/),
     },
   ]);
 });
@@ -109,13 +109,13 @@ test("every other reason why a fault never struck has its own words", async () =
   const kill = { kind: "kill", hosts: ["trigger"], forUs: 100_000 } as const;
   const few = { on: "disk", name: "sync", target: "n1", count: 100_000, afterUs: 5 } as const;
   expect(await why({ ...kill, when: few })).toMatch(
-    /^too-few-points: only [1-9]\d* of the 100000 points disk "sync" of n1 after 5 us were reached$/,
+    /^too-few-points: its trigger, disk "sync" on n1 after 5 us, occurred only [1-9]\d* of 100000 times$/,
   );
   expect(await why({ ...kill, when: { on: "mark", name: "m", count: 1 } })).toMatch(
-    /^point-never-reached: no mark "m" was reached \(reached were chatter.heard-n1, chatter.heard-n2, .*\)$/,
+    /^point-never-reached: its trigger, mark "m", never occurred \(seen: chatter.heard-n1, chatter.heard-n2, .*\)$/,
   );
   expect(await why({ ...kill, hosts: ["n1"], atUs: 900_000_000_000 })).toMatch(
-    /^after-end: it was to strike at 900000000000 us, and the faults ended at \d+ us$/,
+    /^after-end: it was scheduled for 900000000000 us, but fault injection ended at \d+ us$/,
   );
 });
 

@@ -18,8 +18,8 @@ const BYTES_MAX = 200_000_000;
 export type ModelOptions = { readonly [name: string]: PlainJson };
 
 /**
- * What clients saw is linearizable under the model ("register", "kv", …). Throws TypeError for a model or option that
- * there is not.
+ * Checks that the history is linearizable under a model, such as "register" or "kv". Throws TypeError for an unknown
+ * model or option.
  */
 export function linearizable(model: string, options: ModelOptions = {}): Check {
   requireModel("linearizable", model, options);
@@ -27,8 +27,8 @@ export function linearizable(model: string, options: ModelOptions = {}): Check {
 }
 
 /**
- * What clients saw satisfies the named checker ("bank", "set-full", …). Throws TypeError for a model or option that
- * there is not.
+ * Checks the history with a named checker, such as "bank" or "set-full". Throws TypeError for an unknown model or
+ * option.
  */
 export function satisfies(model: string, options: ModelOptions = {}): Check {
   requireModel("satisfies", model, options);
@@ -67,13 +67,14 @@ function judgeByModel(run: RunData, model: string, options: ModelOptions): Verdi
   }
 }
 
+/** Reports that this many operations were checked and found correct. */
 export function validVerdict(checker: string, operations: number): Verdict {
   return { kind: "valid", checker, operations };
 }
 
 /**
- * `lines` tell the proof, the most telling first; at most ten are shown. `proof` are the operations that prove it, as
- * pairOperations gives them: a failure then shows them as a table.
+ * Reports a violation. `lines` explain it, most important first; at most ten are shown. `proof` lists the operations
+ * involved, from `pairOperations`, which the report shows as a table.
  */
 export function invalidVerdict(
   property: string,
@@ -94,6 +95,7 @@ export function violatedVerdict(
   return { kind: "invalid", checker: property, operations, evidence: { property, sentence, lines, proof: [] } };
 }
 
+/** Reports that the check could not decide. The run does not pass. */
 export function unknownVerdict(checker: string, operations: number, reason: string): Verdict {
   return {
     kind: "unknown",

@@ -15,14 +15,14 @@ import { type Trouble, troubleOf } from "./trouble.ts";
 import { underGuards } from "./under-guards.ts";
 
 /**
- * Runs one input of a scenario. Throws SettingError, PlanError or UsageError for input that the scenario cannot
- * execute. Whatever the scenario's own functions do, the run has a verdict: their trouble fails it (trouble.ts).
+ * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
+ * functions is not thrown: it fails the run with `scenario-error`.
  */
 export async function run(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunResult> {
   return (await execute(scenario, input, options)).result;
 }
 
-/** As run, with the history, the trace and the evidence. */
+/** Like `run`, but also returns the history, the trace and the evidence. */
 export async function execute(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunOutcome> {
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();

@@ -120,7 +120,7 @@ function whatIsVacuous({ idlePlan, history }: Evidence, named: readonly NamedVer
   });
   return [
     ...(named.length === 0
-      ? [unknown("something-judged", "no property was judged: there is no check, and no monitor was on")]
+      ? [unknown("something-judged", "nothing was checked: the scenario has no checks, and no monitor was enabled")]
       : []),
     ...(idlePlan === null ? [] : [unknown(PLAN_PROPERTY, idlePlan)]),
   ];
@@ -133,7 +133,7 @@ function tooFewOperations({ scenario, thrown }: Evidence, completed: number): Na
   const [first] = thrown;
   const threw =
     first === undefined ? "" : `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
-  const reason = `only ${completed} operation${completed === 1 ? "" : "s"} completed; below ${floor} a pass means nothing${threw}`;
+  const reason = `only ${completed} operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${threw}`;
   return { name, verdict: unknownVerdict(name, completed, reason), monitor: false };
 }
 

@@ -54,8 +54,7 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
 }
 
 /**
- * For whoever follows a run without judging it: what faults may aim at, and what is counted. `nodes`: whose boots and
- * crashes count.
+ * Subscribes to observations without checking them, for targets and counts. Boots and crashes are reported for `nodes`.
  */
 export function listenTo<Records>(
   control: Control,
@@ -66,16 +65,19 @@ export function listenTo<Records>(
 }
 
 export type MonitorWatch = {
-  /** For the field of this name in `Watch`. */
+  /** The value for `Watch.monitors`. */
   readonly monitors: NonNullable<Watch["monitors"]>;
   /**
-   * Tells the monitors when the disk of this host has been harmed since the last time. Happens by itself ahead of each
-   * record of the host, and when it boots; needed where a client speaks of a node.
+   * Notifies the monitors of any new damage to this host's disk. This is automatic before each of the host's
+   * observations and at boot. Call it when a client's observation refers to a node.
    */
   readonly noticeHarm: (host: string) => void;
 };
 
-/** `nodes`: the hosts whose boots, crashes and pauses are the monitors' business. */
+/**
+ * Feeds observations to the monitors, and stops the run on a violation. Boots, crashes and pauses are reported for
+ * `nodes`.
+ */
 export function watchMonitors<Records>(
   control: Control,
   nodes: readonly string[],

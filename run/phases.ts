@@ -32,46 +32,33 @@ import { Workload } from "./workload.ts";
 
 export type RunOptions = {
   readonly isTracing?: boolean;
-  /** With isTracing: also what is in the messages, and which code sent them. */
+  /** With `isTracing`, also records message contents and the code that sent them. */
   readonly isTracingContents?: boolean;
-  /** Re-encodes messages at delivery and checks the claims of synchronous handlers; changes no digest. */
+  /** Verifies that messages are not modified and that `sync` handlers are synchronous. Does not change the digest. */
   readonly isDeepChecking?: boolean;
-  /** Guests are delayed in real time and their heap is churned, which must not change the digest. */
+  /** Adds real delays and garbage collection pressure to guests, to verify that the digest does not change. */
   readonly isDisturbed?: boolean;
-  /** False leaves the monitors out, to see what client checks alone find. Default true. */
+  /** Set to false to see what the client history alone reveals. Default: true. */
   readonly hasMonitors?: boolean;
-  /** Records the abstract states that the run visits; changes no digest. */
+  /** Records the abstract states that the run visits. Does not change the digest. */
   readonly hasStates?: boolean;
-  /**
-   * True lets the run go on after a monitor fired or a claim of the system was violated, to see what clients will see.
-   */
+  /** Continues after a monitor or an assertion is violated, to show what clients would observe. */
   readonly goesOnAfterMonitors?: boolean;
-  /**
-   * Judges every step of the protocol by the scenario's specification, where it has one. Changes no digest of a run
-   * that holds.
-   */
+  /** Validates each protocol step against the scenario's specification. Does not change a passing run's digest. */
   readonly isValidating?: boolean;
-  /**
-   * The specification alone judges: no monitor, no check of the history, no claim of the system, no bound on liveness.
-   */
+  /** Checks only the specification, and skips monitors, history checks, assertions and liveness. */
   readonly isSpecificationAlone?: boolean;
-  /** The plan was given to see it at work: a run in which none of its faults struck is unknown. */
+  /** Makes the run unknown if none of the plan's faults is injected. */
   readonly mustStrike?: boolean;
-  /** Ends the run as out of bounds after this many events, where the scenario allows more. */
+  /** Lowers the scenario's limit on the number of events. */
   readonly eventsMax?: number;
-  /**
-   * For a run that was shrunk to the failure of this property: it is too small for the others to say anything when it
-   * holds.
-   */
+  /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
   readonly soleProperty?: string;
-  /**
-   * Asks for the failure of this property alone: what cannot judge it is left out. The run means nothing for the
-   * others.
-   */
+  /** Skips work that cannot detect a violation of this property. Other verdicts of the run are not meaningful. */
   readonly soughtProperty?: string;
   /**
-   * Stops the run at this virtual time, in whatever phase it is; what happens at that time is done. The outcome has the
-   * nodes as they are then. The verdict of a run that was stopped says nothing.
+   * Stops the run after the events at this virtual time, in any phase, and returns the state of the nodes. The verdict
+   * of a stopped run is not meaningful.
    */
   readonly untilUs?: number;
   readonly yieldPolicy?: YieldPolicy;
@@ -387,14 +374,14 @@ export class Run {
     if (!this.#mustStrike || length === 0 || unstruck.length < length) return null;
     const why = unstruck.slice(0, 3).map(({ index, kind, reason }) => `faults[${index}] (${kind}): ${reason}`);
     const none =
-      length === 1 ? "the one fault of the plan never struck" : `none of the ${length} faults of the plan struck`;
+      length === 1 ? "the plan's only fault was never injected" : `none of the plan's ${length} faults was injected`;
     return `${none}: ${why.join("; ")}`;
   }
 
   #unused(): Pick<RunResult, "unused"> {
     const { choices, reseeds } = this.#control.world.unused();
     const unused = [
-      ...choices.map((at) => `choices: nothing was drawn at ${JSON.stringify(at)}`),
+      ...choices.map((at) => `choices: the run made no random choice at ${JSON.stringify(at)}`),
       ...reseeds.map((atEvent) => `reseeds: the run ended before event ${atEvent}`),
     ];
     return unused.length === 0 ? {} : { unused };

@@ -1,21 +1,21 @@
-/** A check for services that keep what they are given: an answer of success is not forgotten, by a restart or else. */
+/** A durability check: a service must not lose a write that it acknowledged. */
 import { type Operation, pairOperations, type PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { Check, RunData } from "./scenario.ts";
 
 export type RemembersOptions = {
-  /** `f` of the operations that write; each has a value of its own, and is `ok` when the service has accepted it. */
+  /** The `f` of the writes. Each must have a unique value, and be `ok` if the service accepted it. */
   readonly write: string;
-  /** `f` of those that read the same key. Their result is the list of the values that they saw. */
+  /** The `f` of the reads. A read's result is the list of values that it saw for its key. */
   readonly read: string;
-  /** Whether a read shows only what was written last, or everything. */
+  /** Whether a read returns only the last value written, or all of them. */
   readonly keeps: "last" | "all";
 };
 
 /**
- * What a read saw has all writes of its key that were acknowledged before it ("all"), or the last one or one that may
- * have come after it ("last"). Unknown when no read came after a write.
+ * Checks that each read contains every write to its key that was acknowledged before it ("all"), or the last such write
+ * or a possibly later one ("last"). The verdict is unknown if no read follows a write.
  */
 export function remembers(options: RemembersOptions): Check {
   return { name: "remembers", check: (run) => judge(run, options) };

@@ -23,9 +23,9 @@ export function chaosEndUs(settings: ResolvedInput["settings"]): number {
 }
 
 /**
- * Draws whatever the input leaves open. The parts come from different streams: holding one changes no other. Throws
- * SettingError, PlanError or UsageError for input that the scenario cannot execute, ScenarioError when a function of
- * the scenario has no usable answer.
+ * Generates the parts that the input omits. Each part has its own random stream, so fixing one does not change the
+ * others. Throws SettingError, PlanError or UsageError for invalid input, and ScenarioError if a function of the
+ * scenario throws or returns an invalid value.
  */
 export function resolveInput(scenario: Scenario, input: RunInput): WholeInput {
   const removeGuards = installGuards();

@@ -1,4 +1,4 @@
-/** What goes into a run and what comes out: plain data, nothing measured in real time. */
+/** The input and output of a run. Both are plain data, with nothing measured in real time. */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Plan, Strategy, Unstruck } from "../nemesis/index.ts";
@@ -13,13 +13,13 @@ import type { Choice, Print, Reseed } from "../sim/world.ts";
 import type { StateVisit } from "./states.ts";
 import type { ValidationResult } from "./validation.ts";
 
-/** Only the seed is needed: whatever else is absent is drawn from it. */
+/** The input of a run. Only the seed is required; it generates whatever is omitted. */
 export type RunInput = {
   readonly seed: string;
   readonly settings?: { readonly [name: string]: SettingValue };
   /** A plan as JSON; checked against the scenario before the run. */
   readonly plan?: unknown;
-  /** How a plan is drawn that is not given: docs/strategies.md. Default: swarm. Not for scenarios with plans of their own. */
+  /** How to generate the plan if neither the input nor the scenario has one (docs/strategies.md). Default: swarm. */
   readonly strategy?: Strategy;
   readonly workload?: readonly PlannedOperation[];
   readonly choices?: readonly Choice[];
@@ -27,8 +27,8 @@ export type RunInput = {
 };
 
 /**
- * All parts resolved: running it gives the digest of its seed. Only where the scenario's own function for a part threw
- * is that part absent: it is drawn again, and fails again, when the input is run again.
+ * A run's complete input, which reproduces its digest. A part is absent only if the scenario threw while generating it;
+ * running this input then fails in the same way.
  */
 export type ResolvedInput = {
   readonly seed: string;
@@ -39,14 +39,15 @@ export type ResolvedInput = {
   readonly reseeds: readonly Reseed[];
 };
 
+/** "held" is a pass. "unknown" means that a limit was reached or too little was tested. */
 export type RunVerdict = "held" | "failed" | "unknown";
 
 export type PropertyResult = {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";
-  /** Why it is invalid or unknown, in sentences; empty when valid. */
+  /** Why the property is invalid or unknown; empty if it is valid. */
   readonly reason: string;
-  /** Judged by a monitor inside the system, not by what clients saw. */
+  /** True if the verdict comes from internal state rather than from the client history. */
   readonly monitor: boolean;
 };
 
@@ -59,8 +60,8 @@ export type RunResult = {
   readonly seed: string;
   readonly verdict: RunVerdict;
   /**
-   * Null when no seed decides what happened: the process that ran it was killed, real time leaked into the run, or the
-   * engine's stack was exhausted; and when the run could not begin.
+   * Null if the run could not start or the seed did not determine its outcome: the worker was killed, real time leaked
+   * into the run, or the stack overflowed.
    */
   readonly digest: string | null;
   readonly events: number;
@@ -68,38 +69,30 @@ export type RunResult = {
   readonly properties: readonly PropertyResult[];
   readonly operations: OperationCounts;
   readonly faults: FaultCounts;
-  /** How many faults the plan has, and which of them never struck, with the reason. */
+  /** The number of faults in the plan. `unstruck` lists those that were never injected. */
   readonly planned: number;
   readonly unstruck: readonly Unstruck[];
-  /**
-   * What clients threw from `invoke`, which counts as `info`: each error once, with how often it came, the most
-   * frequent first.
-   */
+  /** The distinct errors thrown by `invoke`, most frequent first. Each counts as an `info` outcome. */
   readonly thrown: readonly Thrown[];
-  /** Choices and reseeds of the input that never came into play, a sentence each; absent when all did. */
+  /** One message for each choice or reseed in the input that was never applied; absent if all were. */
   readonly unused?: readonly string[];
   readonly marks: { readonly [name: string]: number };
   /** Reachability properties: whether each was true at some time in this run. */
   readonly sometimes: { readonly [name: string]: boolean };
-  /** How near reachability properties came to being true; absent where none gave a distance. */
+  /** The smallest distance reported for each reachability property; absent if none was reported. */
   readonly distances?: { readonly [name: string]: number };
   /** Abstract states in the order of their first visits; only with `hasStates`. */
   readonly states?: readonly StateVisit[];
-  /** Numbers that floors are stated in: leaderChanges, hottestKeyConcurrency, invokedInFaultWindow, … */
+  /** Statistics such as `leaderChanges`, `hottestKeyConcurrency` and `invokedInFaultWindow`. */
   readonly counts: { readonly [name: string]: number };
-  /** Only where the run was validated against its specification. */
+  /** Present if the run was validated against its specification. */
   readonly specification?: ValidationResult;
-  /**
-   * Guests that ran, by the name that each believes to have, with the SHA-256 of its bundle. Then the digest holds for
-   * one exact version of Node.
-   */
+  /** The SHA-256 of each guest's bundle, by program name. With guests, the digest depends on the exact Node version. */
   readonly programs?: { readonly [name: string]: string };
   readonly input: ResolvedInput;
 };
 
-/**
- * A run with what it leaves for reports: the history, the trace when it was recorded, the evidence of each property.
- */
+/** A run's result, with its history, its trace if one was recorded, and the evidence for each property. */
 export type RunOutcome = {
   readonly result: RunResult;
   readonly history: readonly HistoryEvent[];
@@ -109,9 +102,9 @@ export type RunOutcome = {
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
   /** When each fault was active, true microseconds. */
   readonly faultWindows: readonly FaultWindow[];
-  /** The single packets that faults lost or delayed; absent when the run could not begin. */
+  /** The individual packets that faults dropped or delayed; absent if the run could not start. */
   readonly fates?: readonly FaultFates[];
-  /** The nodes as the run left them; only when `untilUs` was given. */
+  /** The final state of the nodes; present only with `untilUs`. */
   readonly nodes?: readonly NodeState[];
 };
 

@@ -155,17 +155,17 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
 
 /** What to do about a field that is missing or of another type. */
 const NEXT: { readonly [path: string]: string } = {
-  node: "It makes the program of one node: node: () => program, where the program is a function of a host.",
-  client: "It makes a client: client: (host) => ({ invoke: async (operation) => … }).",
+  node: "It must return a node's program: node: () => (host) => { … }.",
+  client: "It must return a client: client: (host) => ({ invoke: async (operation) => … }).",
   operations:
-    'It gives the workload as data: operations: (random, context) => [{ process: 0, afterUs: 0, f: "read", value: null }].',
+    'It must return the workload: operations: (random, context) => [{ process: 0, afterUs: 0, f: "read", value: null }].',
   faults: "For a scenario without faults write faults: { kinds: [] }.",
   "faults.kinds": "For a scenario without faults write kinds: [].",
-  checks: 'Name what is judged, such as checks: [linearizable("register")].',
+  checks: 'Add a check, such as checks: [linearizable("register")].',
   title: "It is the one line that `list` shows.",
   "checks.check": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
   "checks.name": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
-  "floors.operationsMin": "A run that completed nothing says nothing: 1 is the least, and the default.",
+  "floors.operationsMin": "The minimum, and the default, is 1: a run that completes no operation tests nothing.",
 };
 
 function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly string[] {
@@ -198,7 +198,7 @@ function requireSense(scenario: Shape, complain: Complain): void {
       'Write it as in "my-register".',
     );
   if (scenario.checks.length === 0 && scenario.watch === undefined)
-    complain("checks", "is empty, and there is no watch: nothing would be judged.", NEXT["checks"]!);
+    complain("checks", "is empty, and there is no watch: nothing would be checked.", NEXT["checks"]!);
   const names = scenario.checks.map(({ name }) => name);
   const twice = names.find((name, i) => names.indexOf(name) !== i);
   if (twice !== undefined)
@@ -210,7 +210,7 @@ function requireSense(scenario: Shape, complain: Complain): void {
   if ((scenario.targets ?? []).length > 0 && scenario.watch === undefined)
     complain(
       "targets",
-      "are declared, and there is no watch that gives them.",
+      "are declared, but there is no watch to resolve them.",
       'watch returns { targets: { leader: () => ["n1"] } }.',
     );
   const disk = [...OPERATIONS, ...OPERATIONS.map((name) => `${name}-done`)] as readonly string[];
@@ -229,13 +229,13 @@ function requireSense(scenario: Shape, complain: Complain): void {
 function requireSetting(name: string, spec: SettingShape, complain: Complain): void {
   const at = `settings.${name}`;
   if (!/^[A-Za-z_][A-Za-z0-9_.-]*$/.test(name))
-    complain(at, "is a name that --set cannot give.", "Use letters, digits, and the signs _ . - after a letter.");
+    complain(at, "is not a valid name for --set.", "Start with a letter, followed by letters, digits, _ . or -.");
   if (spec.kind === "integer") {
     if (spec.min > spec.max) complain(`${at}.min`, `${spec.min} is above max, which is ${spec.max}.`, SEE);
     if (spec.isLogarithmic === true && spec.min < 1)
       complain(
         `${at}.min`,
-        `${spec.min} is below 1, from which a logarithmic range starts.`,
+        `${spec.min} is below 1, the minimum of a logarithmic range.`,
         "Raise it, or leave isLogarithmic out.",
       );
   }
@@ -251,7 +251,7 @@ function requireSetting(name: string, spec: SettingShape, complain: Complain): v
     complain(
       at,
       `every run has this setting: expected ${rule.expected}.`,
-      "docs/scenarios.md says what the common settings mean.",
+      "docs/scenarios.md describes the common settings.",
     );
 }
 

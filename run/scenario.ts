@@ -1,9 +1,7 @@
 /**
- * A scenario: a system, the workload that clients put on it, the faults that it must survive, and what is checked,
- * under a name.
+ * A scenario defines a system, a client workload, the faults that the system must survive, and the checks.
  *
- * It is a plain record of functions. The seed decides everything that it leaves open: settings are drawn as declared,
- * operations and faults are generated as data before the run, and the run executes that data.
+ * The seed determines the settings, the operations and the faults before the run starts. See docs/scenarios.md.
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -20,28 +18,32 @@ import { requireScenario } from "./scenario-schema.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import type { StateReaders } from "./states.ts";
 
-/** One operation of a workload, before it is run. A process runs its operations one after the other. */
+/** One operation of a workload. Each client process runs its operations one at a time. */
 export type PlannedOperation = {
+  /** The index of the client that runs it, from 0. */
   readonly process: number;
-  /** Thinking time of the process before the invocation, microseconds. */
+  /** How long the client waits before invoking this operation, in microseconds. */
   readonly afterUs: number;
+  /** The name of the operation, such as "read" or "write". */
   readonly f: string;
   readonly key?: string;
+  /** The argument; null if there is none. */
   readonly value: PlainJson;
 };
 
-/** What a client was told. `fail` only when the operation certainly did not happen and never will. */
+/**
+ * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
+ * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
+ * value of an operation that also has an argument, such as compare-and-set.
+ */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
   | { readonly type: "fail" | "info"; readonly error: string };
 
-/** Runs the operations of one process, one at a time. Resolves always; a rejection counts as `info`. */
+/** Performs the operations of one client process, one at a time. A rejection counts as `info`. */
 export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
 
-/**
- * What the functions of a scenario get to know of a run. `S` declares the settings, so that each has its name and type
- * here.
- */
+/** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
 export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
   readonly settings: Settings<S>;
   /** Names of the nodes: n1, n2, … */
@@ -50,113 +52,110 @@ export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
   readonly clients: readonly string[];
 };
 
-/** What a run knows at its end, for checks. */
+/** The input of a check. */
 export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> & {
   readonly history: readonly HistoryEvent[];
-  /** Spread over the run: how many steps a checker may take in all. */
+  /** This check's share of `limits.checkerStepsMax`. */
   readonly stepsMax: number;
   /**
-   * What the `witness` of the scenario's watch has seen inside of the system; absent in runs without monitors. It may
-   * turn unknown into valid, and never invalid into valid: what clients refute is refuted.
+   * Internal data returned by `Watch.witness`; absent in runs without monitors. A check may use it to resolve an
+   * unknown verdict, but never to override an invalid one.
    */
   readonly witness?: unknown;
 };
 
+/** Verifies the history after a run. `check` must be synchronous. */
 export type Check<S extends SettingsSpec = SettingsSpec> = {
   readonly name: string;
   readonly check: (run: RunData<S>) => Verdict;
 };
 
-/** What must come true once the faults have ended: an overlay is one piece again, replicas agree. */
+/** A condition that must become true after healing, such as "all replicas agree". */
 export type Eventually = {
   readonly name: string;
-  /** The bound, microseconds of true time since healing. */
+  /** The deadline, in microseconds of true time since healing. */
   readonly withinUs: number;
-  /** Why it is not true yet; null when it is. Asked now and then after healing, from outside of any event. */
+  /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
 };
 
-/** What a watch is shown at the end of a run. */
+/** The data passed to monitors at the end of a run. */
 export type RunEnd = {
   readonly history: readonly HistoryEvent[];
-  /** When faults were in force, in true time. */
+  /** When faults were active, in true time. */
   readonly faultWindows: readonly { readonly startUs: number; readonly endUs: number }[];
 };
 
-/** What watches a run from inside: monitors over observations, and what they know for symbolic targets. */
+/** Observes a run's internal state, for monitors, fault targets and statistics. */
 export type Watch = {
-  /** Symbolic names for faults: each gives the hosts that match now. */
+  /** Symbolic fault targets, such as `leader`. Each function returns the hosts that currently match. */
   readonly targets?: { readonly [name: string]: () => readonly string[] };
-  /** Named properties of monitors, judged once more at the end. */
+  /** Monitors, each of which returns its verdict at the end of the run. */
   readonly monitors?: readonly { readonly name: string; verdict(run: RunEnd): Verdict }[];
   /**
-   * Must all hold at one moment after healing, each within its bound; the run goes on as soon as they do. Must be here
-   * without monitors too: the run waits in the same way, so that its digest does not depend on who looks on, but
-   * nothing is judged.
+   * Conditions that must all be true at the same time after healing, each before its deadline. Return them even if
+   * `hasMonitors` is false: the run still waits for them, unchecked, so that its digest stays the same.
    */
   readonly eventually?: readonly Eventually[];
   /**
-   * With `healing: core`: false when no system could recover with these nodes alone, for example because they have never
-   * heard of each other. Then every node is healed. Default: any majority can.
+   * With `healing: core`, return false if no system could recover with only these nodes, for example because they have
+   * never heard of each other. All nodes are then healed. By default, any majority can recover.
    */
   readonly canRecover?: (core: readonly string[]) => boolean;
-  /** Numbers for the floors and the summary, by name: "leaderChanges". */
+  /** Named statistics for the campaign's summary, such as `leaderChanges`. */
   readonly counts?: () => { readonly [name: string]: number };
   /**
-   * Reachability properties that only the whole run can tell, by name. As with `host.sometimes`, a campaign lists those
-   * that none of its runs has made true.
+   * Reachability properties computed from the whole run. As with `host.sometimes`, a campaign lists those that no run
+   * satisfied.
    */
   readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
-  /** What monitors know of the run, for checks that clients alone leave undecided; asked once, at the end. */
+  /** Returns internal data for checks that the history alone cannot decide. Called once, at the end. */
   readonly witness?: () => unknown;
-  /** What abstract states are made of, for a guided search (docs/strategies.md). */
+  /** Maps observations to abstract states, for guided search (docs/strategies.md). */
   readonly states?: StateReaders;
 };
 
 export type WatchOptions = {
-  /** False: watch for targets and counts only. */
+  /** If false, track only targets and counts. */
   readonly hasMonitors: boolean;
-  /** To be called at a violation: the run stops after the present event. */
+  /** Call this on a violation to stop the run after the current event. */
   readonly onViolation: () => void;
 };
 
-/** The specification that runs of the scenario are behaviours of, and how a run is read as one (docs/tla.md). */
+/** A TLA+ specification to validate runs against, and the mapping from runs to its behaviors (docs/tla.md). */
 export type Specification<S extends SettingsSpec = SettingsSpec> = {
-  /** Where its modules are: a folder of tla/specs. */
+  /** The directory of its modules, under tla/specs. */
   readonly folder: string;
   /** The root module. */
   readonly module: string;
-  /** The text of the configuration, for a run with these settings. */
+  /** Returns the text of the model configuration for a run. */
   readonly config: (context: ScenarioContext<S>) => string;
   readonly mapping: TraceMapping;
-  /** Listens to the observations of a run and tells what the mapping speaks of, the initial state first. */
+  /** Subscribes to a run's observations and passes them to `tell` for the mapping, the initial state first. */
   readonly observe: (control: Control, context: ScenarioContext<S>, tell: (observation: Observation) => void) => void;
 };
 
 export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
-  /** The kinds that the system must survive, all of them in any mix. */
+  /** The fault kinds that the system must survive, in any combination. */
   readonly kinds: readonly FaultKind[];
-  /** At most this many nodes may suffer lasting harm of their disk over a run; default: none. */
+  /** How many nodes may suffer permanent disk damage in a run. Default: 0. */
   readonly lastingHarmMax?: (settings: Settings<S>) => number;
   /**
-   * Undetectable kinds after which the system itself keeps the node out of every quorum, such as an empty disk that
-   * refuses to vote.
+   * Undetectable fault kinds after which the system keeps the node out of quorums by itself, for example by not voting
+   * with an empty disk. Seedbed does not quarantine the node for these.
    */
   readonly selfQuarantined?: readonly FaultKind[];
-  /** Names that triggers of drawn plans may wait for: disk operations, types of messages, marks, states. */
+  /** The disk operations, message types, marks and states that can trigger faults in generated plans. */
   readonly points?: GenerateOptions["points"];
-  /** Drawn plans that kill nodes kill hosts of clients, too; default false. `client` is called again at each boot. */
+  /** Whether generated plans that kill nodes also kill clients. `client` is called at each boot. Default: false. */
   readonly killsClients?: boolean;
-  /** Faults drawn for a run lie in the chaos phase, more or less of them by this factor (1000 is the usual). */
+  /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
 };
 
-/**
- * Minimum numbers that make a run worth its time; below one of them the run's verdict is unknown, or the campaign's a
- * warning.
- */
+/** The minimum amount of work that a run must do to pass. */
 export type Floors = {
-  /** Completed operations below which an otherwise valid run is unknown. */
+  /** The number of `ok` operations required. Below it, an otherwise valid run is unknown. */
   readonly operationsMin: number;
   /**
    * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
@@ -167,32 +166,29 @@ export type Floors = {
 
 export type Limits = {
   readonly eventsMax: number;
-  /** After healing every operation must complete within this, microseconds of true time. */
+  /** The deadline for the liveness operations, in microseconds of true time after healing. */
   readonly livenessUsMax: number;
-  /** Steps of all checkers together. */
+  /** The total number of steps that the checks may take. */
   readonly checkerStepsMax: number;
 };
 
-/**
- * The parameter is for who writes one: it declares the settings that its functions may read. Whoever runs scenarios
- * needs no parameter, and `scenario` gives them without.
- */
+/** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
 export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly name: string;
   /** One line for `list`. */
   readonly title: string;
-  /** False: runs only by its exact name, or with --all. */
+  /** If false, a built-in scenario runs only by its exact name or with `--all`. */
   readonly default?: boolean;
   readonly settings?: S;
-  /** The program of one node; it must be able to run in production as it is. */
+  /** Returns the program that a node runs at every boot. */
   readonly node: (name: string, context: ScenarioContext<S>) => Program;
-  /** Called when the client host of a process boots. */
+  /** Creates a client. Called whenever a client's host boots. */
   readonly client: (host: Host, context: ScenarioContext<S>) => Client;
-  /** All operations that the processes may get to; what does not fit into the chaos phase is left. */
+  /** Generates the workload. Operations not started by the end of the chaos phase are skipped, except in catch-up. */
   readonly operations: (random: Random, context: ScenarioContext<S>) => readonly PlannedOperation[];
-  /** Operations that one process must complete after healing; default: none, and liveness is not judged. */
+  /** The operations that each client must complete after healing. If absent, liveness is not checked. */
   readonly livenessOperations?: (process: number, context: ScenarioContext<S>) => readonly PlannedOperation[];
-  /** Reads after the liveness phase that let the checkers see what was kept. */
+  /** Final reads, which show the checks what data survived. */
   readonly finalOperations?: (context: ScenarioContext<S>) => readonly PlannedOperation[];
   readonly faults: FaultPolicy<S>;
   /** Names of the symbolic targets that `watch` provides, so that plans can be checked before the run. */
@@ -200,7 +196,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
   readonly checks: readonly Check<S>[];
   readonly specification?: Specification<S>;
-  /** A fixed plan, for directed scenarios; otherwise the swarm generator draws one. */
+  /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
@@ -209,17 +205,14 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
   /** Groups (racks, zones) by node; default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
-  /** Errors that a program does not catch fail the run; false where the system is built to crash. */
+  /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
 };
 
-/** `T`, where the field `settings` alone says what S is: functions that read some of the settings do not narrow it. */
+/** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */
 export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T;
 
-/**
- * Checks a scenario's shape and returns it. Throws TypeError naming the field, what was expected, what was found and
- * what to do, so that nothing that a file says of a scenario is ignored.
- */
+/** Validates a scenario and returns it. Throws a TypeError that names the first unknown or invalid field. */
 export function scenario<const S extends SettingsSpec = NoSettings>(
   definition: Declaring<S, Scenario<NoInfer<S>>>,
 ): Scenario;

@@ -1,11 +1,11 @@
-/** Settings: what a scenario leaves open, drawn from the seed or held by `--set`. */
+/** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
 import { COMMON_RULES } from "./scenario-schema.ts";
 
 export type SettingValue = number | boolean | string;
 
-/** How one setting is drawn when `--set` does not hold it. Every draw comes from a stream of its own name. */
+/** How the seed chooses a setting that `--set` does not fix. Each setting has its own random stream. */
 export type Setting =
   | {
       readonly kind: "integer";
@@ -19,7 +19,7 @@ export type Setting =
 
 export type SettingsSpec = { readonly [name: string]: Setting };
 
-/** A setting that cannot be used: unknown, or out of its range. */
+/** A setting is unknown or has an invalid value. */
 export class SettingError extends Error {
   constructor(message: string) {
     super(message);
@@ -29,37 +29,47 @@ export class SettingError extends Error {
 
 /** Settings that every scenario has; it may declare them itself with other ranges. */
 export const COMMON_SETTINGS = {
-  nodes: { kind: "choice", of: [3, 5], about: "nodes of the system" },
-  clients: { kind: "integer", min: 3, max: 6, about: "client processes" },
-  chaosUs: { kind: "integer", min: 3_000_000, max: 5_000_000, about: "length of the chaos phase, true microseconds" },
-  latencyUs: { kind: "integer", min: 200, max: 4_000, isLogarithmic: true, about: "mean one-way latency of a link" },
-  hasFaults: { kind: "boolean", truePerMillion: 950_000, about: "false: no fault at all in this run" },
+  nodes: { kind: "choice", of: [3, 5], about: "number of nodes" },
+  clients: { kind: "integer", min: 3, max: 6, about: "number of clients" },
+  chaosUs: {
+    kind: "integer",
+    min: 3_000_000,
+    max: 5_000_000,
+    about: "length of the chaos phase, in simulated microseconds",
+  },
+  latencyUs: {
+    kind: "integer",
+    min: 200,
+    max: 4_000,
+    isLogarithmic: true,
+    about: "mean one-way latency of a link, in microseconds",
+  },
+  hasFaults: { kind: "boolean", truePerMillion: 950_000, about: "whether faults are injected" },
   healing: {
     kind: "choice",
     of: ["all", "core"],
-    about: "after chaos: heal every node, or only a majority while the others stay down",
+    about: "which nodes run after the chaos phase: all, or only a majority (core)",
   },
   ties: {
     kind: "choice",
     of: ["random", "random", "pct"],
-    about:
-      "how events at the same time are ordered: each by its own outcome, or by priorities that change a few times (PCT)",
+    about: "order of simultaneous events: random, or by priorities that change a few times (pct)",
   },
-  isBuggified: { kind: "boolean", about: "host.buggify may be true" },
+  isBuggified: { kind: "boolean", about: "lets host.buggify return true, to force rare code paths" },
   isSteady: {
     kind: "boolean",
     truePerMillion: 0,
-    about: "every message takes latencyUs; never drawn: it makes a failing run easier to follow",
+    about: "every message takes exactly latencyUs; off unless set, used for shrinking",
   },
   isSliced: {
     kind: "boolean",
     truePerMillion: 0,
-    about: "draws are numbered within slices of 50 ms, and with isSteady disks are steady, too; never drawn",
+    about: "separate random streams for each 50 ms, and with isSteady constant disk latency; off unless set",
   },
   isFifo: {
     kind: "boolean",
     truePerMillion: 0,
-    about: "events at the same time run in the order in which they were scheduled, whatever ties says; never drawn",
+    about: "simultaneous events run in scheduling order, overriding ties; off unless set",
   },
 } as const;
 
@@ -74,7 +84,7 @@ type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly 
 
 type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[Name]> };
 
-/** Every setting resolved: those that `S` declares, and those that every scenario has. */
+/** The values of the settings declared in `S`, and of the common settings. */
 export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> & ValuesOf<typeof COMMON_SETTINGS>;
 
 /** The settings of a scenario that declares none of its own. */

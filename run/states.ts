@@ -8,13 +8,13 @@
 import type { Control } from "../sim/control.ts";
 import { avalanche, hashText } from "../sim/hash.ts";
 
-/** Numbers are ranked among the nodes; texts and booleans count as they are, and should have few values. */
+/** A node's abstract state. Numbers are ranked among the nodes; strings are used as is, and should have few values. */
 export type Traits = { readonly [name: string]: boolean | number | string };
 
-/** By kind of observation: the traits that a record gives its node. Traits that it does not name stay as they were. */
+/** For each kind of observation, the traits that it sets on its node. Other traits keep their values. */
 export type StateReaders = { readonly [kind: string]: (record: never) => Traits };
 
-/** A state, and when a run first came to it. */
+/** A state, and when the run first reached it. */
 export type StateVisit = readonly [state: number, event: number, timeUs: number];
 
 /** States are hashed to this many numbers, as a fuzzer hashes branches: that bounds the memory of any campaign. */

@@ -28,7 +28,7 @@ export function troubleOf(error: unknown): Trouble | null {
   if (isEngineLimit(error)) {
     const lines = [
       `${describeThrown(error)}: the engine's stack or memory was exhausted.`,
-      "Does a function call itself without end?",
+      "Check for infinite recursion.",
     ];
     return { property: SYSTEM_PROPERTY, lines, isOfSeed: false };
   }
@@ -47,6 +47,6 @@ function describe({ part, what, cause }: ScenarioError): string[] {
   const line = `${part} threw ${describeThrown(cause)}`;
   // A program in the place of what makes it is called with a name for a host.
   return part === "node()" && cause instanceof TypeError
-    ? [line, "node makes the program of a node: node: () => program, not node: program."]
+    ? [line, "node must return the program: write node: () => program, not node: program."]
     : [line];
 }

@@ -13,10 +13,7 @@ import { toolRoot } from "../runtime/version.ts";
 /** Which runs are validated: one in VALIDATED_ONE_IN, chosen by scenario and seed; all; or none. */
 export type ValidationMode = "sampled" | "all" | "none";
 
-/**
- * Validating a run of kv costs two to four and a half times what running it does (most where no fault holds the
- * protocol up): at this rate a campaign takes less than half as long again.
- */
+/** By default, one run in this many is validated. Validation costs several times as much as the run itself. */
 export const VALIDATED_ONE_IN: number = 10;
 
 /** The property that a mismatch violates. */
@@ -29,7 +26,7 @@ export type ValidationResult = {
   readonly verdict: "valid" | "invalid" | "unknown";
   /** Protocol steps that were matched. */
   readonly steps: number;
-  /** How often each action of the mapping was matched; all of them are there. */
+  /** How often each action of the mapping was matched, including those with a count of zero. */
   readonly matched: { readonly [action: string]: number };
   readonly mismatch: ValidationMismatch | null;
 };
@@ -42,7 +39,7 @@ export type ValidationMismatch = {
   readonly step: string;
   /** The action of the specification that the step should have been. */
   readonly action: string;
-  /** Where the first false conjunct stands: "line 97, column 6 of module Raft"; null when there is none to point at. */
+  /** The location of the first false conjunct, such as "line 97, column 6 of module Raft"; null if there is none. */
   readonly at: string | null;
   readonly message: string;
 };
@@ -54,7 +51,7 @@ export function isValidated(mode: ValidationMode, scenario: Scenario, seed: stri
   if (specificationFolder(specification) === null) {
     if (mode === "sampled") return false;
     throw new UsageError(
-      `--validate all: there is no folder tla/specs/${specification.folder} here, which the specification of ${scenario.name} is in.`,
+      `--validate all: the specification of ${scenario.name} is missing: there is no folder tla/specs/${specification.folder}.`,
     );
   }
   return mode === "all" || hashText(`${scenario.name}/${seed}/specification`).lo % VALIDATED_ONE_IN === 0;

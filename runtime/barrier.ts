@@ -11,11 +11,11 @@ import type { StrayErrorListener } from "../sim/engine.ts";
 import { finishEvent } from "./event-hooks.ts";
 
 export type YieldPolicy =
-  /** Go round the event loop after this many events at the latest. */
+  /** Yields to the event loop after at most this many events. */
   | { readonly every: number }
-  /** Go round after a number of events that these bits decide; for tests. */
+  /** Yields after a random number of events; for tests. */
   | { readonly random: () => number }
-  /** Never go round; for tests. Uses the report of a sentinel rejection as the end of the queues. */
+  /** Never yields; for tests. A sentinel rejection signals that the queues are empty. */
   | "never";
 
 /** Large enough to make the turn of the loop cheap, small enough to answer a signal within a millisecond or so. */

@@ -8,15 +8,15 @@ import { bindContext, installGuards, setCurrent, startJobCount, usesContexts } f
 
 export type NodeEngineOptions = {
   readonly yieldPolicy?: YieldPolicy;
-  /** Counts engine jobs so that false claims of synchronous handlers are found; several times slower. */
+  /** Detects handlers that are wrongly declared `sync`. Several times slower. */
   readonly isCheckingClaims?: boolean;
-  /** Guests are delayed in real time, and their heap is churned. */
+  /** Adds real delays and garbage collection pressure to guests. */
   readonly isDisturbed?: boolean;
 };
 
 let last: Promise<void> = Promise.resolve();
 
-/** Runs `use` with Node as the engine. A second call waits for the first: the guards are global. */
+/** Calls `use` with the Node engine. The guards are global, so a second call waits for the first to finish. */
 export async function withNodeEngine<T>(options: NodeEngineOptions, use: (engine: Engine) => Promise<T>): Promise<T> {
   const before = last;
   let release = (): void => {};

@@ -1,7 +1,4 @@
-/**
- * Errors of the user: told without a stack, exit code 64. Everything else that is thrown is a bug of ours, exit code
- * 70.
- */
+/** A user error, printed without a stack trace and with exit code 64. Any other error is internal, exit code 70. */
 export class UsageError extends Error {
   constructor(message: string) {
     super(message);

@@ -1,6 +1,3 @@
-/**
- * Node as the engine of worlds that one drives oneself: what `Control` of `seedbed/sim` needs and cannot bring, being
- * free of Node.
- */
+/** The Node engine that `Control` from `seedbed/sim` needs to run a simulation. */
 export type { YieldPolicy } from "./barrier.ts";
 export { type NodeEngineOptions, withNodeEngine } from "./engine.ts";

@@ -7,7 +7,7 @@
  */
 import type { ActiveFault } from "./kernel.ts";
 
-/** What a wall-clock fault does while it is active. Several may be; their displacements add up. */
+/** An active wall-clock fault. The offsets of several faults add up. */
 export type WallFault =
   | { readonly kind: "step"; readonly byUs: number; readonly fault: ActiveFault }
   /** The clock jumps by byUs and back, every periodUs. */
@@ -19,7 +19,7 @@ export type WallFault =
 type ActiveWallFault = { readonly spec: WallFault; readonly sinceUs: number };
 
 export type HostClockOptions = {
-  /** True time zero on the wall clock, microseconds since 1970. */
+  /** The wall-clock time at the start of the run, in microseconds since 1970. */
   readonly epochUs: number;
   readonly wallOffsetUs: number;
   readonly driftPpm: number;
@@ -64,10 +64,7 @@ export class HostClock {
     return this.#driftPpm;
   }
 
-  /**
-   * The fault to credit for a timer that is set now: one whose drift makes its true delay another than with the host's
-   * own; else null.
-   */
+  /** Returns the drift fault that changes the true delay of a timer set now, or null if there is none. */
   driftFaultOf(nowUs: number, delayUs: number, trueDelayUs: number): ActiveFault | null {
     if (this.#driftFault === null || this.#driftPpm === this.#naturalDriftPpm) return null;
     const ownDelayUs = trueDurationUs(nowUs - this.#sinceUs, delayUs, this.#naturalDriftPpm);
@@ -100,10 +97,7 @@ export class HostClock {
     return trueDurationUs(nowUs - this.#sinceUs, delayUs, this.#driftPpm);
   }
 
-  /**
-   * Sets the drift from now on; null returns to the host's own. False when it stays what it was; else the caller moves
-   * the pending timers.
-   */
+  /** Sets the drift; null restores the original. If it returns true, the caller must reschedule pending timers. */
   setDrift(nowUs: number, driftPpm: number | null, fault: ActiveFault | null): boolean {
     this.#driftFault = fault;
     const wantedPpm = driftPpm ?? this.#naturalDriftPpm;
@@ -114,7 +108,7 @@ export class HostClock {
     return true;
   }
 
-  /** Starts a wall-clock fault; the function returned ends it, as a correction by NTP would. */
+  /** Starts a wall-clock fault, and returns a function that ends it and corrects the clock. */
   addWallFault(nowUs: number, spec: WallFault): () => void {
     const active: ActiveWallFault = { spec, sinceUs: nowUs };
     this.#wallFaults.push(active);

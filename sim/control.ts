@@ -1,9 +1,8 @@
 /**
- * The Control: the test side of a simulation. It makes hosts, crashes and restarts them, reaches into network, disks
- * and clocks, and looks at what is durable. Code under test never gets one.
+ * The test's interface to a simulation. It creates, crashes and restarts hosts, injects faults and inspects durable
+ * state. Code under test never has access to it.
  *
- * Verbs of faults take effect at once. They are called between runs of the world, or in a test-side event (`after`,
- * `every`), or from a trigger in the middle of an event of the host that they crash.
+ * Faults take effect immediately. Inject them between `run` calls, in an `after` callback, or from a trigger.
  */
 import { HostClock, type WallFault } from "./clock.ts";
 import { HostDisk, type HostDiskOptions } from "./disk/host-disk.ts";
@@ -17,32 +16,33 @@ import { type Stop, World, type WorldOptions } from "./world.ts";
 
 export type ControlOptions = WorldOptions & {
   readonly clocks?: {
-    /** True time zero on the wall clocks, microseconds since 1970. */
+    /** The wall-clock time at the start of the run, in microseconds since 1970. */
     readonly epochUs?: number;
-    /** Wall clocks start within plus or minus this. */
+    /** The maximum initial offset of a host's wall clock, in either direction. */
     readonly wallOffsetUsMax?: number;
-    /** The declared bound rho: each oscillator drifts by a constant within plus or minus this. */
+    /** The declared drift bound (rho). Each host gets a constant drift within it. */
     readonly driftPpmMax?: number;
   };
   readonly network?: NetworkOptions;
   readonly disk?: HostDiskOptions;
-  /** Lets `host.buggify` be true now and then. */
+  /** Allows `host.buggify` to return true. */
   readonly isBuggified?: boolean;
-  /** An exited or crashed process is booted again after this long; null leaves it down. */
+  /** The delay before a process that exited or crashed is restarted. Null, the default, leaves it down. */
   readonly supervisorDelayUs?: number | null;
 };
 
 export type HostSpec = {
   readonly name: string;
   readonly program: Program;
-  /** Racks, zones: names of groups that fail together. */
+  /** The groups, such as racks or zones, that this host belongs to. A group's members can fail together. */
   readonly groups?: readonly string[];
-  /** False: an exited process stays down whatever supervisorDelayUs says. */
+  /** If false, the process is never restarted automatically. */
   readonly isSupervised?: boolean;
 };
 
 export const EPOCH_US = 1_700_000_000_000_000;
 
+/** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
 export class Control {
   readonly world: World;
   readonly network: Network;
@@ -53,10 +53,7 @@ export class Control {
   readonly #lifecycleListeners: ((host: string, change: LifecycleChange) => void)[] = [];
   #isSupervising = true;
 
-  /**
-   * Hosts that a fault plan cut off for the rest of the run, since their disks lie: nothing that they send arrives any
-   * more.
-   */
+  /** Hosts with undetectable disk damage. Everything that they send is dropped for the rest of the run. */
   readonly quarantined: Set<string> = new Set();
 
   constructor(options: ControlOptions) {
@@ -78,17 +75,17 @@ export class Control {
     return this.world.nowUs;
   }
 
-  /** A named stream of the test side. */
+  /** Returns the named random stream, for use by the test. */
   random(name: string): Random {
     return this.world.stream(name);
   }
 
-  /** Runs the world; see World.run. */
+  /** Runs the simulation until true time `untilUs`; see `World.run`. */
   run(untilUs: number): Promise<Stop> {
     return this.world.run(untilUs);
   }
 
-  /** Adds a machine, switched off. Throws RangeError for a second one of the same name. */
+  /** Adds a machine without booting it. Throws RangeError if the name is taken. */
   addHost(spec: HostSpec): Machine {
     if (this.#byName.has(spec.name)) throw new RangeError(`there is a host ${JSON.stringify(spec.name)} already`);
     const { clocks } = this.#options;
@@ -141,10 +138,7 @@ export class Control {
     return machine;
   }
 
-  /**
-   * Calls back whenever a machine boots, ends, pauses, resumes or loses its disk, for monitors; the callback must
-   * change nothing.
-   */
+  /** Calls `listener` when a machine boots, stops, pauses, resumes or is wiped. It must not change the simulation. */
   onLifecycle(listener: (host: string, change: LifecycleChange) => void): void {
     this.#lifecycleListeners.push(listener);
   }
@@ -153,7 +147,7 @@ export class Control {
     return this.host(name).state;
   }
 
-  /** Switches a machine on. `isClusterFirst` tells its program that this boot forms the cluster. */
+  /** Boots a machine. The program sees `isClusterFirst` in `host.boot`. */
   boot(name: string, isClusterFirst = false): void {
     this.host(name).boot(isClusterFirst);
   }
@@ -162,7 +156,7 @@ export class Control {
     return this.host(name).end("kill", reason);
   }
 
-  /** SIGTERM: the program may end by itself; see Machine.stop. */
+  /** Sends SIGTERM, so that the program can shut down gracefully; see `Machine.stop`. */
   stop(name: string): boolean {
     return this.host(name).stop();
   }
@@ -185,7 +179,7 @@ export class Control {
     return this.host(name).resume();
   }
 
-  /** Power loss, and the disk is gone; the name and the address stay. */
+  /** Cuts the power and erases the disk. The host keeps its name and address. */
   wipe(name: string): void {
     const machine = this.host(name);
     machine.end("power-loss", "wipe");
@@ -197,28 +191,28 @@ export class Control {
     return this.#machines.filter((machine) => machine.groups.includes(name));
   }
 
-  /** Starts a wall-clock fault; the function returned ends it. */
+  /** Starts a wall-clock fault, and returns a function that ends it. */
   addWallFault(name: string, spec: WallFault): () => void {
     return this.host(name).clock.addWallFault(this.nowUs, spec);
   }
 
-  /** Sets the drift of a host; null returns to its own. */
+  /** Sets a host's clock drift. Null restores its original drift. */
   setDrift(name: string, driftPpm: number | null, fault: ActiveFault | null): void {
     this.host(name).setDrift(driftPpm, fault);
   }
 
-  /** Calls back in a test-side event. */
+  /** Schedules a callback after `delayUs` of true time, outside any host. */
   after(delayUs: number, callback: () => void): { cancel(): void } {
     const id = this.world.schedule(this.nowUs + delayUs, callback);
     return { cancel: () => void this.world.cancel(id) };
   }
 
-  /** Stops booting exited processes again; for the end of a run. */
+  /** Set to false to stop restarting processes automatically, for example at the end of a run. */
   set isSupervising(value: boolean) {
     this.#isSupervising = value;
   }
 
-  /** What would survive if the power failed now. */
+  /** Returns the files that are guaranteed to survive a power loss now. */
   durableView(name: string): ReturnType<HostDisk["durableView"]> {
     return this.host(name).disk.durableView();
   }

@@ -1,7 +1,7 @@
 /**
- * The digest of a run: 64 bits over every event, in two 32-bit lanes with our own mix. No floats enter it.
+ * The digest of a run: a 64-bit hash of every event, computed in two 32-bit lanes without floating point.
  *
- * It is not cryptographic: it tells two runs apart that differ by accident, which is all that a seed's promise needs.
+ * It is not cryptographic. It only needs to distinguish runs that differ by accident.
  */
 import { avalanche } from "./hash.ts";
 

@@ -26,9 +26,9 @@ export type Engine = {
   readonly usesContexts?: () => boolean;
 };
 
-/** What guarded globals of the engine fall back on while an event of a host runs. */
+/** The host state that the guarded globals use during an event of that host. */
 export type HostGlobals = {
-  /** The host; on the test side what is to stand in messages ("the scenario's operations"). */
+  /** The host's name, or a description of the scenario code for error messages. */
   readonly hostName: string;
   /** True for code of the scenario itself, which runs on no host. */
   readonly isTestSide?: boolean;

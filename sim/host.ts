@@ -1,12 +1,10 @@
 /**
- * The Host: everything that code under test may use to reach the world.
+ * The Host API: the only way for code under test to access time, randomness, the network and the disk.
  *
- * A program gets one Host for each incarnation (boot) of its machine. In simulation every call is decided by
- * the seed; in production the same program would run on real sockets, files and clocks. Nothing here can inject a
- * fault: that is the test side's Control, and no object offers both.
+ * A program gets a new Host for each incarnation (boot) of its machine. In simulation, the seed determines the result
+ * of every call. A Host cannot inject faults; only `Control` can.
  *
- * Fencing: once an incarnation has ended, each call on its Host is inert. It touches no disk, network, trace
- * or stream; calls that return a promise return one that never settles.
+ * After an incarnation ends, calls on its Host have no effect, and the promises that they return never settle.
  */
 
 /** JSON-like values and byte arrays: what may cross between hosts and into traces. */
@@ -19,9 +17,10 @@ export type PlainData =
   | readonly PlainData[]
   | { readonly [key: string]: PlainData | undefined };
 
-/** What a host boots. Called again, with a new Host, at every restart; only the disk survives in between. */
+/** The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. */
 export type Program = (host: Host) => void | Promise<void>;
 
+/** A program's access to its simulated machine during one boot. See docs/host.md. */
 export type Host = {
   readonly name: string;
   readonly boot: Boot;
@@ -31,46 +30,49 @@ export type Host = {
   readonly net: Net;
   readonly disk: Disk;
 
-  /** Runs an async task of this incarnation; a rejection crashes the host as an uncaught error would. */
+  /** Starts an async task. A rejection crashes the host, like an uncaught error. */
   spawn(name: string, task: () => Promise<void>): void;
   /**
-   * Offers errors that nothing caught to `handler`, one at a time, before they crash the host: true if the program goes
-   * on. `rejected` is the promise when it was a rejection. One handler; a second one takes its place.
+   * Sets the handler for uncaught errors, replacing any previous one. The host crashes unless it returns true. For an
+   * unhandled rejection, `rejected` is the promise.
    */
   onUncaught(handler: (error: unknown, rejected?: Promise<unknown>) => boolean): void;
   /**
-   * Asks `handler` to end the program soon, as SIGTERM does; false when it does not listen: then it ends at once. What
-   * takes too long is killed.
+   * Sets the handler for a `stop` fault (SIGTERM). Return true to shut down gracefully, or false to exit immediately. A
+   * program that is still running when the fault ends is killed.
    */
   onStop(handler: () => boolean): void;
-  /** Says which program this is, where the sources of the scenario do not have it: repros record name and hash. */
+  /** Records the name and hash of a program that is not part of the scenario's sources. Repros store both. */
   identify(program: string, hash: string): void;
-  /** Ends this incarnation, as process.exit would: cached pages stay, connections are closed by the kernel. */
+  /** Ends this incarnation, like `process.exit`. The page cache survives, and connections are closed. */
   exit(reason: string): void;
-  /** A line in the trace. `details` is only called when the trace is recorded. */
+  /** Adds a record to the trace. `details` is called only when tracing. */
   log(message: string, details?: () => PlainData): void;
-  /** Emitted at each atomic step of a protocol, for monitors. A no-op in production; never changes a run. */
+  /** Publishes an atomic protocol step to monitors. It never changes the run. */
   observe(kind: string, data: () => unknown): void;
-  /** The same for a kind that is emitted at nearly every event: one that nobody hears costs a comparison. */
+  /** Like `observe`, but cheaper for observations that occur in almost every event. */
   channel<Data>(kind: string): Channel<Data>;
-  /** Marks a rare branch as reached, so that a test can demand it. */
+  /** Counts a visit to a rare branch. Tests can require a mark, and a mark can trigger a fault. */
   mark(name: string): void;
-  /** A safety property: a false condition fails the run with `name`. */
+  /** Asserts a safety property: a false condition fails the run with the property `name`. */
   always(condition: boolean, name: string, details?: () => PlainData): void;
   /**
-   * A reachability property: at least one run of a campaign must see the condition true. `distance` says how far from
-   * true it is, in any unit: where no run sees it, the campaign names the one that came nearest.
+   * Declares a reachability property: the condition should be true in at least one run of a campaign. `distance` is how
+   * far it is from true, in any unit. If no run reaches it, the campaign reports the closest one.
    */
   sometimes(condition: boolean, name: string, distance?: number): void;
-  /** Reaching this line satisfies the property `name`, as `sometimes(true, name)` does. */
+  /** Same as `sometimes(true, name)`. */
   reachable(name: string): void;
-  /** True now and then in simulation (one site in four is active in a run), never in production. */
+  /**
+   * Occasionally returns true, so that the program can force a rare code path. Requires the setting `isBuggified`; one
+   * name in four is enabled in a run.
+   */
   buggify(name: string): boolean;
 };
 
-/** Observations of one kind, in the manner of node:diagnostics_channel. */
+/** Publishes observations of one kind, like `node:diagnostics_channel`. */
 export type Channel<Data> = {
-  /** Never true in production. It must decide nothing but whether to make data for `publish`. */
+  /** Use this only to skip building data for `publish`. No other behavior may depend on it. */
   readonly hasSubscribers: boolean;
   publish(data: Data): void;
 };
@@ -83,21 +85,16 @@ export type Boot = {
 };
 
 export type Clock = {
-  /**
-   * The wall clock: it has an offset, it drifts, and it may step, freeze or run backwards. Never use it for timeouts.
-   */
+  /** The wall clock, in microseconds since 1970. It may jump, freeze or run backwards: do not use it for timeouts. */
   wallUs(): number;
-  /**
-   * Zero at boot, never decreasing; its rate is within `driftPpmMax` of true time unless a clock-rho fault says
-   * otherwise.
-   */
+  /** Microseconds since boot; never decreases. It drifts by at most `driftPpmMax`, except under a `clock-rho` fault. */
   monotonicUs(): number;
   /** The declared bound rho on the drift of monotonicUs, in parts per million. */
   readonly driftPpmMax: number;
 };
 
 export type TimerOptions = {
-  /** The callback is synchronous: it leaves nothing in the microtask queue, so the barrier after it may be skipped. */
+  /** Declares that the callback queues no microtasks, so the simulator can skip the barrier after it. */
   readonly sync?: boolean;
 };
 
@@ -109,13 +106,14 @@ export type Timers = {
   sleep(delayUs: number): Promise<void>;
 };
 
-/** The host's own stream of random numbers, new at every incarnation. */
+/** A seeded random stream, separate for each host and boot. */
 export type HostRandom = {
   uint32(): number;
   /** An integer from 0 to bound - 1. */
   below(bound: number): number;
   /** An integer from min to max, both included. */
   between(min: number, max: number): number;
+  /** True with a probability in parts per million: 500_000 is one half. */
   chance(perMillion: number): boolean;
   pick<T>(items: readonly T[]): T;
 };
@@ -123,17 +121,16 @@ export type HostRandom = {
 export type Address = { readonly host: string; readonly port: number };
 
 /**
- * How messages of one protocol become bytes. Simulated messages travel as values; the codec gives their size, is what
- * corruption flips bits of, and is what production would send. A protocol that must survive corruption
- * carries its own checksum inside encode and verifies it in decode.
+ * Converts a protocol's messages to and from bytes. The simulator passes messages by reference, and uses the codec for
+ * their size and for corruption. To survive corruption, add a checksum in `encode` and verify it in `decode`.
  */
 export type Codec<M> = {
   /** The type of a message, for traces and for triggers ("append", "vote"); from a small fixed set. */
   typeOf(message: M): string;
-  /** Exactly encode(message).length, computed without encoding. Absent: encode is called. */
+  /** Returns exactly `encode(message).length`, without encoding. If absent, `encode` is called. */
   sizeOf?(message: M): number;
   encode(message: M): Uint8Array;
-  /** Throws when the bytes are no message: the datagram is then dropped as damaged. */
+  /** Throws if the bytes are not a valid message. The datagram is then dropped. */
   decode(bytes: Uint8Array): M;
 };
 
@@ -148,10 +145,7 @@ export type DatagramOptions<M> = {
 /** An unreliable datagram socket: messages may be lost, duplicated, reordered, delayed or corrupted. */
 export type DatagramSocket<M> = {
   readonly address: Address;
-  /**
-   * Messages are immutable from here on: neither side may change one that was sent. Never throws for an unreachable
-   * target.
-   */
+  /** Sends a message, which neither side may modify afterwards. An unreachable destination is not an error. */
   send(to: Address, message: M): void;
   close(): void;
 };
@@ -182,7 +176,7 @@ export type ConnectionHandlers = {
   onData(bytes: Uint8Array): void | Promise<void>;
   /** The send buffer fell below the high-water mark again after write returned false. */
   onDrain?(): void | Promise<void>;
-  /** The peer has ended its direction; ours may go on. */
+  /** The peer has finished sending (FIN). This side can still write. */
   onEnd?(): void | Promise<void>;
   /** Called once, last; error is null after an orderly end of both directions. */
   onClose?(error: NetError | null): void | Promise<void>;
@@ -190,35 +184,34 @@ export type ConnectionHandlers = {
   readonly sync?: boolean;
 };
 
-/** A probe after `idleUs` without a word of the peer, then one every `intervalUs` until it answers. */
+/** Sends a probe after `idleUs` of silence from the peer, then one every `intervalUs` until it responds. */
 export type KeepAliveOptions = { readonly idleUs: number; readonly intervalUs: number; readonly probesMax: number };
 
-/** An ordered byte stream, as TCP gives it. Chunk boundaries are not kept. */
+/** An ordered byte stream, like TCP. Chunk boundaries are not preserved. */
 export type Connection = {
   readonly local: Address;
   readonly remote: Address;
   /**
-   * Queues bytes; false asks the writer to wait for onDrain. After end, or once closed, bytes are ignored and false
-   * comes back.
+   * Queues bytes. Returns false if the caller should wait for `onDrain`. After `end` or a close, it discards the bytes
+   * and returns false.
    */
   write(bytes: Uint8Array): boolean;
-  /** Ends our direction after what was written (FIN). */
+  /** Closes the sending direction after the queued data (FIN). */
   end(): void;
   /** Drops both directions at once (RST). */
   reset(): void;
-  /**
-   * Until resume, nothing is told of what the peer does: what it sends fills the receive buffer, then it has to wait.
-   */
+  /** Stops delivering the peer's data and events until `resume`. The peer blocks once the receive buffer is full. */
   pause(): void;
   resume(): void;
   /**
-   * Probes a silent peer; null, the default, does not. The connection fails with ECONNRESET when the peer has forgotten
-   * it, and with ETIMEDOUT after `probesMax` probes without an answer. Throws RangeError for an option below 1.
+   * Enables keep-alive probes, or disables them with null (the default). The connection fails with ECONNRESET if the
+   * peer has lost its state, and with ETIMEDOUT after `probesMax` unanswered probes. Throws RangeError for an option
+   * below 1.
    */
   setKeepAlive(options: KeepAliveOptions | null): void;
   /**
-   * Gives the connection up, as close of a socket: what was written still goes out, and no handler is called any more.
-   * Unread data, and data that comes later, are answered with a reset.
+   * Closes the socket. Queued data is still sent, but no more handlers are called. Unread or later incoming data causes
+   * a reset.
    */
   close(): void;
 };
@@ -227,7 +220,7 @@ export type Listener = { readonly address: Address; close(): void };
 
 export type ConnectOptions = {
   readonly timeoutUs?: number;
-  /** Called at once with a function that gives the attempt up; the promise then never settles. */
+  /** Called immediately with a function that cancels the attempt. After cancelling, the promise never settles. */
   readonly onStart?: (cancel: () => void) => void;
 };
 
@@ -235,8 +228,9 @@ export type Net = {
   /** Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
   open<M>(options: DatagramOptions<M>): DatagramSocket<M>;
   /**
-   * Throws NetError EADDRINUSE when the port is taken. `accept` gives the handlers of each new connection. `backlogMax`
-   * (default 128) is how many may wait to be accepted; that of the network's options, if set, is its default and its cap.
+   * Throws NetError EADDRINUSE if the port is taken. `accept` returns the handlers for each new connection.
+   * `backlogMax` (default 128) limits the connections waiting to be accepted. The network option `stream.backlogMax`,
+   * if set, is both its default and its maximum.
    */
   listen(
     port: number,
@@ -276,11 +270,11 @@ export class DiskError extends Error {
 }
 
 /**
- * A file system. What is written lies in a cache until synced; a name is durable only after its directory is synced.
- * Paths are absolute, "/"-separated; "/" exists. Every call rejects with DiskError.
+ * A file system. Data is cached until `sync`, and a name is durable only after `syncDir` on its directory. Paths are
+ * absolute and separated by "/". Any call may reject with a DiskError.
  */
 export type Disk = {
-  /** Opens a file; with create, makes it if absent; with exclusive, EEXIST if present. */
+  /** Opens a file. `create` creates it if it is missing; with `exclusive`, an existing file is EEXIST. */
   open(path: string, options?: { readonly create?: boolean; readonly exclusive?: boolean }): Promise<File>;
   /** Replaces `to` if it is a file. Atomic, and durable only after the directories are synced. */
   rename(from: string, to: string): Promise<void>;
@@ -295,7 +289,7 @@ export type Disk = {
 
 export type File = {
   readonly path: string;
-  /** Fewer bytes than asked only at the end of the file, or when a short-read fault says so: loop. */
+  /** May return fewer bytes than requested, at the end of the file or under `disk-short-read`. Read in a loop. */
   read(range: { readonly offset: number; readonly length: number }): Promise<Uint8Array>;
   /**
    * Writes all bytes at the offset (a hole reads as zeros), or rejects; after ENOSPC or EIO a prefix may have been
@@ -303,15 +297,14 @@ export type File = {
    */
   write(offset: number, bytes: Uint8Array): Promise<void>;
   /**
-   * `write`, and if that succeeds `sync`, as two linked requests of io_uring: the program is woken once. They remain two
-   * operations, and a crash may come between them. So may an operation that is submitted during the write: await this one
-   * before `close`. Rejects as either does.
+   * Performs `write` and, if it succeeds, `sync`, with one promise. This is not atomic: a crash or another operation
+   * can come between the two, so await it before `close`. Rejects if either step fails.
    */
   writeAndSync(offset: number, bytes: Uint8Array): Promise<void>;
-  /** Writes at the end of the file as it is when the write runs; returns the offset where the bytes begin. */
+  /** Writes at the end of the file, as of when the write executes. Returns the offset of the first byte. */
   append(bytes: Uint8Array): Promise<number>;
   truncate(length: number): Promise<void>;
-  /** Makes contents and length durable. After a rejection nothing may be assumed about what was unsynced. */
+  /** Makes the contents and length durable. After a rejection, the state of unsynced data is unknown. */
   sync(): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;

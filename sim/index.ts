@@ -1,7 +1,4 @@
-/**
- * The simulated world for those who drive it themselves: the Control and the types that a Host consists of.
- * `seedbed/runtime` has its engine.
- */
+/** The simulator, for use without a scenario: `Control` and the Host types. `seedbed/runtime` provides its engine. */
 export { HostClock, type HostClockOptions, type WallFault } from "./clock.ts";
 export { Control, type ControlOptions, type HostSpec } from "./control.ts";
 export { Digest } from "./digest.ts";

@@ -7,26 +7,24 @@
 import type { HostGlobals } from "./engine.ts";
 import type { PlainData } from "./host.ts";
 
-/**
- * One boot of a host. An event whose owner has ended is dropped unseen; one whose owner is paused waits for the resume.
- */
+/** One boot of a host. Its events are dropped after it ends, and deferred while it is paused. */
 export type Incarnation = {
   readonly hostIndex: number;
   readonly hostName: string;
   readonly number: number;
   isAlive: boolean;
   isPaused: boolean;
-  /** True time until which its one thread is taken by calls that block; what comes earlier waits. */
+  /** The true time until which a blocking call occupies its thread. Earlier events are deferred. */
   busyUntilUs?: number;
-  /** What the program wants to hear of before an error that it did not catch crashes it; true: it goes on. */
+  /** Called before an uncaught error crashes the program. Returning true prevents the crash. */
   onUncaught?: UncaughtHandler | null;
-  /** Hears that the program is asked to end; false when it does not listen. */
+  /** Called on SIGTERM. Returns false if the program does not handle it. */
   onStop?: (() => boolean) | null;
-  /** What guarded globals of the engine belong to while an event of this incarnation runs. */
+  /** The state that the guarded globals use during this incarnation's events. */
   readonly globals?: HostGlobals;
 };
 
-/** `rejected` is the promise that nobody handles; absent for what was thrown. */
+/** `rejected` is the promise of an unhandled rejection; absent for a thrown error. */
 export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
 
 /**
@@ -49,21 +47,21 @@ export type EventKind = {
 
 export type EventId = number;
 
-/** A stable name hashed once; what draws keyed outcomes holds one ("net/n1>n2", "disk/n1"). */
+/** A pre-hashed name that keys outcomes, such as "net/n1>n2" or "disk/n1". */
 export type Consumer = { readonly name: string; readonly lo: number; readonly hi: number };
 
-/** A single outcome held fixed: its address, and the 32 bits it must have. */
+/** Fixes one keyed outcome: its address and its 32-bit value. */
 export type Choice = { readonly at: string; readonly bits: number };
 
-/** A fault while it is active: whoever shows an observed difference because of it calls `kernel.effect`. */
+/** An active fault. The component that observes an effect of it calls `kernel.effect`. */
 export type ActiveFault = {
   readonly index: number;
   readonly kind: string;
-  /** How many observed differences it has made so far. */
+  /** The number of observable effects so far. */
   effects: number;
 };
 
-/** What happens at a time. */
+/** An event to schedule. */
 export type Schedule = {
   /** Null: the world itself, or the test side. */
   readonly owner: Incarnation | null;
@@ -73,7 +71,7 @@ export type Schedule = {
   readonly b?: unknown;
   /** For kinds whose `sync` is null. Default false. */
   readonly isSync?: boolean;
-  /** Tells events of one owner and kind apart in the order of a tie. Default 0. */
+  /** Distinguishes events of the same owner and kind when ordering ties. Default: 0. */
   readonly tieKey?: number;
 };
 
@@ -94,27 +92,24 @@ export type Kernel = {
   move(id: EventId, timeUs: number): EventId;
 
   /**
-   * The gate of every Host call: false when the incarnation has ended, so that the call must be inert.
-   * Throws when no event of this incarnation is running: real I/O has leaked in.
+   * Called by every Host method. Returns false if the incarnation has ended, in which case the call must do nothing.
+   * Throws if no event of this incarnation is running, which means that real I/O has leaked in.
    */
   enter(incarnation: Incarnation): boolean;
   /** Records an error that code under test did not catch, and crashes its host. */
   uncaught(incarnation: Incarnation, error: unknown): void;
-  /** The present event was scheduled as synchronous, and settles a promise after all. */
+  /** Requests a barrier after the current event, which was scheduled as synchronous but settles a promise. */
   requireBarrier(): void;
-  /** The thread of the incarnation blocks for this long once the present event is over: its other events wait. */
+  /** Blocks the incarnation's thread for this long after the current event, deferring its other events. */
   block(incarnation: Incarnation, forUs: number): void;
 
-  /** The callback in the asynchronous context of now, as Engine.bindContext has it. */
+  /** Binds the callback to the current async context; see `Engine.bindContext`. */
   bindContext<F extends (...args: never[]) => unknown>(callback: F): F;
 
   consumer(name: string): Consumer;
-  /**
-   * 32 uniform bits decided by (seed, consumer, ordinal, purpose); the same whatever else was drawn. `choices` can hold
-   * it.
-   */
+  /** Returns 32 uniform bits that depend only on (seed, consumer, ordinal, purpose). `choices` can override them. */
   outcome(consumer: Consumer, ordinal: number, purpose: number): number;
-  /** The bits that a choice holds at this address; null when none does. */
+  /** Returns the bits that a choice fixes at this address, or null. */
   held(consumer: Consumer, ordinal: number, purpose: number): number | null;
   /** Notes what a fault did to a packet, as the choice that would do the same (fates.ts). */
   noteFate(fault: ActiveFault, consumer: Consumer, ordinal: number, bits: number): void;
@@ -127,7 +122,7 @@ export type Kernel = {
   noteText(text: string): void;
   /** True when the full trace is recorded: build trace data only then. */
   readonly isTracing: boolean;
-  /** True when the trace also holds what is in the messages. */
+  /** True if the trace also records message contents. */
   readonly isTracingContents: boolean;
   /** File and line of the code under test that is running, for the trace; undefined where that is not known. */
   readonly callSite: () => string | undefined;

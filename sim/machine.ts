@@ -28,7 +28,7 @@ export type MachineParts = {
   readonly driftPpmMax: number;
   /** One site in four of `buggify` is active when on. */
   readonly isBuggified: boolean;
-  /** The program ended itself. */
+  /** Called when the program exits by itself. */
   readonly onExit: () => void;
   /** The state of the machine has changed. For the test side: it must change nothing in the world. */
   readonly onChange: (change: LifecycleChange) => void;
@@ -107,9 +107,9 @@ export class Machine {
   }
 
   /**
-   * Ends the incarnation at once. kill: the process dies, the operating system lives: cached pages stay, peers see
-   * resets. power-loss: everything stops in silence, and what was not synced is judged, also when the process had died
-   * before. False when there was no process to end.
+   * Ends the incarnation immediately. After "kill", the page cache survives and the OS closes connections. After
+   * "power-loss", peers are not notified and unsynced data may be lost, even if the process was already dead. Returns
+   * false if no process was running.
    */
   end(how: "kill" | "power-loss", reason: string): boolean {
     const incarnation = this.#incarnation;
@@ -134,10 +134,7 @@ export class Machine {
     return true;
   }
 
-  /**
-   * Asks the program to end, as SIGTERM does, in an event of its own. One that does not listen ends there. False when
-   * nothing runs.
-   */
+  /** Sends SIGTERM in a separate event. A program without a handler exits then. Returns false if none is running. */
   stop(): boolean {
     const incarnation = this.#incarnation;
     if (incarnation === null) return false;
@@ -150,7 +147,7 @@ export class Machine {
     return true;
   }
 
-  /** Memory stays, nothing runs, what arrives waits. False unless the machine was up. */
+  /** Suspends the process and defers its events. Returns false unless the machine was up. */
   pause(): boolean {
     if (this.#incarnation === null || this.#incarnation.isPaused) return false;
     this.#incarnation.isPaused = true;
@@ -171,21 +168,21 @@ export class Machine {
     return true;
   }
 
-  /** The disk is gone. */
+  /** Erases the disk. */
   wipe(): void {
     this.disk.wipe();
     this.#parts.world.trace("host.wipe", this.name);
     this.#parts.onChange("wiped");
   }
 
-  /** An event that came for the paused incarnation. False when too many wait already. */
+  /** Defers an event of the paused incarnation. Returns false if too many are already waiting. */
   park(event: Parked): boolean {
     if (this.#parked.length >= PARKED_MAX) return false;
     this.#parked.push(event);
     return true;
   }
 
-  /** Changes the rate of the oscillator; pending timers move with it, and each that moves is an effect of the fault. */
+  /** Changes the clock drift and reschedules pending timers. Each moved timer counts as an effect of the fault. */
   setDrift(driftPpm: number | null, fault: ActiveFault | null): void {
     const { world, clock } = this.#parts;
     if (!clock.setDrift(world.nowUs, driftPpm, fault)) return;

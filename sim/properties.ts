@@ -19,7 +19,7 @@ export type Uncaught = {
   readonly incarnation: number;
   readonly timeUs: number;
   readonly eventIndex: number;
-  /** For people only: messages differ between engines and never reach a digest. */
+  /** For display only. Error messages differ between engines, so they never enter a digest. */
   readonly error: string;
 };
 
@@ -28,9 +28,9 @@ const VIOLATIONS_MAX = 100;
 export class Properties {
   readonly violations: Violation[] = [];
   readonly uncaught: Uncaught[] = [];
-  /** Name to whether it was ever true in this run. */
+  /** Whether each reachability property was ever true in this run. */
   readonly sometimes: Map<string, boolean> = new Map();
-  /** Name to the least distance from true that was given. */
+  /** The smallest distance reported for each reachability property. */
   readonly distances: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
   /** Called at each recorded violation; the run may want to stop. */

@@ -26,10 +26,7 @@ export class Random implements HostRandom {
   readonly #sliceNow: (() => number) | null;
   #slice = 0;
 
-  /**
-   * The stream `<seed>/<name>`; nothing is computed before the first draw. With `sliceNow` each slice of time has a
-   * stream of its own (slices.ts).
-   */
+  /** Creates the stream `<seed>/<name>` lazily. With `sliceNow`, each time slice has a separate stream (slices.ts). */
   constructor(seed: string, name: string, sliceNow: (() => number) | null = null) {
     this.#sliceNow = sliceNow;
     this.#seed = seed;
@@ -42,7 +39,7 @@ export class Random implements HostRandom {
     this.#generator = null;
   }
 
-  /** A stream of its own under this one's name. */
+  /** Returns an independent stream, named under this one. */
   fork(name: string): Random {
     return new Random(this.#seed, `${this.#name}/${name}`);
   }
@@ -84,12 +81,12 @@ export class Random implements HostRandom {
     return shuffled(items, (bound) => this.below(bound));
   }
 
-  /** An integer with an exponential distribution around the mean, cut at 20 means. */
+  /** Returns an exponentially distributed integer with this mean, capped at 20 times the mean. */
   exponentialUs(meanUs: number): number {
     return exponentialUs(this.uint32(), meanUs);
   }
 
-  /** From min to max, uniform in the logarithm: small values are as likely as large ones. */
+  /** Returns a log-uniform integer from min to max: each order of magnitude is equally likely. */
   logarithmic(min: number, max: number): number {
     if (!(min >= 1 && max >= min)) throw new RangeError(`random.logarithmic(${min}, ${max}): needs 1 <= min <= max`);
     let octaves = 0;

@@ -35,7 +35,7 @@ import type { TraceRecord } from "./trace.ts";
 
 export type { Choice };
 
-/** From the event with this number on, every stream and keyed outcome belongs to another seed. */
+/** Switches every stream and keyed outcome to another seed, starting at this event number. */
 export type Reseed = { readonly atEvent: number; readonly seed: string };
 
 /**
@@ -57,17 +57,17 @@ export type WorldOptions = {
   readonly isSliced?: boolean;
   readonly eventsMax?: number;
   readonly isTracing?: boolean;
-  /** With isTracing: also what is in the messages. */
+  /** With `isTracing`, also records message contents. */
   readonly isTracingContents?: boolean;
-  /** With isTracingContents: says which code sends a message. */
+  /** With `isTracingContents`, returns the source location that is sending a message. */
   readonly callSite?: () => string | undefined;
   readonly isDeepChecking?: boolean;
 };
 
-/** Why `run` came back. */
+/** Why `run` returned. */
 export type Stop = "time" | "paused" | "idle" | "events-max";
 
-/** The error of the tool's user: a Host was used outside an event, or a claim about a handler was false. */
+/** A misuse of the simulator: a Host was called outside an event, or a `sync` handler was not synchronous. */
 export class SimulationError extends Error {
   constructor(message: string) {
     super(message);
@@ -115,17 +115,17 @@ export class World implements Kernel {
   readonly fates: FateLog = new FateLog();
   readonly properties: Properties = new Properties();
   readonly traceRecords: TraceRecord[] = [];
-  /** What programs printed, the first lines of it; never part of the digest. */
+  /** The first lines that programs printed. They are not part of the digest. */
   readonly prints: Print[] = [];
-  /** Programs that have said what they are, with a hash of each. */
+  /** The hash of each program that called `host.identify`, by name. */
   readonly programs: Map<string, string> = new Map();
   readonly digest: Digest = new Digest();
   readonly engine: Engine;
-  /** Asked now and then in runs with deep checks: each throws when a part of the simulator is broken. */
+  /** Internal consistency checks, called periodically in deep-checking runs. Each throws on failure. */
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
   /** Set by the owner of the run: called for every named point, to fire triggers. */
   onPoint: PointListener | null = null;
-  /** The error that ends the run when an observer throws; what watches a run may say whose it was. */
+  /** Wraps an error thrown by an observer, which ends the run. */
   onObserverError: (kind: string, error: unknown) => Error = (_kind, error) =>
     error instanceof Error ? error : new Error(String(error));
   /** Set by the host layer: crashes a host after an error it did not catch. */
@@ -133,7 +133,7 @@ export class World implements Kernel {
   /** Set by the host layer: keeps what reaches a paused host until it is resumed. */
   onPaused: (event: QueuedEvent<EventKind, Incarnation | null>) => void = () => {};
 
-  /** What guarded globals belong to in an event of the test side: true time, and a stream of its own. */
+  /** The state that the guarded globals use outside hosts: true time and a separate random stream. */
   readonly testSide: HostGlobals = {
     hostName: "the scenario",
     isTestSide: true,
@@ -252,7 +252,7 @@ export class World implements Kernel {
     return stop;
   }
 
-  /** Makes `run` return after the present event. */
+  /** Makes `run` return after the current event. */
   pause(): void {
     this.#isPauseAsked = true;
   }
@@ -266,7 +266,7 @@ export class World implements Kernel {
     return this.#queue.size;
   }
 
-  /** A callback of the test side as an event of its own. */
+  /** Schedules a callback outside any host. */
   schedule(timeUs: number, callback: () => void | Promise<void>): EventId {
     return this.at(timeUs, { owner: null, kind: TEST_SIDE, a: callback });
   }
@@ -293,7 +293,7 @@ export class World implements Kernel {
     return id;
   }
 
-  /** Puts an event that waited for a paused host back in line, now. */
+  /** Reschedules, for the current time, an event that was deferred while its host was paused. */
   requeue(event: QueuedEvent<EventKind, Incarnation | null>): void {
     const { tieKey, kind, owner, a, b, isSync } = event;
     const id = this.#queue.push(this.nowUs, tieKey, kind, owner, a, b, isSync);
@@ -348,9 +348,7 @@ export class World implements Kernel {
     return consumer;
   }
 
-  /**
-   * What was to be held or switched and never came: addresses that nothing was drawn at, and events beyond the last.
-   */
+  /** Returns the choices and reseeds that were never applied. */
   unused(): { readonly choices: readonly string[]; readonly reseeds: readonly number[] } {
     return { choices: [...this.#openChoices], reseeds: this.#reseeds.map(({ atEvent }) => atEvent) };
   }

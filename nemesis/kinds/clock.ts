@@ -27,7 +27,7 @@ const ofWallClocks = {
 
 const ofOscillators = {
   ...ofWallClocks,
-  effective: "a timer was moved or set differently",
+  effective: "a timer's deadline changed",
   lane: "drift",
   fields: () => ({ ...onHosts, driftPpm: z.int().min(-900_000).max(900_000) }),
 } as const;
@@ -39,7 +39,7 @@ const stepUs = (): z.ZodInt => z.int().min(-STEP_US_MAX).max(STEP_US_MAX);
 export const clockKinds: RecordsOf<ClockFaults> = {
   "clock-step": {
     ...ofWallClocks,
-    does: "The wall clock is off by byUs.",
+    does: "Shifts the wall clock by `byUs`.",
     // Steps add up.
     lane: null,
     fields: () => ({ ...onHosts, byUs: stepUs() }),
@@ -52,11 +52,11 @@ export const clockKinds: RecordsOf<ClockFaults> = {
 
   "clock-drift": {
     ...ofOscillators,
-    does: "Both clocks run fast or slow.",
+    does: "Makes both clocks run fast or slow, within the declared drift bound.",
     check: ({ driftPpm }, complain, { driftPpmMax }) => {
       if (Math.abs(driftPpm) <= driftPpmMax) return;
       const what = `${driftPpm} is beyond the declared bound of ${driftPpmMax} ppm.`;
-      complain("driftPpm", what, "A clock-rho fault breaks the bound.");
+      complain("driftPpm", what, "Use a clock-rho fault to exceed the bound.");
     },
     isPossible: ({ driftPpmMax }) => driftPpmMax > 0,
     draw: (random, context) => {
@@ -69,7 +69,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
 
   "clock-strobe": {
     ...ofWallClocks,
-    does: "The wall clock jumps by byUs and back, every periodUs.",
+    does: "Shifts the wall clock by `byUs` and back, every `periodUs`.",
     fields: () => ({ ...onHosts, byUs: stepUs(), periodUs: count.max(60_000_000) }),
     check: checkStep,
     draw: (random, context) => ({
@@ -83,7 +83,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
 
   "clock-freeze": {
     ...ofWallClocks,
-    does: "The wall clock stands still.",
+    does: "Stops the wall clock.",
     draw: (random, context) => ({ hosts: drawHosts(random, context, { all: 2 }) }),
     directed: () => ({ hosts: ["all"], forUs: 1_000_000 }),
     strike: onWallClocks((_fault, fault) => ({ kind: "freeze", fault })),
@@ -91,7 +91,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
 
   "clock-backward": {
     ...ofWallClocks,
-    does: "The wall clock runs backwards at its normal rate.",
+    does: "Runs the wall clock backwards at its normal rate.",
     draw: (random, context) => ({ hosts: drawHosts(random, context, { all: 2 }) }),
     directed: () => ({ hosts: ["all"], forUs: 1_000_000 }),
     strike: onWallClocks((_fault, fault) => ({ kind: "backward", fault })),
@@ -99,7 +99,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
 
   "clock-rho": {
     ...ofOscillators,
-    does: "Both clocks drift beyond the declared bound.",
+    does: "Makes both clocks drift beyond the declared bound.",
     draw: (random, context) => {
       const driftPpm = random.logarithmic(Math.max(1_000, 2 * context.driftPpmMax), 800_000);
       const signed = random.chance(500_000) ? driftPpm : -driftPpm;

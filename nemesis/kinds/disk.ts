@@ -32,8 +32,8 @@ const ofDisks = { family: "disk", harm: "passing", lane: "own", strike } as cons
 export const diskKinds: RecordsOf<DiskFaults> = {
   "disk-torn": {
     ...ofDisks,
-    does: "A power loss tears unsynced sectors with these odds: part of a sector is new, part old.",
-    effective: "a sector was torn that would not have been",
+    does: "Makes a power loss tear unsynced sectors, leaving part new data and part old.",
+    effective: "an additional sector was torn",
     // A torn write is part of any power loss; garbage in synced bytes next to it is harm.
     harm: ({ reach }) => (reach === "sector" ? "detectable" : "passing"),
     fields: () => ({ ...onPaths, tearPerMillion: rate, reach: z.enum(["written", "sector"]).exactOptional() }),
@@ -46,8 +46,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-lost-sync": {
     ...ofDisks,
-    does: "A sync says success and makes nothing durable; a later honest one does.",
-    effective: "a power loss took what a sync had claimed",
+    does: "A sync reports success but makes nothing durable. A later sync can still persist the data.",
+    effective: "a power loss destroyed data that was reported as synced",
     harm: "undetectable",
     fields: () => ({ ...onPaths, perMillion: rate }),
     frequency: usual(100),
@@ -59,7 +59,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-failed-sync": {
     ...ofDisks,
-    does: "A sync fails with EIO and forgets that its pages were dirty; later syncs succeed without them.",
+    does: "A sync fails with EIO and marks its pages clean, so later syncs succeed without writing them.",
     effective: "a sync failed",
     harm: "stop-worthy",
     fields: () => ({ ...onPaths, perMillion: rate, times: count.max(1_000_000) }),
@@ -78,8 +78,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-rot": {
     ...ofDisks,
-    does: "Flips `bits` bits in each of `sectors` stored sectors at once. The damage stays until it is overwritten.",
-    effective: "a changed byte was read",
+    does: "Flips bits in stored sectors. The damage remains until it is overwritten.",
+    effective: "a damaged byte was read",
     harm: "detectable",
     fields: () => ({ ...onPaths, sectors: count.max(1_000_000), bits: z.int().min(1).max(4_096) }),
     frequency: usual(200),
@@ -95,8 +95,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-latent": {
     ...ofDisks,
-    does: "Makes stored sectors unreadable (EIO) at once, until they are rewritten, also after the heal.",
-    effective: "an operation met one",
+    does: "Makes stored sectors unreadable (EIO) until they are fully rewritten, even after the fault ends.",
+    effective: "an operation hit such a sector",
     harm: "detectable",
     fields: () => ({ ...onPaths, sectors: count.max(1_000_000) }),
     frequency: usual(200),
@@ -108,7 +108,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-misdirect": {
     ...ofDisks,
-    does: "A write lands elsewhere: its place keeps the old bytes, another stored place gets the new ones.",
+    does: "A write overwrites other stored data instead of its destination.",
     effective: "a wrong byte was read",
     harm: "undetectable",
     fields: () => ({ ...onPaths, perMillion: rate }),
@@ -121,8 +121,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-phantom": {
     ...ofDisks,
-    does: "A write is acknowledged and not done.",
-    effective: "an old byte was read",
+    does: "A write is acknowledged but not performed.",
+    effective: "a stale byte was read",
     harm: "undetectable",
     fields: () => ({ ...onPaths, perMillion: rate }),
     frequency: usual(200),
@@ -134,8 +134,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-rollback": {
     ...ofDisks,
-    does: "At the next boot while it is active the disk is what was durable when it began.",
-    effective: "that differed",
+    does: "If the host boots during the fault, its disk reverts to what was durable when the fault began.",
+    effective: "the rollback changed the disk",
     harm: "undetectable",
     fields: () => onPaths,
     frequency: usual(100),
@@ -147,8 +147,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-eio": {
     ...ofDisks,
-    does: "Operations fail with EIO; a failed write may have written a prefix.",
-    effective: "one failed",
+    does: "Operations fail with EIO. A failed write may have written a prefix.",
+    effective: "an operation failed",
     fields: () => ({ ...onPaths, perMillion: rate, operations: z.array(z.enum(OPERATIONS)).min(1).exactOptional() }),
     frequency: usual(400),
     draw: (random, context) => ({
@@ -162,8 +162,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-full": {
     ...ofDisks,
-    does: "There is room for freeBytes more, and for less each second; then ENOSPC.",
-    effective: "an operation met ENOSPC because of it",
+    does: "Limits the free space, and optionally reduces it every second.",
+    effective: "an operation failed with ENOSPC",
     fields: () => ({ ...onHosts, freeBytes: z.int().min(0), shrinkBytesPerSecond: z.int().min(0) }),
     frequency: usual(300),
     draw: (random, context) => ({
@@ -177,8 +177,8 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-short-read": {
     ...ofDisks,
-    does: "A read returns fewer bytes than available, at least one.",
-    effective: "a read came back short",
+    does: "A read returns fewer bytes than are available, but at least one.",
+    effective: "a read was short",
     fields: () => ({ ...onPaths, perMillion: rate }),
     frequency: usual(200),
     draw: (random, context) => ({
@@ -192,7 +192,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-stall": {
     ...ofDisks,
-    does: "No operation completes until the heal.",
+    does: "No operation completes until the fault ends.",
     effective: "an operation was delayed",
     fields: () => onHosts,
     frequency: { perMille: 500, minUs: 30_000, maxUs: 800_000 },
@@ -204,7 +204,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
   "disk-slow": {
     ...ofDisks,
     does: "Operations take `factor` times as long.",
-    effective: "an operation did",
+    effective: "an operation was slowed",
     fields: () => ({ ...onHosts, factor: z.int().min(2).max(1_000_000) }),
     frequency: usual(400),
     draw: (random, context) => ({ hosts: drawHost(random, context), factor: random.logarithmic(2, 100) }),

@@ -23,18 +23,18 @@ export const names: z.ZodArray<z.ZodString> = z.array(name).min(1);
 const link = z.string().regex(/^[^>]+>[^>]+$/, 'is not a link: write it as "n1>n2"');
 export const links: z.ZodArray<z.ZodString> = z.array(link).min(1);
 
-/** A host, or a target that is resolved when the fault strikes: "leader", "one", "another", "minority", … */
+/** A host name, or a target that is resolved at injection, such as "leader", "one" or "minority". */
 export type HostEntry = string;
 
 /** "n1>n2": the direction from n1 to n2. Each side may be a target. */
 export type LinkEntry = string;
 
-/** Strikes at the `count`-th point of this name. */
+/** A trigger: injects the fault at the `count`-th occurrence of the named point. */
 export type When = {
   readonly on: "disk" | "message" | "mark" | "state";
-  /** A class of disk operation ("sync"), a type of message at its delivery ("vote"), a mark, a state. */
+  /** A disk operation ("sync"), a message type ("vote"), a mark or a state. */
   readonly name: string;
-  /** Only points of these hosts count; absent: of every node. */
+  /** Counts only points on these hosts. Default: all nodes. */
   readonly target?: HostEntry;
   /** 1 is the first. */
   readonly count: number;
@@ -50,16 +50,16 @@ const when = z.strictObject({
   afterUs: timeUs.exactOptional(),
 });
 
-/** Where and when a fault struck. A plan that has it strikes there again, whatever its targets mean by then. */
+/** Where and when a fault was injected. A plan that contains this injects the fault at the same place again. */
 export type StrikePoint = {
   readonly timeUs: number;
-  /** What `hosts` and `groups`, or both sides of `links`, stood for. */
+  /** The hosts that `hosts`, `groups` or both sides of `links` resolved to. */
   readonly hosts: readonly string[];
-  /** The order that a ring or a bridge gave to the nodes. */
+  /** The node order of a ring or bridge partition. */
   readonly order?: readonly string[];
-  /** What each entry of `links` stood for. */
+  /** The links that `links` resolved to. */
   readonly links?: readonly LinkEntry[];
-  /** The point that fired the trigger: the ordinal counts the points of that name in that incarnation. */
+  /** The point that fired the trigger. `ordinal` counts its occurrences in that incarnation. */
   readonly at?: { readonly host: string; readonly incarnation: number; readonly ordinal: number };
 };
 
@@ -71,17 +71,14 @@ const struck = z.strictObject({
   at: z.strictObject({ host: name, incarnation: count, ordinal: count }).exactOptional(),
 });
 
-/** What every fault has. */
+/** The fields of every fault. */
 export type CommonFields = {
   /** Exactly one of atUs and when. */
   readonly atUs?: number;
   readonly when?: When;
   readonly forUs: number;
   readonly struck?: StrikePoint;
-  /**
-   * Takes place as it would, with target, trigger and heal, and does nothing: what then goes otherwise is due to the
-   * fault itself.
-   */
+  /** Schedules the fault as usual but makes it do nothing, so that a comparison of runs isolates its effect. */
   readonly isDummy?: boolean;
 };
 

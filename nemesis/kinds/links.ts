@@ -34,8 +34,8 @@ const ofLinks = { family: "network", harm: "passing", lane: null } as const;
 export const linkKinds: RecordsOf<LinkFaults> = {
   loss: {
     ...ofLinks,
-    does: "Drops messages at this rate; with a correlation the losses come in bursts.",
-    effective: "a message was lost that its receiver would have taken",
+    does: "Drops messages, in bursts if a correlation is set.",
+    effective: "a deliverable message was lost",
     fields: () => ({ ...onLinks, ...rates }),
     frequency: usual(700),
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 10_000, 400_000) }),
@@ -45,8 +45,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   delay: {
     ...ofLinks,
-    does: "Delays messages, with `perMillion` only a share of them.",
-    effective: "a message arrived later",
+    does: "Delays all messages, or the share given by `perMillion`.",
+    effective: "a message arrived late",
     fields: () => ({
       ...onLinks,
       shape: z.enum(["constant", "uniform", "exponential"]),
@@ -79,8 +79,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   duplicate: {
     ...ofLinks,
-    does: "Delivers messages twice at this rate.",
-    effective: "the second copy of a message arrived",
+    does: "Delivers messages twice.",
+    effective: "a second copy arrived",
     fields: () => ({ ...onLinks, ...rates }),
     frequency: usual(500),
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 20_000, 500_000) }),
@@ -91,8 +91,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   reorder: {
     ...ofLinks,
-    does: "Keeps messages back by up to delayUsMax.",
-    effective: "one was overtaken",
+    does: "Delays some messages by up to `delayUsMax`.",
+    effective: "a message was overtaken",
     fields: () => ({ ...onLinks, ...rates, delayUsMax: z.int().min(1).max(60_000_000) }),
     frequency: usual(500),
     draw: (random, context) => ({
@@ -106,7 +106,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   corrupt: {
     ...ofLinks,
-    does: "Flips bits of a datagram before the receiver's own checksum: it sees a damaged message, or drops it.",
+    does: "Flips bits of a datagram before the receiver decodes it.",
     effective: "a damaged message arrived",
     fields: () => ({ ...onLinks, ...rates, bitsMax: z.int().min(1).max(32).exactOptional() }),
     frequency: usual(400),
@@ -120,8 +120,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   hold: {
     ...ofLinks,
-    does: "What is sent, or would arrive, waits until the heal; then all of it arrives (FoundationDB's clogging).",
-    effective: "a message waited",
+    does: "Holds all messages until the fault ends, then delivers them (FoundationDB's clogging).",
+    effective: "a message was held",
     fields: () => onLinks,
     frequency: { perMille: 700, minUs: 20_000, maxUs: 800_000, atPointsPerMillion: 250_000 },
     draw: (random, context) => drawLinks(random, context),
@@ -132,8 +132,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   "slow-link": {
     ...ofLinks,
-    does: "Messages queue at the bandwidth, travel latencyTimes as long, and are dropped beyond the capacity.",
-    effective: "a message arrived later or was dropped because of it",
+    does: "Limits the bandwidth, multiplies the latency and drops packets beyond the capacity.",
+    effective: "a message was delayed or dropped",
     fields: () => ({
       ...onLinks,
       bytesPerSecond: count.max(1_000_000_000_000).exactOptional(),

@@ -22,8 +22,8 @@ type PartitionFault = FaultFrom<"partition", Partition>;
 export const partitionKind: RecordsOf<PartitionFaults> = {
   partition: {
     family: "network",
-    does: "Nothing passes on the cut links.",
-    effective: "a message was dropped that its receiver would have taken, or a connection lost bytes",
+    does: "Blocks all traffic on the selected links.",
+    effective: "a deliverable packet was dropped",
     harm: "passing",
     lane: null,
     fields: () => ({

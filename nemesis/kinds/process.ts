@@ -17,7 +17,7 @@ export type ProcessFaults = {
 
 const ofHosts = {
   family: "process",
-  effective: "a host that was up went down, or stood still",
+  effective: "a running host was stopped or paused",
   harm: "passing",
   lane: null,
   strikesWhen: ["up", "paused"],
@@ -27,7 +27,7 @@ const ofHosts = {
 export const processKinds: RecordsOf<ProcessFaults> = {
   kill: {
     ...ofHosts,
-    does: "Like SIGKILL: the process dies, the operating system lives. Cached pages stay, connections are closed.",
+    does: "Kills the process, like SIGKILL. The page cache survives, and connections are closed.",
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 800_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 4) }),
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
@@ -36,7 +36,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
 
   "power-loss": {
     ...ofHosts,
-    does: "Everything stops in silence, and for each unsynced sector it is decided whether it is kept, lost or torn.",
+    does: "Stops the machine without notifying its peers. Each unsynced sector is kept, lost or torn.",
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 800_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 5) }),
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
@@ -45,7 +45,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
 
   pause: {
     ...ofHosts,
-    does: "Like SIGSTOP, or a long pause of a garbage collector: memory stays, nothing runs, what arrives waits.",
+    does: "Suspends the process, like SIGSTOP or a long garbage collection. Incoming messages wait.",
     strikesWhen: ["up"],
     frequency: { perMille: 1_000, minUs: 20_000, maxUs: 1_000_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 2) }),
@@ -56,7 +56,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
 
   wipe: {
     ...ofHosts,
-    does: "Power loss, and the disk is gone. Name and address stay.",
+    does: "Cuts the power and erases the disk. The host keeps its name and address.",
     harm: "undetectable",
     frequency: { perMille: 300, minUs: 20_000, maxUs: 800_000 },
     draw: () => ({ hosts: ["one"] }),
@@ -66,8 +66,8 @@ export const processKinds: RecordsOf<ProcessFaults> = {
 
   stop: {
     ...ofHosts,
-    does: "SIGTERM: the program is asked to end. What has not ended by the heal is killed then.",
-    effective: "a program that ran was asked",
+    does: "Sends SIGTERM, and kills the program if it is still running when the fault ends.",
+    effective: "a running program received the signal",
     isForSignals: true,
     strikesWhen: ["up"],
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 2_000_000 },
@@ -78,7 +78,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
 
   "group-crash": {
     ...ofHosts,
-    does: "All members of the groups fail in the same instant: a rack, a zone.",
+    does: "Crashes all members of a group, such as a rack or a zone, at the same instant.",
     fields: () => ({ ...shared, groups: names, how: z.enum(["kill", "power-loss"]) }),
     frequency: { perMille: 400, minUs: 20_000, maxUs: 800_000 },
     isPossible: ({ groups }) => groups.length > 0,

@@ -10,7 +10,7 @@ import type { SchemasOf, CommonFields } from "./fields.ts";
 
 export type FaultFamily = "network" | "process" | "clock" | "disk";
 
-/** passing: all is well after the heal. The others leave lasting harm on the nodes that they strike. */
+/** "passing" faults leave no damage once healed. The other classes damage a node permanently (docs/faults.md). */
 export type HarmClass = "passing" | "detectable" | "stop-worthy" | "undetectable";
 
 /** A fault of a plan, from its kind and the fields that this kind has besides the shared ones. */

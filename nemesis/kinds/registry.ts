@@ -1,7 +1,4 @@
-/**
- * Every kind of fault by its name. What the rest of the house knows of kinds comes from here; docs/faults.md describes
- * them one by one.
- */
+/** The registry of fault kinds. docs/faults.md describes each one. */
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";
@@ -30,7 +27,7 @@ export type FaultKind = keyof FieldsOfKinds;
 /** A fault of a plan, of one of these kinds. */
 export type FaultOf<Kind extends FaultKind> = { [K in Kind]: FaultFrom<K, FieldsOfKinds[K]> }[Kind];
 
-/** In the order in which plans are drawn: faults of one time strike in it. */
+/** All kinds, in generation order. Faults with the same time are injected in this order. */
 export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...partitionKind,
   ...linkKinds,
@@ -41,7 +38,7 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
 
 export const EVERY_KIND: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
 
-/** Those that any program can meet. The others a scenario names. */
+/** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */
 export const FAULT_KINDS: readonly FaultKind[] = EVERY_KIND.filter((kind) => KINDS[kind].isForSignals !== true);
 
 export function isFaultKind(text: string): text is FaultKind {

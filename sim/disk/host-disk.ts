@@ -68,7 +68,7 @@ export class HostDisk {
     });
   }
 
-  /** Harm for good that this disk has suffered from its faults, in order; a wipe counts too. */
+  /** The permanent damage that faults have done to this disk, in order, including wipes. */
   get lastingHarm(): readonly LastingHarm[] {
     return this.#faults.harmDone;
   }
@@ -78,8 +78,8 @@ export class HostDisk {
   }
 
   /**
-   * Starts a fault and returns what ends it (calling that twice is harmless). Rot and latent errors strike at once and
-   * stay. Throws RangeError when a parameter makes no sense.
+   * Starts a fault, and returns an idempotent function that ends it. Rot and latent errors apply immediately and
+   * persist. Throws RangeError for an invalid parameter.
    */
   setFault(spec: DiskFaultSpec & { readonly fault: ActiveFault }): () => void {
     const heal = this.#faults.start(spec, spec.fault);
@@ -152,7 +152,7 @@ export class HostDisk {
     this.#files.closeAll();
   }
 
-  /** The power fails: what is unsynced is judged. */
+  /** Simulates a power loss: unsynced data is kept, lost or torn. */
   powerLoss(): PowerLossReport {
     this.#endService(true);
     this.#powerLosses += 1;
@@ -174,10 +174,7 @@ export class HostDisk {
     return report;
   }
 
-  /**
-   * The disk is gone: an empty one takes its place. Counts an effect of `fault` when there was a file, or a sync had
-   * claimed one.
-   */
+  /** Replaces the disk with an empty one. Counts an effect of `fault` if a file existed or was reported as synced. */
   wipe(fault: ActiveFault | null = null): void {
     this.#queue.drop();
     let isEmpty = !this.#files.names.hasClaims;
@@ -209,7 +206,7 @@ export class HostDisk {
     return fileSizes(this.#files.names.root);
   }
 
-  /** Whether a sync has claimed what is not durable: a lie that nothing shows before the power fails. */
+  /** Whether a sync reported success for data that is not durable. Only a power loss reveals this. */
   get hasFalseClaims(): boolean {
     const { names } = this.#files;
     return names.hasClaims || hasClaims(names.root);

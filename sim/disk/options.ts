@@ -17,16 +17,16 @@ export type LatencyRange = {
 };
 
 export type DiskOptions = {
-  /** What the device writes as one: a power of two from 16 to 4096. Eight of them are a page of the cache. */
+  /** The unit of a device write: a power of two from 16 to 4096. Eight sectors make a cache page. */
   readonly sectorBytes: number;
   readonly capacityBytes: number;
   readonly read: LatencyRange;
   readonly write: LatencyRange;
   readonly sync: LatencyRange;
   readonly metadata: LatencyRange;
-  /** Added to reads and writes for their length; 0: no limit. */
+  /** The transfer rate of reads and writes; 0 is unlimited. */
   readonly bytesPerUs: number;
-  /** Of the unsynced sectors that differ, how many a power loss tears even without a disk-torn fault. */
+  /** The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. */
   readonly tearPerMillion: number;
 };
 

@@ -1,8 +1,8 @@
 /**
- * The simulated network of one world: hosts, links between them, rules on the links, datagrams and connections.
+ * The simulated network: hosts, links, rules, datagrams and connections.
  *
- * This is the public face. wire.ts judges packets, datagrams.ts and streams.ts are the two protocols over it, rule.ts
- * says how rules compose; docs/network.md explains the model.
+ * This is the entry point. wire.ts decides the fate of packets, datagrams.ts and streams.ts implement the two
+ * protocols, and rule.ts combines rules. docs/network.md describes the model.
  */
 import type { Net } from "../host.ts";
 import type { Incarnation, Kernel } from "../kernel.ts";
@@ -17,9 +17,9 @@ import { Topology } from "./topology.ts";
 import { Wire } from "./wire.ts";
 
 export type NetworkOptions = {
-  /** Properties of every direction of every link; what is left out is LINK_DEFAULT. */
+  /** The properties of every link. Omitted ones come from LINK_DEFAULT. */
   readonly link?: Partial<LinkProperties>;
-  /** Buffers and timers of connections; what is left out is STREAM_DEFAULT. */
+  /** The buffers and timers of connections. Omitted ones come from STREAM_DEFAULT. */
   readonly stream?: Partial<StreamOptions>;
 };
 
@@ -80,8 +80,8 @@ export class Network {
   }
 
   /**
-   * The incarnation has ended. kill: the operating system lives, closes the process's sockets and tells its peers.
-   * power-loss: silence; peers find out when they hear from the next boot, or time out.
+   * Disconnects an incarnation that has ended. After "kill", the OS closes its sockets and notifies the peers. After
+   * "power-loss", peers find out only from a timeout or from the next boot.
    */
   detach(incarnation: Incarnation, how: "kill" | "power-loss"): void {
     const host = this.#topology.hostAt(incarnation.hostIndex);
@@ -91,7 +91,7 @@ export class Network {
     this.#streams.endProcess(host, how);
   }
 
-  /** To be called when the incarnation is no longer paused: what waited is handed over. */
+  /** Delivers what was buffered while the incarnation was paused. Call it on resume. */
   resumed(incarnation: Incarnation): void {
     this.#datagrams.resume(this.#hostOf(incarnation));
   }
@@ -111,14 +111,14 @@ export class Network {
     return this.#streams.countDead(this.#topology.hostAt(machine.index));
   }
 
-  /** Gives one direction of one link properties of its own, from now on. Throws RangeError for an unknown host. */
+  /** Overrides the properties of one direction of a link. Throws RangeError for an unknown host. */
   setLink(from: string, to: string, properties: Partial<LinkProperties>): void {
     this.#topology.setLink(from, to, properties);
   }
 
   /**
-   * Puts a rule on links, now and on those that come to be used later; returns what heals it. Healing twice does
-   * nothing. Throws RangeError for an unknown host, a number out of bounds or a rule that does nothing.
+   * Adds a rule to current and future links, and returns an idempotent function that removes it. Throws RangeError for
+   * an unknown host, a value out of range or a rule without effect.
    */
   addRule(options: RuleOptions): () => void {
     return this.#topology.addRule(options);

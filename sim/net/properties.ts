@@ -20,9 +20,7 @@ export type Latency = {
   readonly tailUsMax?: number;
 };
 
-/**
- * What happens to the packet that would exceed the capacity: it is dropped, or one drawn among it and those in flight.
- */
+/** Which packet is dropped when a link is full: the new one, or a random one among it and those in flight. */
 export type Overflow = "tail" | "random";
 
 /** The properties of one direction of a link when no rule is on it. */
@@ -70,20 +68,20 @@ export type Odds = { readonly perMillion: number; readonly correlationPerMillion
 export type RuleProperties = {
   /** Nothing passes; what is in flight is dropped when it would arrive. */
   readonly block?: boolean;
-  /** What is sent, or would arrive, waits until the rule is healed. */
+  /** Holds packets until the rule is removed. */
   readonly hold?: boolean;
   readonly loss?: Odds;
   readonly duplicate?: Odds;
   /** Flips 1 to bitsMax bits (few more often than many) of a datagram; default 32. */
   readonly corrupt?: Odds & { readonly bitsMax?: number };
-  /** Keeps a packet back by a uniform 1 to delayUsMax. */
+  /** Delays a packet by a uniform 1 to `delayUsMax`. */
   readonly reorder?: Odds & { readonly delayUsMax: number };
   /** Adds a delay to each packet, or to a share of them. */
   readonly delay?: Latency & { readonly odds?: Odds };
   readonly slow?: SlowLink;
 };
 
-/** A link that works badly: less bandwidth, a multiple of the latency, fewer packets in flight. */
+/** A degraded link: lower bandwidth, higher latency or fewer packets in flight. */
 export type SlowLink = {
   readonly bytesPerSecond?: number;
   readonly latencyTimes?: number;
