@@ -1,4 +1,10 @@
-/** The package `seedbed`: how to write a scenario, and how to run one or many. */
+/** The package `seedbed`: write a scenario, run it once or in a campaign, and investigate its failures. */
+import type { ExplainResult } from "./cli/library/explain.ts";
+import type { MergeOptions, MergeResult } from "./cli/library/merge.ts";
+import type { Notice, ReproOptions } from "./cli/library/options.ts";
+import type { ReportOptions, ReportResult } from "./cli/library/report.ts";
+import type { ShrinkOptions, ShrinkResult } from "./cli/library/shrink.ts";
+
 export type { CampaignTotals, FailureReport, ScenarioReport, SpecificationReport } from "./campaign/aggregate.ts";
 export { runCampaign } from "./campaign/campaign.ts";
 export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options.ts";
@@ -22,6 +28,7 @@ export type {
   RunVerdict,
   Thrown,
 } from "./run/result.ts";
+export type { Explanation } from "./campaign/explain/explain.ts";
 export { type RunLine, Store } from "./campaign/store.ts";
 export {
   VALIDATED_ONE_IN,
@@ -66,3 +73,49 @@ export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";
 export type { PublicTraceRecord as TraceRecord } from "./sim/trace.ts";
 export { jsonCodec } from "./systems/kit/json-codec.ts";
+export type {
+  ExplainResult,
+  MergeOptions,
+  MergeResult,
+  Notice,
+  ReportOptions,
+  ReportResult,
+  ReproOptions,
+  ShrinkOptions,
+  ShrinkResult,
+};
+
+// These four load their code on first use: every scenario file imports this module, also in patched builds, which have
+// no cli/.
+
+/**
+ * Reduces the failure in a repro file to a small run that fails in the same way, and writes that run as a new repro.
+ * After a limit or an abort it returns the smallest run so far. Rejects with UsageError for invalid input.
+ */
+export async function shrinkRepro(file: string, options?: ShrinkOptions): Promise<ShrinkResult> {
+  return (await import("./cli/library/shrink.ts")).shrinkRepro(file, options);
+}
+
+/**
+ * Finds which faults the failure in a repro file needs, and which event decided it. It runs the repro a few hundred
+ * times, so shrink it first. Rejects with UsageError for invalid input, and with the signal's reason after an abort.
+ */
+export async function explainRepro(file: string, options?: ReproOptions): Promise<ExplainResult> {
+  return (await import("./cli/library/explain.ts")).explainRepro(file, options);
+}
+
+/**
+ * Merges the folders that `campaign --shard` wrote into one store with one report. Call it in the working folder of the
+ * campaign, with the same sources. Rejects with UsageError for shards that are incomplete or do not belong together.
+ */
+export async function mergeShards(folders: readonly string[], options?: MergeOptions): Promise<MergeResult> {
+  return (await import("./cli/library/merge.ts")).mergeShards(folders, options);
+}
+
+/**
+ * Writes the self-contained HTML report of a repro file, or of the folder of a finished campaign. Rejects with
+ * UsageError for invalid input, and with the signal's reason after an abort.
+ */
+export async function writeReport(target: string, options?: ReportOptions): Promise<ReportResult> {
+  return (await import("./cli/library/report.ts")).writeReport(target, options);
+}

@@ -50,6 +50,19 @@ export type CampaignOptions = {
   readonly signal?: AbortSignal;
 };
 
+/** The options that determine how the runs are executed and when the campaign stops. */
+export type RunningOptions = Pick<
+  CampaignOptions,
+  | "workers"
+  | "timeLimitMs"
+  | "runMsMax"
+  | "failuresMax"
+  | "newPerRunMin"
+  | "isVerifyingAll"
+  | "hasMonitors"
+  | "validation"
+>;
+
 export type CampaignEvent =
   | { readonly type: "run"; readonly line: RunLine; readonly done: number; readonly total: number }
   | {

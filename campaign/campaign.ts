@@ -76,6 +76,7 @@ class Campaign {
     const startMs = performance.now();
     const stop = (): void => this.#stop("interrupted");
     signal?.addEventListener("abort", stop);
+    if (signal?.aborted === true) stop();
     const timer = timeLimitMs === undefined ? null : setTimeout(() => this.#stop("time"), timeLimitMs);
     try {
       await this.#takeFinished();

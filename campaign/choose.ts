@@ -3,7 +3,6 @@
  * that failed last.
  */
 import { randomBytes } from "node:crypto";
-import * as path from "node:path";
 import { type FaultKind, type Plan, type Strategy, undeclaredTriggers } from "../nemesis/index.ts";
 import { demandInput } from "../run/demand-input.ts";
 import { resolvePlan } from "../run/resolve.ts";
@@ -20,7 +19,8 @@ import { listedRuns, numberedSeeds, type PlannedRun, planRuns, type RunPlan, typ
 import type { GuidedSelection } from "./search/guided-plan.ts";
 import { type GuidedStrategy, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
 import type { Shard } from "./shard.ts";
-import { campaignIn, latestFolder, type StoredCampaign } from "./store.ts";
+import { latestFolder } from "./store.ts";
+import { type CampaignConfig, StoredCampaign, type StoredFlags } from "./stored-campaign.ts";
 
 /** For each scenario that is named. */
 const SEEDS_DEFAULT = 60;
@@ -60,7 +60,7 @@ export type RunChoice = {
 
 export type ChosenRuns = {
   /** Flags that --last-failed took from the last campaign. They are stored, so that the next one finds them, too. */
-  readonly inherited?: StoredCampaign["flags"];
+  readonly inherited?: StoredFlags;
   readonly selected: readonly Cataloged[];
   readonly runs: RunPlan;
   readonly base: string | null;
@@ -231,7 +231,7 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
 /** What the last campaign held fixed and this one does not: its failures may not come back. */
 function noticeOtherFlags(
   { settings, plan, kinds, strategy }: RunChoice,
-  campaign: StoredCampaign,
+  campaign: CampaignConfig,
   notice: Notice,
 ): void {
   const given = {
@@ -248,7 +248,7 @@ function noticeOtherFlags(
 }
 
 /** Throws UsageError that names campaign.json: what the last campaign was asked for is gone, or the file was edited. */
-async function selectOfLast(folder: string, { flags }: StoredCampaign, choice: RunChoice): Promise<Cataloged[]> {
+async function selectOfLast(folder: string, { flags }: CampaignConfig, choice: RunChoice): Promise<Cataloged[]> {
   const before = flags["scenarios"];
   const grep = choice.grep ?? (flags["grep"] as string | undefined);
   try {
@@ -260,7 +260,7 @@ async function selectOfLast(folder: string, { flags }: StoredCampaign, choice: R
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(
-      `${path.join(folder, "campaign.json")}: flags: ${error.message} Name the scenarios beside --last-failed.`,
+      `${new StoredCampaign(folder).path("config")}: flags: ${error.message} Name the scenarios beside --last-failed.`,
     );
   }
 }
@@ -284,13 +284,14 @@ function noticeLeftOut(
 /** Also of a campaign that was interrupted: every result is stored as it comes. */
 function lastFailed(notice: Notice): {
   readonly folder: string;
-  readonly campaign: StoredCampaign;
+  readonly campaign: CampaignConfig;
   readonly failed: readonly RunLine[];
 } {
   const folder = latestFolder(process.cwd());
   if (folder === null) throw new UsageError("--last-failed: there is no campaign in .seedbed/runs/latest.");
-  const campaign = campaignIn(folder);
-  const results = path.join(folder, "results.jsonl");
+  const stored = new StoredCampaign(folder);
+  const campaign = stored.config();
+  const results = stored.path("results");
   const { lines } = readLines(
     results,
     () => notice(`${results}: the last line is torn: whether its run failed is not known.`),

@@ -6,6 +6,7 @@ import { describeIssue, formatPath, showValue, valueAt } from "../nemesis/issue.
 import { shownPath, UsageError } from "../runtime/errors.ts";
 import { MIB, readTextFile as readText } from "../runtime/text-file.ts";
 import { findJsonProblem } from "./json-syntax.ts";
+import { FAILURE_FILES } from "./store-files.ts";
 
 /** Deeper nesting would exhaust the stack of the code that walks the document. */
 const LEVELS_MAX = 500;
@@ -15,7 +16,7 @@ const DOCUMENT_BYTES_MAX = 256 * MIB;
 /** The text of a document, or of a file with one document a line. Throws UsageError. */
 export function readTextFile(file: string, bytesMax: number = DOCUMENT_BYTES_MAX): string {
   // Shell completion stops at the folder of a failure.
-  const inside = path.join(file, "repro.json");
+  const inside = path.join(file, FAILURE_FILES.repro);
   if (fs.existsSync(inside))
     throw new UsageError(`${shownPath(file)} is a folder; the repro in it is ${shownPath(inside)}.`);
   return readText(file, { bytesMax });

@@ -50,6 +50,7 @@ export class Records {
       ...(summary.states === undefined ? {} : { states: summary.states }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
+      ...(summary.programs === undefined ? {} : { node: process.versions.node }),
       ...corpusOf(run),
       repro: isKept ? (this.#failureOf(nameOf(run))?.path("repro") ?? null) : null,
       ...signatureOf(details),

@@ -4,7 +4,7 @@ import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } fr
 import type { ChosenRuns } from "./choose.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { IndexSet } from "./index-set.ts";
-import { type PlacedLine, shownRun, twice } from "./run-line.ts";
+import { type PlacedLine, type RunLine, shownRun, twice } from "./run-line.ts";
 import type { RunPlan } from "./run-plan.ts";
 import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 
@@ -63,6 +63,18 @@ export function demandSameConfig(
       `${folder} was started with other sources: ${changed.slice(0, SHOWN_MAX).map(shownPath).join(", ")} changed since. Its results would not mix; start a new campaign.`,
     );
   }
+}
+
+/**
+ * Guests run on Node's own library, so under another version their stored digests would look like nondeterminism. The
+ * version of each result counts, not that of campaign.json: until a guest has run, the version is free to change.
+ */
+export function demandSameNode({ scenario, node }: RunLine, folder: string): void {
+  const now = process.versions.node;
+  if (node === undefined || node === now) return;
+  throw new UsageError(
+    `${folder} has results from Node ${quoted(node)}, and this is Node ${quoted(now)}. The scenario ${quoted(scenario)} has guests, whose digests depend on the exact version. Resume with that version, or start a new campaign.`,
+  );
 }
 
 /**

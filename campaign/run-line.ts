@@ -40,6 +40,8 @@ export type RunLine = {
   readonly properties: readonly PropertyResult[];
   /** Only where the run was validated against its specification. */
   readonly specification?: ValidationResult;
+  /** The Node version, if the run had guests: their digests depend on it. */
+  readonly node?: string;
   /** From corpus/: counted apart. */
   readonly isCorpus: boolean;
   /** Which repro of the corpus: two of them may have one seed. */
@@ -89,6 +91,7 @@ const lineSchema = z.looseObject({
       matched: counts,
     })
     .optional(),
+  node: z.string().optional(),
   isCorpus: z.boolean(),
   corpusId: z.string().optional(),
   repro: z.string().nullable(),

@@ -2,6 +2,7 @@
  * The store of a campaign: what was asked, one checked line for each run as it comes (run-line.ts), and a folder for
  * each failure.
  */
+import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/errors.ts";
@@ -15,7 +16,6 @@ import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 import { shellFlag } from "../runtime/shell.ts";
 
 export { formatLine, type RunLine, readLines } from "./run-line.ts";
-export type { CampaignConfig as StoredCampaign } from "./stored-campaign.ts";
 
 type Notice = (message: string) => void;
 
@@ -220,7 +220,14 @@ function usable<T>(folder: string, use: () => T): T {
   }
 }
 
-/** The folder for a new campaign under .seedbed/runs, and the `latest` link to it. */
+/** The absolute path of `out`, or by default a new folder under .seedbed/runs. */
+export function outputFolder(out: string | undefined): string {
+  return out === undefined
+    ? newRunFolder(process.cwd(), randomBytes(3).toString("hex"), new Date())
+    : path.resolve(out);
+}
+
+/** The folder for a new campaign under .seedbed/runs. */
 export function newRunFolder(root: string, id: string, now: Date): string {
   const stamp = now
     .toISOString()

@@ -1,11 +1,11 @@
 /** The flags of `seedbed campaign`: which runs they ask for, how these are done, and what contradicts itself. */
-import { randomBytes } from "node:crypto";
 import * as path from "node:path";
-import type { CampaignOptions } from "../campaign/campaign-options.ts";
+import type { RunningOptions } from "../campaign/campaign-options.ts";
 import type { RunChoice, Seeds } from "../campaign/choose.ts";
 import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/shard.ts";
-import { newRunFolder, type StoredCampaign } from "../campaign/store.ts";
+import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
+import type { CampaignConfig, StoredFlags } from "../campaign/stored-campaign.ts";
 import { EVERY_KIND, type FaultKind } from "../nemesis/index.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
@@ -23,7 +23,7 @@ import {
 } from "./arguments.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";
-import type { ShrinkFlags } from "./shrink-failures.ts";
+import type { ShrinkFlags } from "./shrink-flags.ts";
 
 export type CampaignArguments = ShrinkFlags & {
   readonly scenarios: readonly string[];
@@ -85,14 +85,16 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
 }
 
 /** The choice of a campaign in one piece, from what its shards have on record (`flagsOf`). */
-export function storedChoice({ flags }: StoredCampaign): RunChoice {
+export function storedChoice({ flags }: CampaignConfig): RunChoice {
   const { scenarios = [], seed = [], seeds, set = [], grep, nemesis, all = false, plan, strategy, until } = flags;
   const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until });
-  return plan === undefined ? choice : { ...choice, plan: { file: "campaign.json: flags: plan", value: plan } };
+  return plan === undefined
+    ? choice
+    : { ...choice, plan: { file: `${CAMPAIGN_FILES.config}: flags: plan`, value: plan } };
 }
 
 /** What decides which runs there are and what they do, for campaign.json. */
-export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredCampaign["flags"] {
+export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags {
   const { seed, seeds, set, grep, nemesis, strategy, until, lastFailed: onlyFailed, all, monitors, scenarios } = args;
   const validation = validationMode(args.validate);
   const plan = choice.plan?.value;
@@ -116,7 +118,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredCampa
 }
 
 /** Flags beside --resume that a campaign which goes on cannot follow. */
-export function demandResumable(args: CampaignArguments, campaign: StoredCampaign): void {
+export function demandResumable(args: CampaignArguments, campaign: CampaignConfig): void {
   if (args.lastFailed)
     throw new UsageError("--resume: a campaign of --last-failed cannot be gone on with. Start it again.");
   if (args.base !== undefined && campaign.base !== null && args.base !== campaign.base) {
@@ -157,19 +159,7 @@ function demandOnePiece({ strategy, shard, queue, lastFailed }: CampaignArgument
   );
 }
 
-export function optionsOf(
-  args: CampaignArguments,
-): Pick<
-  CampaignOptions,
-  | "workers"
-  | "timeLimitMs"
-  | "runMsMax"
-  | "failuresMax"
-  | "newPerRunMin"
-  | "isVerifyingAll"
-  | "hasMonitors"
-  | "validation"
-> {
+export function optionsOf(args: CampaignArguments): RunningOptions {
   const failuresMax = args.bail
     ? 1
     : args.maxFailures === undefined
@@ -192,10 +182,4 @@ export function reporterNames(args: CampaignArguments): readonly ReporterName[] 
   const names = args.reporter === undefined ? ["progress"] : words("--reporter", args.reporter, REPORTERS);
   if (isOnGithub() && !names.includes("github")) names.push("github");
   return [...new Set(names)] as ReporterName[];
-}
-
-export function folderOf(args: Pick<CampaignArguments, "out">): string {
-  return args.out === undefined
-    ? newRunFolder(process.cwd(), randomBytes(3).toString("hex"), new Date())
-    : path.resolve(args.out);
 }

@@ -2,9 +2,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { CampaignReport } from "../campaign/campaign-report.ts";
-import type { Cataloged } from "../campaign/catalog.ts";
+import type { ScenarioRef } from "../campaign/catalog.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
 import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
+import { StoredFailure } from "../campaign/stored-failure.ts";
 import { failureOf, formatFailure } from "./report/failure.ts";
 import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
 import type { Terminal } from "./report/reporters.ts";
@@ -12,7 +13,7 @@ import { makeStyle } from "./report/style.ts";
 import { portable } from "../runtime/sources.ts";
 
 export type GithubOptions = {
-  readonly entries: readonly Cataloged[];
+  readonly scenarios: readonly ScenarioRef[];
   readonly shrunk: readonly ShrunkFailure[];
   readonly terminal: Terminal;
   /** The document is alone on stdout; the runner reads stderr, too. */
@@ -22,13 +23,13 @@ export type GithubOptions = {
 /** Outside a job (no GITHUB_STEP_SUMMARY) the annotations alone. A summary that cannot be written changes no verdict. */
 export function writeGithub(
   report: CampaignReport,
-  { entries, shrunk, terminal, isBesideJson }: GithubOptions,
+  { scenarios, shrunk, terminal, isBesideJson }: GithubOptions,
   env: NodeJS.ProcessEnv = process.env,
 ): void {
   const { replayCommand } = terminal;
   const wish: GithubWish = {
     replayCommand: (repro, scenario, seed) => replayCommand(smallestFile(repro), scenario, seed),
-    placeOf: (name) => placeIn(entries, name, env["GITHUB_WORKSPACE"]),
+    placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
       const found = shrunk.find(({ first }) => first.repro === repro);
       if (found === undefined) return null;
@@ -57,14 +58,14 @@ export function isOnGithub(): boolean {
 
 /** A shard may have made its failures small before they were merged. */
 function smallestFile(repro: string | null): string | null {
-  const shrunk = repro === null ? null : path.join(path.dirname(repro), "shrunk.json");
-  return shrunk !== null && fs.existsSync(shrunk) ? shrunk : repro;
+  const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
+  return failure?.has("shrunk") === true ? failure.path("shrunk") : repro;
 }
 
 /** GitHub finds files from the root of the repository, and the campaign may have been started below it. */
-function placeIn(entries: readonly Cataloged[], name: string, workspace: string | undefined): ScenarioPlace | null {
-  const entry = entries.find(({ scenario }) => scenario.name === name);
-  const place = entry === undefined ? null : scenarioPlace(entry.ref);
+function placeIn(scenarios: readonly ScenarioRef[], name: string, workspace: string | undefined): ScenarioPlace | null {
+  const ref = scenarios.find((each) => each.name === name);
+  const place = ref === undefined ? null : scenarioPlace(ref);
   if (place === null || workspace === undefined || workspace === "") return place;
   return { ...place, file: portable(path.relative(workspace, path.resolve(place.file))) };
 }

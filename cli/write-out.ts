@@ -3,10 +3,17 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store-files.ts";
 import { UsageError } from "../runtime/errors.ts";
 
 /** What a campaign keeps and cannot make again (docs/store.md). */
-const RECORDS = new Set(["campaign.json", "results.jsonl", "repro.json", "history.jsonl", "verdict.json"]);
+const RECORDS = new Set<string>([
+  CAMPAIGN_FILES.config,
+  CAMPAIGN_FILES.results,
+  FAILURE_FILES.repro,
+  FAILURE_FILES.history,
+  FAILURE_FILES.verdict,
+]);
 
 /** What stood in the file before stays there until the new text is written whole: a full disk loses nothing. */
 export function writeOut(file: string, text: string): void {
@@ -26,7 +33,7 @@ export function writeOut(file: string, text: string): void {
 
 function isRecord(file: string): boolean {
   const isBeside = (name: string): boolean => fs.existsSync(path.join(path.dirname(file), name));
-  return RECORDS.has(path.basename(file)) && (isBeside("campaign.json") || isBeside("repro.json"));
+  return RECORDS.has(path.basename(file)) && (isBeside(CAMPAIGN_FILES.config) || isBeside(FAILURE_FILES.repro));
 }
 
 function replace(file: string, text: string, mode: number): void {

@@ -10,6 +10,7 @@ import type { FailureDetails } from "../protocol.ts";
 import { makeRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts";
 import type { RunLine } from "../run-line.ts";
 import { writeWhole } from "../store.ts";
+import { StoredFailure } from "../stored-failure.ts";
 import { RunnerLaboratory } from "./laboratory.ts";
 import { reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
@@ -35,7 +36,7 @@ export type FailureLimits = {
   readonly budgetMs: number;
   /** For each failure. */
   readonly attemptsMax?: number;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 };
 
 /** Sorts failures by kind as they come. What is kept does not grow with the campaign. */
@@ -98,7 +99,7 @@ export async function shrinkFailures(
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
-      const file = path.join(path.dirname(kind.first.repro), "shrunk.json");
+      const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
       const shrunk = { ...makeRepro(entry.ref, smallest.details.result, provenance), shrunk: record };
       writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
       onShrunk({ ...kind, file, record, details: smallest.details });

@@ -1,28 +1,22 @@
 /**
- * `seedbed lesson`: the way of a failure in a minute. Runs seeds of a system that is wrong on purpose until one fails,
- * makes the failure small, explains it and writes its page, each step with the command that does it for any failure.
+ * `seedbed lesson`: a tour of the workflow. It finds a failure in a deliberately faulty system, shrinks it, explains it
+ * and writes its report, and shows the command for each step.
  */
 import * as path from "node:path";
-import { explain } from "../../campaign/explain/explain.ts";
 import { makeRepro, Provenance } from "../../campaign/repro.ts";
-import { failingOf } from "../../campaign/shrink/failing.ts";
-import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
-import { everyPass } from "../../campaign/shrink/passes.ts";
-import { shrink } from "../../campaign/shrink/shrink.ts";
-import { signaturesOf } from "../../campaign/signature.ts";
 import { makeFolder, writeWhole } from "../../campaign/store.ts";
-import { nearestHolding } from "../report/comparison.ts";
-import { explanationLines } from "../report/explanation.ts";
-import { formatFailure } from "../report/failure.ts";
-import { explanationPart } from "../report/html/explanation-data.ts";
-import { runPage } from "../report/html/run-data.ts";
-import { formatPage } from "../report/html/write-page.ts";
-import { shrunkLines } from "../report/shrunk.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { execute } from "../../run/execute.ts";
-import type { RunInput } from "../../run/result.ts";
+import type { RunOutcome } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { EXIT } from "../../runtime/errors.ts";
-import { workerCount } from "../arguments.ts";
+import { shellPath } from "../../runtime/shell.ts";
 import { oneScenario } from "../input.ts";
+import { explainRepro } from "../library/explain.ts";
+import { writeReport } from "../library/report.ts";
+import { shrinkRepro } from "../library/shrink.ts";
+import { formatFailure } from "../report/failure.ts";
+import { shrunkLines } from "../report/shrunk.ts";
 import { makeTerminal } from "../terminal.ts";
 
 const SCENARIO = "lesson-stale-read";
@@ -31,54 +25,60 @@ const FOLDER = path.join(".seedbed", "lesson");
 const SEED_FIRST = 13;
 const SEEDS_MAX = 100;
 
+const INTRODUCTION = `This lesson finds a bug in ${SCENARIO}, a register that is stored on three replicas.
+The bug is deliberate: a write waits for two replicas, but a read asks only one, so it can return an old value.
+`;
+
+const STEPS = {
+  find: `1. Find a failure
+Seedbed simulates the replicas and their clients, injects faults, and checks that the clients' history is linearizable.
+A seed determines the whole run, so a failing seed fails again in exactly the same way.`,
+  shrink: `2. Shrink it
+Seedbed removes faults and operations for as long as the run still fails in the same way.`,
+  explain: `3. Explain it
+Seedbed reruns the small failure under other schedules (different message delays and event orders), with and without
+each fault, to find what it depends on. n1 to n3 are the replicas, and c1 is the client.`,
+  report: `4. Open the report
+The HTML report shows every message and fault of the run on a timeline.`,
+};
+
 export async function lessonCommand(args: { readonly color?: boolean | undefined }): Promise<number> {
-  const terminal = makeTerminal(args);
-  const { out, style, command } = terminal;
-  const step = (text: string, words: string): void => out(`\n${style.bold(text)}  ${style.dim(command(words))}\n`);
+  const { out, style, command } = makeTerminal(args);
+  const printStep = (text: string, words: string, lines: readonly string[]): void => {
+    out(`\n${text.replace(/^.*/, (title) => style.bold(title))}\n\n  ${style.dim(`$ ${command(words)}`)}\n`);
+    for (const line of lines) out(`  ${line}\n`);
+  };
+  out(INTRODUCTION);
+
   const { ref, scenario } = await oneScenario(SCENARIO);
-  out(`${SCENARIO}: ${scenario.title}. A write waits for two of three replicas, a read asks any one.\n`);
-  const traced = (input: RunInput) => execute(scenario, input, { isTracing: true, isTracingContents: true });
-  let failed = await traced({ seed: String(SEED_FIRST) });
-  for (let tried = 1; failed.result.verdict !== "failed" && tried < SEEDS_MAX; tried++)
-    failed = await traced({ seed: String(SEED_FIRST + tried) });
-  const { result, history, verdicts, faultWindows } = failed;
-  const failing = failingOf({ result, history, verdicts, faultWindows, trace: [] });
-  if (failing === null) throw new Error(`none of ${SEEDS_MAX} seeds of ${SCENARIO} fails`);
-  step(`1. Seed ${result.seed} fails.`, `campaign ${SCENARIO} --seeds ${SEED_FIRST}..${result.seed}`);
-  const repro = path.join(FOLDER, "repro.json");
-  const shrunkFile = path.join(FOLDER, "shrunk.json");
-  const replay = command(`replay ${repro}`);
-  for (const line of formatFailure({ result, verdicts, faultWindows, replay }, style)) out(`${line}\n`);
+  const { result, verdicts, faultWindows } = await firstFailure(scenario);
+  const repro = new StoredFailure(FOLDER).path("repro");
   makeFolder(FOLDER);
   writeWhole(repro, `${JSON.stringify(makeRepro(ref, result, new Provenance()), null, 1)}\n`);
+  const failure = formatFailure(
+    { result, verdicts, faultWindows, replay: command(`replay ${shellPath(repro)}`) },
+    style,
+  );
+  printStep(STEPS.find, `campaign ${SCENARIO} --seed ${result.seed}`, failure);
 
-  const laboratory = new RunnerLaboratory({ workers: workerCount(undefined) });
-  try {
-    const as = { scenario: ref };
-    const signatures = signaturesOf(failing.details);
-    const { smallest, record } = await shrink(laboratory, as, failing, signatures, {
-      pass: everyPass(scenario),
-    });
-    const document = { ...makeRepro(ref, smallest.details.result, new Provenance()), shrunk: record };
-    writeWhole(shrunkFile, `${JSON.stringify(document, null, 1)}\n`);
-    step("2. Most of it has nothing to do with the failure.", `shrink ${repro}`);
-    for (const line of shrunkLines(record)) out(`  ${line}\n`);
+  const shrunk = await shrinkRepro(repro);
+  if (shrunk.kind !== "shrunk") throw new Error(shrunk.reason);
+  printStep(STEPS.shrink, `shrink ${shellPath(repro)}`, shrunkLines(shrunk.repro.shrunk));
 
-    const small = await traced(smallest.input);
-    const explanation = await explain(laboratory, { scenario, as, failing: smallest, trace: small.trace });
-    step("3. What is left says why.", `explain ${shrunkFile}`);
-    for (const line of explanation === null ? [] : explanationLines(explanation, small)) out(`  ${line}\n`);
+  const explained = await explainRepro(shrunk.file);
+  if (explained.kind !== "explained") throw new Error(explained.reason);
+  printStep(STEPS.explain, `explain ${shellPath(shrunk.file)}`, explained.lines);
 
-    const page = path.join(FOLDER, "report.html");
-    const parts = {
-      explanation: explanation === null ? null : explanationPart(explanation, small),
-      comparison: await nearestHolding(small, traced),
-    };
-    writeWhole(page, await formatPage(runPage(small, { replay: command(`replay ${shrunkFile}`), ...parts })));
-    step("4. Look at it.", `report ${shrunkFile} --open`);
-    out(`  ${page}\n`);
-    return EXIT.held;
-  } finally {
-    laboratory.close();
+  const { file } = await writeReport(shrunk.file);
+  printStep(STEPS.report, `report ${shellPath(shrunk.file)} --open`, [file]);
+  out(`\nNext, test your own Node service with: ${command("try ./server.js")}\n`);
+  return EXIT.held;
+}
+
+async function firstFailure(scenario: Scenario): Promise<RunOutcome> {
+  for (let seed = SEED_FIRST; seed < SEED_FIRST + SEEDS_MAX; seed++) {
+    const outcome = await execute(scenario, { seed: String(seed) });
+    if (outcome.result.verdict === "failed") return outcome;
   }
+  throw new Error(`none of ${SEEDS_MAX} seeds of ${SCENARIO} fails`);
 }

@@ -4,12 +4,8 @@ import * as path from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { makeRepro, Provenance, type Repro, readRepro } from "../../campaign/repro.ts";
-import { readLines } from "../../campaign/run-line.ts";
-import { FailureKinds } from "../../campaign/shrink/failures.ts";
 import { execute } from "../../run/execute.ts";
 import { main } from "../program.ts";
-import { shrinkAfterwards, shrinkLimits } from "../shrink-failures.ts";
-import { makeTerminal } from "../terminal.ts";
 import { replayCommand } from "./replay.ts";
 import { type ShrinkArguments, shrinkCommand } from "./shrink.ts";
 
@@ -108,16 +104,8 @@ test("after a campaign the first failure of each kind is shrunk, unless --no-shr
     fs.readdirSync("out/failures").filter((name) => fs.existsSync(`out/failures/${name}/shrunk.json`));
   expect(shrunk()).toEqual([]);
   const results = fs.readFileSync("out/results.jsonl", "utf8");
-  const { err } = await captured(async () => {
-    const failures = new FailureKinds();
-    for (const line of readLines("out/results.jsonl", () => {}).lines) failures.add(line);
-    const entries = await selectScenarios({ arguments: ["mine.scenario.mjs"] });
-    const terminal = makeTerminal(looks);
-    const signal = new AbortController().signal;
-    const limits = shrinkLimits({ shrink: true, shrinkAttempts: "2" });
-    await shrinkAfterwards(failures, entries, limits, { terminal, workers: "1", signal, leftMs: 1e9 });
-    return 0;
-  });
+  const resume = [...words.slice(0, -2), "--resume", "out", "--shrink-attempts", "2"];
+  const { err } = await captured(() => main(resume));
   expect(err).toMatch(/1 kind of failure.*shrunk: mine {2}pair: it is wrong \(3 runs\)/s);
   expect(shrunk()).toEqual(["mine-1"]);
   expect(readRepro("out/failures/mine-1/shrunk.json").shrunk!.attempts).toBe(2);

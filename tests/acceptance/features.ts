@@ -40,9 +40,23 @@ export async function startRedis(project: Project): Promise<string> {
   return `redis://127.0.0.1:${port}`;
 }
 
+/** Merges, shrinks, explains and reports through `require`. */
+const LIBRARY_PROGRAM = `const { explainRepro, mergeShards, shrinkRepro, writeReport } = require("seedbed");
+async function main() {
+  const { folder, report, exitCode } = await mergeShards(["shard-1", "shard-2"], { out: "merged" });
+  const shrunk = await shrinkRepro(report.scenarios[0].failures[0].repro, { workers: 1 });
+  const explained = await explainRepro(shrunk.file, { workers: 1 });
+  await writeReport(shrunk.file, { out: "smallest.html", hasExplanation: false });
+  await writeReport(folder);
+  console.log(\`\${report.totals.runs} runs, exit \${exitCode}, \${shrunk.kind}, \${explained.kind}\`);
+}
+main();
+`;
+
 export type FeatureName =
   | "campaign"
   | "entries"
+  | "library"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -63,6 +77,16 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const imports = names.map((name) => `Object.keys(await import("${name}")).length > 0`);
     project.write({ "entries.mjs": `console.log([${imports.join()}].every(Boolean));` });
     expect(await project.expect("node entries.mjs")).toBe("true\n");
+  },
+  library: async (project) => {
+    for (const shard of [1, 2])
+      await project.expect(
+        `seedbed campaign lesson-stale-read --seeds 13..14 --shard ${shard}/2 --no-shrink --workers 1 --out shard-${shard}; [ $? -le 1 ]`,
+      );
+    project.write({ "library.cjs": LIBRARY_PROGRAM });
+    const { stdout, output } = await project.run("node library.cjs");
+    expect(stdout, output).toBe("2 runs, exit 1, shrunk, explained\n");
+    for (const page of ["merged/report.html", "smallest.html"]) expect(project.read(page)).toMatch(/^<!doctype html>/);
   },
   lua: async (project) => {
     expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");

@@ -1,16 +1,16 @@
 /** `campaign --queue`: a coordinator for runs that other machines execute. What it needs is loaded only then. */
-import { filesOf, sourcesOf } from "../campaign/resume.ts";
-import type { Coordinator, CoordinatorOptions } from "../campaign/queue/coordinator.ts";
-import type { ChosenRuns } from "../campaign/choose.ts";
-import { RUN_MS_MAX } from "../campaign/crew.ts";
-import { portable } from "../runtime/sources.ts";
-import { toolVersion } from "../runtime/version.ts";
+import { filesOf, sourcesOf } from "../resume.ts";
+import type { Coordinator, CoordinatorOptions } from "./coordinator.ts";
+import type { ChosenRuns } from "../choose.ts";
+import { RUN_MS_MAX } from "../crew.ts";
+import { portable } from "../../runtime/sources.ts";
+import { toolVersion } from "../../runtime/version.ts";
 import * as path from "node:path";
 
 type QueueOptions = CoordinatorOptions & { readonly runMsMax?: number };
 
 /**
- * Calls `use` with a coordinator where a queue is named, and sends its workers home whatever comes of it. Throws
+ * Calls `use` with a coordinator where a queue is named, and releases its workers in any case. Throws
  * UsageError where the queue cannot be used.
  */
 export async function withQueue<Result>(
@@ -30,8 +30,8 @@ export async function withQueue<Result>(
 }
 
 async function coordinatorFor(url: string, chosen: ChosenRuns, options: QueueOptions): Promise<Coordinator> {
-  const { connect } = await import("../campaign/queue/connection.ts");
-  const { Coordinator: Class } = await import("../campaign/queue/coordinator.ts");
+  const { connect } = await import("./connection.ts");
+  const { Coordinator: Class } = await import("./coordinator.ts");
   const files = filesOf(chosen);
   const campaign = {
     version: toolVersion(),

@@ -1,0 +1,181 @@
+/**
+ * A campaign from start to end: choose the runs, open or resume the store, run, write the report, shrink the failures.
+ * It prints nothing and handles no process signal: the caller passes an AbortSignal and receives events.
+ */
+import * as path from "node:path";
+import { EXIT } from "../runtime/errors.ts";
+import { Aggregate } from "./aggregate.ts";
+import { runCampaign } from "./campaign.ts";
+import type { CampaignEvent, RunningOptions } from "./campaign-options.ts";
+import { type CampaignReport, conclude } from "./campaign-report.ts";
+import type { Cataloged, ScenarioRef } from "./catalog.ts";
+import { type ChosenRuns, chooseLastFailed, chooseRuns, type RunChoice } from "./choose.ts";
+import type { Coordinator } from "./queue/coordinator.ts";
+import { withQueue } from "./queue/with-queue.ts";
+import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
+import type { RunLine } from "./run-line.ts";
+import { FailureKinds, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
+import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
+import { type ReportFiles, storeReport } from "./store-report.ts";
+import type { StoredFlags } from "./stored-campaign.ts";
+
+export type CampaignRequest = {
+  readonly choice: RunChoice;
+  /** Run the failures of the latest campaign instead of the seeds of `choice`. */
+  readonly isLastFailed?: boolean;
+  /** Stored in campaign.json. A resumed campaign must have the same. */
+  readonly flags: StoredFlags;
+  /** The folder of a new campaign. Default: a new one under .seedbed/runs, which becomes `latest`. */
+  readonly out?: string | undefined;
+  /** The folder of an interrupted campaign. */
+  readonly resume?: string | undefined;
+  /** The address of a Redis whose workers execute the runs. */
+  readonly queue?: string | undefined;
+  readonly running: RunningOptions;
+  /** Absent: failures are not shrunk. */
+  readonly shrinking?: ShrinkBudget | undefined;
+  readonly reportFiles?: ReportFiles;
+  /** Stops the runs and the shrinking. The report is still written. */
+  readonly signal?: AbortSignal;
+  readonly onNotice: (message: string) => void;
+  readonly onEvent?: (event: CampaignEvent) => void;
+  /** The campaign waits for the returned promise. */
+  readonly onStep?: (step: CampaignStep) => void | Promise<void>;
+  readonly onShrunk?: (failure: ShrunkFailure) => void;
+};
+
+/** `budgetMs` covers all failures together, `attemptsMax` each of them. */
+export type ShrinkBudget = { readonly budgetMs: number; readonly attemptsMax?: number };
+
+export type CampaignStep =
+  /** The store is open, and the first run is about to start. */
+  | { readonly type: "started"; readonly folder: string; readonly base: string | null }
+  /** The runs have ended, and the report is in the store. */
+  | { readonly type: "reported"; readonly folder: string; readonly report: CampaignReport }
+  | { readonly type: "shrinking"; readonly kinds: number };
+
+export type CampaignResult = {
+  readonly exitCode: number;
+  readonly shrunk: readonly ShrunkFailure[];
+  /** Absent when there was nothing to run. */
+  readonly stored?: {
+    readonly folder: string;
+    readonly report: CampaignReport;
+    readonly scenarios: readonly ScenarioRef[];
+  };
+};
+
+const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk: [] };
+
+/** Throws UsageError for an invalid request, before anything is written. */
+export async function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
+  const { choice, resume, onNotice } = request;
+  const chosen = await (request.isLastFailed === true
+    ? chooseLastFailed(choice, onNotice)
+    : chooseRuns(choice, resume === undefined ? null : campaignIn(resume).base, onNotice));
+  if (chosen.runs.length === 0) {
+    onNotice("Nothing matched: there is no scenario or seed to run.");
+    return NOTHING_MATCHED;
+  }
+  // The queue is opened first, so that a wrong address leaves no folder behind.
+  return withQueue(request.queue, chosen, { ...request.running, notice: onNotice }, async (coordinator) => {
+    const opened = openStore(request, chosen);
+    try {
+      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, coordinator);
+      storeReport(opened.store, emptyReport(chosen), request.reportFiles);
+      onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
+      return NOTHING_MATCHED;
+    } finally {
+      opened.store.close();
+    }
+  });
+}
+
+type OpenStore = { readonly store: Store; readonly lines: Iterable<RunLine> };
+
+function openStore({ choice, flags, out, resume, onNotice }: CampaignRequest, chosen: ChosenRuns): OpenStore {
+  if (choice.base !== undefined && chosen.base === null) onNotice("--base has no effect: the seeds are given exactly.");
+  const config = configOf(flags, chosen);
+  if (resume === undefined) return { store: Store.create(outputFolder(out), config), lines: [] };
+  return Store.resume(resume, onNotice, (stored) => {
+    demandSameConfig(stored, config, resume);
+    const demandKnown = demandKnownLines(chosen.runs, resume);
+    return (placed) => {
+      demandKnown(placed);
+      demandSameNode(placed.line, resume);
+    };
+  });
+}
+
+function emptyReport({ selected, runs, base, text }: ChosenRuns): CampaignReport {
+  const aggregate = new Aggregate(selected.map(({ scenario }) => scenario.name));
+  const idle = { workers: 0, wallMs: 0, residentBytesPeak: 0, hasBug: false, stopReason: null };
+  return conclude({ ...idle, base, seedsText: text, plan: runs, aggregate }).report;
+}
+
+async function runAndShrink(
+  request: CampaignRequest,
+  chosen: ChosenRuns,
+  { store, lines }: OpenStore,
+  coordinator: Coordinator | undefined,
+): Promise<CampaignResult> {
+  const { running, signal, onStep } = request;
+  const { folder } = store;
+  await onStep?.({ type: "started", folder, base: chosen.base });
+  const endMs = performance.now() + (running.timeLimitMs ?? Number.POSITIVE_INFINITY);
+  const failures = new FailureKinds();
+  let needsLink = request.out === undefined && request.resume === undefined;
+  const { report, exitCode } = await runCampaign({
+    ...running,
+    scenarios: chosen.selected,
+    runs: chosen.runs,
+    finished: failures.adding(lines),
+    base: chosen.base,
+    seedsText: chosen.text,
+    isPlanGiven: request.choice.plan !== undefined,
+    isExact: chosen.isExact,
+    isEndless: chosen.isEndless,
+    store,
+    ...(signal === undefined ? {} : { signal }),
+    ...(coordinator === undefined ? {} : { elsewhere: coordinator }),
+    onEvent: (event) => {
+      if (event.type === "run") {
+        // `latest` moves only once there is a result to show.
+        if (needsLink && !linkLatest(folder))
+          request.onNotice(`${path.join(path.dirname(folder), "latest")} cannot be updated.`);
+        needsLink = false;
+        failures.add(event.line);
+      }
+      request.onEvent?.(event);
+    },
+  });
+  await coordinator?.close();
+  storeReport(store, report, request.reportFiles);
+  await onStep?.({ type: "reported", folder, report });
+  const shrunk = await shrinkAfterwards(request, failures, chosen.selected, endMs - performance.now());
+  return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
+}
+
+/** Shrinks the first failure of each kind, within what is left of the campaign's time limit. */
+async function shrinkAfterwards(
+  { shrinking, running, signal, onStep, onShrunk, onNotice }: CampaignRequest,
+  failures: FailureKinds,
+  scenarios: readonly Cataloged[],
+  leftMs: number,
+): Promise<readonly ShrunkFailure[]> {
+  const kinds = failures.list();
+  const budgetMs = Math.floor(Math.min(shrinking?.budgetMs ?? 0, leftMs));
+  if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
+  await onStep?.({ type: "shrinking", kinds: kinds.length });
+  const shrunk: ShrunkFailure[] = [];
+  try {
+    await shrinkFailures(kinds, scenarios, { ...shrinking, budgetMs, workers: running.workers, signal }, (failure) => {
+      shrunk.push(failure);
+      onShrunk?.(failure);
+    });
+  } catch (error) {
+    // An error here must not change the verdict of the campaign.
+    onNotice(`Shrinking ended early: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  return shrunk;
+}

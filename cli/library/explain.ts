@@ -1,0 +1,52 @@
+/** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
+import type { Explanation } from "../../campaign/explain/explain.ts";
+import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import type { RunVerdict } from "../../run/result.ts";
+import { explainRun, failingIn } from "../explain-run.ts";
+import { recordedOptions } from "../open-repro.ts";
+import { explanationLines } from "../report/explanation.ts";
+import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
+
+export type ExplainResult =
+  | {
+      readonly kind: "explained";
+      /** The measurements, as `seedbed explain --json` prints them. */
+      readonly explanation: Explanation;
+      /** The text that `seedbed explain` prints. */
+      readonly lines: readonly string[];
+    }
+  | {
+      /** The run does not fail now, or has no faults and operations to vary. */
+      readonly kind: "unexplained";
+      readonly verdict: RunVerdict;
+      /** The same as a sentence. */
+      readonly reason: string;
+    };
+
+const REASONS: { readonly [verdict in RunVerdict]: string } = {
+  failed: "it has no plan and no operations to explain",
+  held: "it does not fail any more",
+  unknown: "its verdict is now unknown",
+};
+
+export async function explainRepro(target: string, options: ReproOptions = {}): Promise<ExplainResult> {
+  demandPath("explainRepro", target);
+  demandOptions("explainRepro", options, REPRO_OPTIONS);
+  const { signal = new AbortController().signal } = options;
+  signal.throwIfAborted();
+  const opened = await openReproFile(target, options);
+  const { scenario, ref } = opened.entry;
+  // Only the first violation is explained, so a run that was recorded past it now ends there.
+  const { isValidating = false, soleProperty } = recordedOptions(opened);
+  const how = { isValidating, ...(soleProperty === undefined ? {} : { soleProperty }) };
+  const outcome = await opened.execute(scenario, opened.repro.input, { ...how, isTracing: true }).catch((error) => {
+    throw asUsageError(error, reproPlaces(target));
+  });
+  const { verdict } = outcome.result;
+  const failing = failingIn(outcome);
+  if (failing === null) return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
+  const run = { outcome, scenario, as: { scenario: ref, ...how }, runnerEntry: opened.runnerEntry };
+  const explanation = await explainRun(run, failing, { workers: workersOf(options), signal });
+  if (explanation === null) throw signal.reason;
+  return { kind: "explained", explanation, lines: explanationLines(explanation, outcome) };
+}

@@ -1,0 +1,74 @@
+/** Merges the shards of a campaign: `mergeShards` of the package, and the work of `seedbed merge`. */
+import { z } from "zod";
+import { type CampaignReport, conclude } from "../../campaign/campaign-report.ts";
+import type { ScenarioRef } from "../../campaign/catalog.ts";
+import { chooseRuns } from "../../campaign/choose.ts";
+import { demandWhole, mergeInto, type Part, partsOf } from "../../campaign/merge.ts";
+import { configOf, demandSameConfig } from "../../campaign/resume.ts";
+import { outputFolder, Store } from "../../campaign/store.ts";
+import { storeReport } from "../../campaign/store-report.ts";
+import type { CampaignConfig, StoredFlags } from "../../campaign/stored-campaign.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { storedChoice } from "../campaign-arguments.ts";
+import { REPORT_FILES } from "../report-files.ts";
+import { demandOptions, demandPath, NOTICE_OPTION, type Notice, PATH_OPTION } from "./options.ts";
+
+export type MergeOptions = {
+  /** The folder to create. Default: a new one under .seedbed/runs. */
+  readonly out?: string | undefined;
+  /** Accept missing and interrupted shards. The report then counts their runs as not run. Default: false. */
+  readonly isPartial?: boolean | undefined;
+  /** Receives what the command would print to stderr. */
+  readonly onNotice?: ((notice: Notice) => void) | undefined;
+};
+
+export type MergeResult = {
+  /** The absolute path of the merged store. */
+  readonly folder: string;
+  readonly report: CampaignReport;
+  /** The code that the campaign would have exited with: a value of `EXIT`. */
+  readonly exitCode: number;
+  /** The scenarios of the campaign. */
+  readonly scenarios: readonly ScenarioRef[];
+};
+
+const OPTIONS = { out: PATH_OPTION, isPartial: z.boolean().optional(), onNotice: NOTICE_OPTION };
+
+export async function mergeShards(folders: readonly string[], options: MergeOptions = {}): Promise<MergeResult> {
+  if (!Array.isArray(folders) || folders.length === 0)
+    throw new UsageError(`mergeShards: expected a list of at least one folder, found ${quoted(folders)}.`);
+  for (const folder of folders) demandPath("mergeShards", folder);
+  demandOptions("mergeShards", options, OPTIONS);
+  const { out, isPartial = false, onNotice } = options;
+  const parts = partsOf(folders);
+  const [{ campaign }] = parts;
+  const whole = await chooseRuns(storedChoice(campaign), campaign.base, (message) =>
+    onNotice?.({ kind: "info", message }),
+  );
+  const config = configOf(withoutShard(campaign), whole);
+  for (const part of parts) demandPartOf(config, part, parts[0].folder);
+  const merging = { parts, whole, isPartial, isPlanGiven: campaign.flags["plan"] !== undefined };
+  demandWhole(merging);
+  const store = Store.create(outputFolder(out), config, "Choose another --out.");
+  try {
+    const { report, exitCode } = conclude(mergeInto(store, merging));
+    storeReport(store, report, REPORT_FILES);
+    return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };
+  } finally {
+    store.close();
+  }
+}
+
+function withoutShard({ flags }: CampaignConfig): StoredFlags {
+  const { shard: _shard, ...others } = flags;
+  return others;
+}
+
+/** The base selects runs, so it is compared like a flag. */
+function demandPartOf(whole: CampaignConfig, { folder, campaign }: Part, first: string): void {
+  const withBase = (one: CampaignConfig): CampaignConfig => ({
+    ...one,
+    flags: { ...withoutShard(one), base: one.base },
+  });
+  demandSameConfig(withBase(campaign), withBase(whole), folder, `It does not belong to the campaign in ${first}.`);
+}

@@ -1,0 +1,123 @@
+/** Shrinks a recorded failure: `shrinkRepro` of the package, and the work of `seedbed shrink`. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { z } from "zod";
+import type { FailureDetails } from "../../campaign/protocol.ts";
+import { makeRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/repro.ts";
+import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
+import { everyPass } from "../../campaign/shrink/passes.ts";
+import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
+import { shrink } from "../../campaign/shrink/shrink.ts";
+import { writeWhole } from "../../campaign/store.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { hasSpecification } from "../../run/validation.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { unhashed } from "../../runtime/sources.ts";
+import type { OpenedRepro } from "../open-repro.ts";
+import { unshrunkText } from "../report/shrunk.ts";
+import { TIMER_MS_MAX } from "../shrink-flags.ts";
+import {
+  demandOptions,
+  demandPath,
+  openReproFile,
+  PATH_OPTION,
+  REPRO_OPTIONS,
+  type ReproOptions,
+  workersOf,
+} from "./options.ts";
+
+export type ShrinkOptions = ReproOptions & {
+  /** The file to write. Default: shrunk.json next to the repro. */
+  readonly out?: string | undefined;
+  /** Stop after this many attempts. Unlike a time limit, it gives the same result on every machine. Default: none. */
+  readonly attemptsMax?: number | undefined;
+  /** Stop after this many milliseconds. Default: none. */
+  readonly timeLimitMs?: number | undefined;
+};
+
+export type ShrinkResult =
+  | {
+      readonly kind: "shrunk";
+      /** The file that was written. */
+      readonly file: string;
+      /** Its content. `repro.shrunk` has the size before and after, and whether a limit ended the search. */
+      readonly repro: Repro & { readonly shrunk: ShrinkRecord };
+      /** The smallest failing run, with its history and evidence. */
+      readonly details: FailureDetails;
+    }
+  | {
+      /**
+       * Nothing was written. "held": the run passes now. "unknown": it gave no verdict, or has nothing to remove.
+       * "another": a different property fails. "diverged": the run is not deterministic.
+       */
+      readonly kind: "held" | "unknown" | "another" | "diverged";
+      /** The same as a sentence. */
+      readonly reason: string;
+    };
+
+const OPTIONS = {
+  ...REPRO_OPTIONS,
+  out: PATH_OPTION,
+  attemptsMax: z.int().min(1).optional(),
+  timeLimitMs: z.int().min(1).max(TIMER_MS_MAX).optional(),
+};
+
+export async function shrinkRepro(target: string, options: ShrinkOptions = {}): Promise<ShrinkResult> {
+  demandPath("shrinkRepro", target);
+  demandOptions("shrinkRepro", options, OPTIONS);
+  const { attemptsMax = Number.POSITIVE_INFINITY, timeLimitMs } = options;
+  const opened = await openReproFile(target, options);
+  const { entry, repro: recorded } = opened;
+  demandInput(entry.scenario, recorded.input, reproPlaces(target));
+  const file = options.out ?? new StoredFailure(path.dirname(target)).path("shrunk");
+  // Checked now, because the search may take minutes.
+  writing(file, () => demandWritable(file));
+  const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
+  const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
+  const laboratory = new RunnerLaboratory({ workers: workersOf(options), signal }, opened.runnerEntry);
+  try {
+    const { found, as } = await reproduced(laboratory, opened);
+    if (found.kind !== "failing")
+      return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
+    const limits = { attemptsMax, pass: everyPass(entry.scenario) };
+    const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
+    const repro = { ...makeRepro(entry.ref, smallest.details.result, new Provenance(), recorded.bug), shrunk: record };
+    writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
+    return { kind: "shrunk", file, repro, details: smallest.details };
+  } finally {
+    laboratory.close();
+  }
+}
+
+/** Runs the repro as it was recorded, and returns how smaller candidates are run. */
+async function reproduced(
+  laboratory: Laboratory,
+  { repro, entry, differences }: OpenedRepro,
+): Promise<{ readonly found: Reproduced; readonly as: RunsAs }> {
+  const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
+  const as = { scenario: entry.ref, isValidating, ...soleOf(repro) };
+  const isAsRecorded = differences.length === 0 && repro.recorded !== undefined && unhashed(repro.sources).length === 0;
+  if (repro.bug === undefined || repro.shrunk !== undefined)
+    return { found: await reproduce(laboratory, as, repro, isAsRecorded), as };
+  // A run of a catalogued bug was recorded past its first monitor violation. The shrunk run ends at that violation.
+  const whole = await reproduce(laboratory, { ...as, goesOnAfterMonitors: true }, repro, isAsRecorded);
+  return { found: whole.kind === "failing" ? await reproduce(laboratory, as, repro, false, false) : whole, as };
+}
+
+function demandWritable(file: string): void {
+  fs.accessSync(path.dirname(file), fs.constants.W_OK);
+  if (fs.statSync(file, { throwIfNoEntry: false })?.isDirectory() === true)
+    throw new UsageError(`${file} cannot be written: it is a folder. Choose another file with --out.`);
+}
+
+/** Turns an error of the file system into a UsageError. */
+function writing(file: string, action: () => void): void {
+  try {
+    action();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    throw new UsageError(`${file} cannot be written: ${code}. Choose another file with --out.`);
+  }
+}

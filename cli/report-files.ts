@@ -1,0 +1,6 @@
+import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
+import type { ReportFiles } from "../campaign/store-report.ts";
+import { formatJunit } from "./report/junit.ts";
+
+/** The files that every campaign and merge writes next to report.json. */
+export const REPORT_FILES: ReportFiles = { [CAMPAIGN_FILES.junit]: formatJunit };

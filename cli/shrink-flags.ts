@@ -1,0 +1,39 @@
+/** The flags that limit shrinking, in `campaign` and in `shrink`. */
+import type { ShrinkBudget } from "../campaign/conduct.ts";
+import { UsageError } from "../runtime/errors.ts";
+import { duration, wholeNumber } from "./arguments.ts";
+
+export type ShrinkFlags = {
+  /** --no-shrink: false. */
+  readonly shrink?: boolean | undefined;
+  readonly shrinkAttempts?: string | undefined;
+  readonly shrinkBudget?: string | undefined;
+};
+
+/** For all failures of a campaign together. */
+const BUDGET_MS = 30_000;
+
+/** Undefined with --no-shrink. A number of attempts lifts the default time limit. Throws UsageError. */
+export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkFlags): ShrinkBudget | undefined {
+  const attempts = attemptsOf(shrinkAttempts);
+  const usualMs = attempts.attemptsMax === undefined ? BUDGET_MS : TIMER_MS_MAX;
+  const budgetMs = shrinkBudget === undefined ? usualMs : duration("--shrink-budget", shrinkBudget);
+  return shrink === true ? { budgetMs, ...attempts } : undefined;
+}
+
+/** The longest delay that a timer accepts. */
+export const TIMER_MS_MAX: number = 2 ** 31 - 1;
+
+export function attemptsOf(text: string | undefined): { readonly attemptsMax?: number } {
+  return text === undefined ? {} : { attemptsMax: wholeNumber("--shrink-attempts", text, 1) };
+}
+
+type BudgetFlags = { readonly shrinkBudget?: string | undefined; readonly timeLimit?: string | undefined };
+
+/** Undefined: no limit. --shrink-budget, or --time-limit as other commands call it. */
+export function budgetOf({ shrinkBudget, timeLimit }: BudgetFlags): number | undefined {
+  if (shrinkBudget !== undefined && timeLimit !== undefined)
+    throw new UsageError("--shrink-budget and --time-limit mean the same here. Give only one of them.");
+  if (shrinkBudget !== undefined) return duration("--shrink-budget", shrinkBudget);
+  return timeLimit === undefined ? undefined : duration("--time-limit", timeLimit);
+}
