@@ -11,29 +11,29 @@ export type FailureReport = {
   readonly property: string;
   /** The kind of the failure (docs/shrinking.md); absent where no evidence was kept. */
   readonly signature?: string;
-  /** In sentences, cut at 2000 characters. */
+  /** A description of the failure, at most 2,000 characters. */
   readonly reason: string;
   readonly digest: string | null;
   readonly wallMs: number;
   readonly repro: string | null;
-  /** From the corpus, not a run of this campaign's own. */
+  /** The run came from the corpus. */
   readonly isCorpus?: true;
 };
 
-/** Runs whose verdict is unknown for one reason; numbers in reasons may differ from run to run. */
+/** Runs that are unknown for the same reason, apart from numbers in its text. */
 export type UnknownReport = {
   readonly property: string;
-  /** That of the first run. */
+  /** The reason of the first run. */
   readonly reason: string;
   readonly runs: number;
-  /** Of these runs together, milliseconds. */
+  /** The total time of these runs. */
   readonly wallMs: number;
-  /** The first run, and where its details are. */
+  /** The seed of the first run. */
   readonly seed: string;
   readonly repro: string | null;
 };
 
-/** The faults of all plans of a scenario's runs, and how many of them never struck, by reason. */
+/** How many faults were planned for a scenario, and how many were never injected, by reason. */
 export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
 
 export type ScenarioReport = {
@@ -43,25 +43,25 @@ export type ScenarioReport = {
   readonly held: number;
   readonly failed: number;
   readonly unknown: number;
-  /** Of all its runs together, milliseconds. */
+  /** The total time of its runs. */
   readonly wallMs: number;
-  /** Planned, and not run because the campaign was stopped before. */
+  /** Planned runs that were not executed, because the campaign stopped early. */
   readonly notRun: number;
   readonly events: number;
   readonly virtualUs: number;
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: FaultCounts;
   readonly plans: PlansReport;
-  /** By seed; of more than 10,000 the first. */
+  /** Sorted by seed; at most the first 10,000. */
   readonly failures: readonly FailureReport[];
   /** Why runs are unknown, the most frequent reason first. */
   readonly unknowns: readonly UnknownReport[];
-  /** The same runs one by one, in the form and within the limit of `failures`. */
+  /** The unknown runs, with the order and limit of `failures`. */
   readonly unknownRuns: readonly FailureReport[];
   readonly floors: Floors;
   /** How often each rare branch was reached, over all runs. */
   readonly marks: { readonly [name: string]: number };
-  /** How much is left to see. */
+  /** An estimate of the coverage that more runs would add. */
   readonly novelty: NoveltyReport;
   /** Only where runs were validated against a specification. */
   readonly specification?: SpecificationReport;
@@ -71,17 +71,17 @@ export type ScenarioReport = {
 export type SpecificationReport = {
   /** The root module. */
   readonly module: string;
-  /** Runs that were validated, and those of them that were no behaviour of the specification. */
+  /** How many runs were validated. `mismatches` of them violated the specification. */
   readonly runs: number;
   readonly mismatches: number;
-  /** Protocol steps that were matched, in all and by action. */
+  /** How many protocol steps matched an action. `matched` has the count for each action. */
   readonly steps: number;
   readonly matched: { readonly [action: string]: number };
-  /** Actions that no step of any run was: nothing was said about them. */
+  /** Actions that no step matched, and that are therefore untested. */
   readonly neverMatched: readonly string[];
 };
 
-/** Whether the runs were worth their time: medians and shares over the runs of one scenario. */
+/** How much work the runs of one scenario did, as medians and percentages. */
 export type Floors = {
   readonly completedMedian: number;
   readonly wallMsMedian: number;
@@ -89,7 +89,7 @@ export type Floors = {
   readonly infoPerCent: number;
   readonly effectiveFaultsMedian: number;
   readonly hottestKeyConcurrencyMedian: number;
-  /** Medians of what the scenario counts itself, and in how many runs each was above zero, in per cent. */
+  /** For each counter of the scenario: its median, and the percentage of runs in which it was above zero. */
   readonly counts: { readonly [name: string]: { readonly median: number; readonly runsPerCent: number } };
 };
 
@@ -271,7 +271,7 @@ function firstFailures(failures: readonly FailureReport[]): FailureReport[] {
 function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const found = line.properties.find(({ verdict }) => verdict === "unknown");
   const property = found?.name ?? "unknown";
-  const reason = found?.reason ?? line.reason ?? "no reason is on record";
+  const reason = found?.reason ?? line.reason ?? "no reason was recorded";
   const told = `${property} ${reason.replace(/\d+/g, "#")}`;
   const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
   const before = unknowns.get(key);

@@ -9,44 +9,51 @@ import type { ScenarioPlace } from "./scenario-place.ts";
 import type { Store } from "./store.ts";
 
 export type CampaignOptions = {
+  /** The scenarios that the runs belong to, from `selectScenarios`. */
   readonly scenarios: readonly Cataloged[];
-  /** All of them, or a plan that makes them one by one (planRuns). */
+  /** A list of runs, or a plan that generates them on demand. */
   readonly runs: readonly PlannedRun[] | RunPlan;
-  /** Lines of an interrupted campaign: their runs are not done again. */
+  /** The results of an interrupted campaign. Their runs are not repeated. */
   readonly finished?: Iterable<RunLine>;
+  /** For the report: the common prefix of the seeds, or null. */
   readonly base: string | null;
+  /** For the report: a description of the seeds, such as "1..100". */
   readonly seedsText: string;
-  /**
-   * The seeds were asked for one by one: a campaign that ends before one of them was run has not held. Default: false.
-   */
+  /** Every seed is required: if the campaign stops early, its verdict is at best unknown. Default: false. */
   readonly isExact?: boolean;
-  /** Nobody asked for a number of seeds: those that are left at the end are not missed, and `total` is infinite. */
+  /** The number of seeds is open: remaining seeds do not count as not run, and `total` in events is infinite. */
   readonly isEndless?: boolean | undefined;
+  /** The number of worker processes. */
   readonly workers: number;
+  /** The wall-clock limit of one run. A run that exceeds it twice is unknown. */
   readonly runMsMax?: number;
+  /** The memory limit of one worker process. */
   readonly residentMbMax?: number;
+  /** Start no run after this time. */
   readonly timeLimitMs?: number;
+  /** Start no run after this many failures. */
   readonly failuresMax?: number;
-  /** Hands out no run once the next is expected to show fewer new things than this (novelty.ts). */
+  /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;
+  /** Execute every run twice to check determinism, instead of a sample. */
   readonly isVerifyingAll?: boolean;
-  /** False: leave the monitors out. */
+  /** False disables the monitors. Default: true. */
   readonly hasMonitors?: boolean;
-  /**
-   * The plan of the runs was given to see it at work: a scenario in none of whose runs it struck makes the campaign
-   * unknown.
-   */
+  /** The runs use a fixed plan. If none of its faults is injected in a scenario, the verdict is unknown. */
   readonly isPlanGiven?: boolean;
   /** Which runs are validated against the specification of their scenario. Default: a sample. */
   readonly validation?: ValidationMode;
+  /** Where results and repros are written. Null writes nothing. */
   readonly store: Store | null;
-  /** Recorded in every repro: the planted bug that the scenarios were built with. */
+  /** The catalogued bug that the scenarios were built with. Every repro records it. */
   readonly bug?: { readonly id: string; readonly patch: string };
+  /** The Node binary of the workers. Default: that of this process. */
   readonly execPath?: string;
-  /** Executes the runs; default: `workers` processes here. What is executed again, and for traces, always is there. */
+  /** Executes the runs on other machines. Determinism checks and traces still use local workers. */
   readonly elsewhere?: Elsewhere;
+  /** Called for each result, failure, determinism violation and notice. */
   readonly onEvent?: (event: CampaignEvent) => void;
-  /** Ends the campaign when it fires; results so far are kept. */
+  /** Stops the campaign. The results so far are kept. */
   readonly signal?: AbortSignal;
 };
 
@@ -69,7 +76,7 @@ export type CampaignEvent =
       readonly type: "failure";
       readonly line: RunLine;
       readonly details: FailureDetails;
-      /** Where the scenario stands, when it is one of the user's. */
+      /** The source location of the scenario, unless it is built in. */
       readonly place?: ScenarioPlace;
     }
   | { readonly type: "divergence"; readonly scenario: string; readonly seed: string; readonly difference: string }

@@ -6,6 +6,7 @@ import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import type { RunPlan } from "./run-plan.ts";
 
+/** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
   readonly tool: "seedbed";
   readonly version: string;
@@ -15,18 +16,17 @@ export type CampaignReport = {
   readonly base: string | null;
   readonly seeds: string;
   readonly workers: number;
+  /** How many runs were executed twice, and how many of them differed. */
   readonly determinism: { readonly checked: number; readonly differed: number };
+  /** Reachability properties that no run satisfied. */
   readonly sometimesMissed: readonly string[];
-  /** The same with the scenarios that asked for them. */
+  /** The same properties, with the scenarios that declare them. */
   readonly unreached: readonly Unreached[];
-  /** How many new things the next run is expected to show: docs/cli.md. */
+  /** How much new coverage the next run is expected to add (docs/cli.md). */
   readonly newPerRun: number;
-  /**
-   * Why a plan that was given says nothing about a scenario: none of its faults ever struck there. The campaign is
-   * unknown.
-   */
+  /** One sentence for each scenario in which no fault of the given plan was injected. The verdict is then unknown. */
   readonly vacuous?: readonly string[];
-  /** Why runs that were planned were not run; absent when all were. */
+  /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
   readonly interrupted?: true;
   readonly scenarios: readonly ScenarioReport[];
@@ -116,6 +116,6 @@ function idlePlan({ name, plans }: ScenarioReport): string[] {
   const reasons = Object.entries(plans.unstruck).map(([code, count]) => `${count} ${code}`);
   const why = reasons.join(", ");
   return plans.faults === 1
-    ? [`the one fault planned for ${name} never struck (${why})`]
-    : [`none of the ${plans.faults} faults planned for ${name} struck (${why})`];
+    ? [`the one fault planned for ${name} was never injected (${why})`]
+    : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
 }

@@ -31,6 +31,10 @@ export const TRACES_MAX = 20;
 const SECOND_CHANCES_MAX = 1_000;
 const REPEATED_MAX = 10_000;
 
+/**
+ * Executes the runs in worker processes. Resolves to the report and to the exit code that the command would have. The
+ * caller closes the store.
+ */
 export async function runCampaign(options: CampaignOptions): Promise<{ report: CampaignReport; exitCode: number }> {
   return new Campaign(options).run();
 }
@@ -104,7 +108,7 @@ class Campaign {
     for (const line of this.#options.finished ?? []) {
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
-        throw new UsageError(`${shownRun(line)}: ${index < 0 ? "no run of this campaign" : "a second result"}.`);
+        throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
       const isWanted = line.verdict === "failed" && this.#wantsTrace(index);
       const input = isWanted ? this.#records.inputWithoutTrace(line) : null;
       if (input !== null) this.#trace(this.#task(index), input, line.digest);
@@ -128,7 +132,7 @@ class Campaign {
     else
       await elsewhere.run(this.#tasks(), {
         onResult: take,
-        onDeadly: (task) => this.#recordKilled(task, "killed: crash", "with its worker, again and again, also alone"),
+        onDeadly: (task) => this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
         onDiverged: (task, difference) => this.#diverged(task, difference),
       });
     if (this.#next >= this.#plan.length) return;
@@ -191,7 +195,7 @@ class Campaign {
     if (["UsageError", "SettingError", "PlanError"].includes(result.name)) throw new UsageError(result.message);
     this.#hasBug = true;
     const where = `${task.job.scenario.name}, seed ${nameOf(task.run).seed}`;
-    const reason = `a bug in the tool: ${where}: ${result.message}\n${result.stack}`;
+    const reason = `a bug in Seedbed: ${where}: ${result.message}\n${result.stack}`;
     this.#record(task, this.#records.lineWithout(task, { name: "internal-error", reason }), null);
   }
 
@@ -291,7 +295,7 @@ class Campaign {
       seed: nameOf(run).seed,
       difference:
         difference ??
-        "Two traced executions agree with each other: what differs depends on tracing or on the runs before.",
+        "Two traced executions agree with each other: the difference depends on tracing or on earlier runs.",
     });
   }
 }

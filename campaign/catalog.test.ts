@@ -26,7 +26,7 @@ test("two scenarios of one name are refused, in one file, in two, and next to on
   const other = file(`export default [${define("same")}];`);
   await expect(select(one, other)).rejects.toThrow(/Two scenarios are called "same"/);
   const kv = file(`export default ${define("kv")};`);
-  await expect(select("kv", kv)).rejects.toThrow(/one comes with the tool, one is in/);
+  await expect(select("kv", kv)).rejects.toThrow(/one is built in, one is in/);
   expect(await select(kv)).toHaveLength(1);
 });
 
@@ -50,7 +50,7 @@ test.each([
   [
     "waits for a timer that never ends",
     "await new Promise(() => setInterval(() => {}, 1000).unref?.());",
-    /was not done after/,
+    /had not finished after/,
   ],
 ])("a file whose top level %s is an error of usage that names the file", async (_what, text, message) => {
   const name = file(`${text}\nexport default ${define("never")};`);

@@ -12,23 +12,24 @@ import { requirePackages } from "../runtime/packages.ts";
 import { toolRoot } from "../runtime/version.ts";
 import { loadUserFile } from "./load-file.ts";
 
-/** How another process finds the same scenario. */
+/** Identifies a scenario across processes. `file` is null for a built-in scenario. */
 export type ScenarioRef = { readonly name: string; readonly file: string | null };
 
+/** A loaded scenario with its reference. */
 export type Cataloged = { readonly ref: ScenarioRef; readonly scenario: Scenario };
 
 export type Selection = {
   /** Names, globs with * and ?, or paths of TypeScript or JavaScript files. Empty: every default scenario. */
   readonly arguments: readonly string[];
-  /** Also those with `default: false`. */
+  /** Include the scenarios that have `default: false`. */
   readonly isAll?: boolean;
   /** Only names that match this pattern. Throws UsageError when it is not a regular expression. */
   readonly grep?: string;
 };
 
 /**
- * Throws UsageError for a name, glob or file that gives nothing, and for two scenarios of one name: results, corpus and
- * repros go by it. An empty list only when grep leaves nothing.
+ * Loads scenarios by name, glob or file. Throws UsageError for an argument that matches nothing, and for two scenarios
+ * with the same name. The list is empty only if `grep` excludes every scenario.
  */
 export async function selectScenarios(selection: Selection): Promise<Cataloged[]> {
   const chosen = new Map<string, Cataloged>();
@@ -37,7 +38,7 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
     const other = chosen.get(name);
     if (other !== undefined && other.ref.file !== entry.ref.file) {
       throw new UsageError(
-        `Two scenarios are called ${quoted(name)}: one ${origin(other.ref)}, one ${origin(entry.ref)}. Results and repros go by the name: rename one, or choose one.`,
+        `Two scenarios are called ${quoted(name)}: one ${origin(other.ref)}, one ${origin(entry.ref)}. Results and repros identify a scenario by name: rename one, or choose one.`,
       );
     }
     chosen.set(name, entry);
@@ -121,7 +122,7 @@ function grepPattern(text: string): RegExp {
 }
 
 function origin({ file }: ScenarioRef): string {
-  return file === null ? "comes with the tool" : `is in ${path.relative(process.cwd(), file)}`;
+  return file === null ? "is built in" : `is in ${path.relative(process.cwd(), file)}`;
 }
 
 /** Loads a user's file and takes every export that looks like a scenario. */
@@ -135,7 +136,7 @@ async function loadFile(file: string): Promise<Cataloged[]> {
     const { name } = definition;
     if (found.has(name)) {
       throw new UsageError(
-        `${file} exports two scenarios that are called ${quoted(name)}. Results and repros go by the name: rename one.`,
+        `${file} exports two scenarios that are called ${quoted(name)}. Results and repros identify a scenario by name: rename one.`,
       );
     }
     try {

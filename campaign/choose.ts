@@ -203,7 +203,7 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   if (!failed.some(({ seed }) => isGuidedRun(seed))) noticeOtherFlags(choice, campaign, notice);
   else if (Object.keys(choice.settings).length > 0 || (choice.plan ?? choice.kinds ?? choice.strategy) !== undefined)
     throw new UsageError(
-      "--last-failed: failures of a guided search are run as their repros have them. Leave out --set, --plan, --nemesis and --strategy.",
+      "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
     );
   const input = inputOf(choice);
   const special = listedRuns([...directedRuns(selected, campaign.base ?? ""), ...corpusRuns(selected)]);
@@ -243,7 +243,7 @@ function noticeOtherFlags(
   for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
     const then = quoted(campaign.flags[flag] ?? []);
     if (then !== "[]" && !given[flag])
-      notice(`--last-failed: the last campaign had --${flag} ${then}, this one has not.`);
+      notice(`--last-failed: the last campaign had --${flag} ${then}, and this one does not.`);
   }
 }
 
@@ -260,7 +260,7 @@ async function selectOfLast(folder: string, { flags }: CampaignConfig, choice: R
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(
-      `${new StoredCampaign(folder).path("config")}: flags: ${error.message} Name the scenarios beside --last-failed.`,
+      `${new StoredCampaign(folder).path("config")}: flags: ${error.message} Name the scenarios together with --last-failed.`,
     );
   }
 }
@@ -276,8 +276,8 @@ function noticeLeftOut(
     if (again.indexOf(line) >= 0) continue;
     const isKnown = chosen?.some(({ scenario }) => scenario.name === line.scenario) ?? true;
     if (!isKnown) continue;
-    const why = line.isCorpus ? "the corpus has it no longer" : "its scenario is not among those of this campaign";
-    notice(`--last-failed: ${shownRun(line)}, is left out: ${why}.`);
+    const why = line.isCorpus ? "it is no longer in the corpus" : "its scenario is not among those of this campaign";
+    notice(`--last-failed: ${shownRun(line)}, is skipped: ${why}.`);
   }
 }
 

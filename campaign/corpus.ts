@@ -68,7 +68,7 @@ function runsOf(entry: Cataloged, file: string, notice: (message: string) => voi
     lines.set(corpusId, i + 1);
     runs.push({ entry, input, isCorpus: true, corpusId, ...soleOf(repro) });
   });
-  if (lines.size === 0) notice(`${shown} holds no repro.`);
+  if (lines.size === 0) notice(`${shown} contains no repro.`);
   return runs;
 }
 
@@ -76,7 +76,7 @@ function runsOf(entry: Cataloged, file: string, notice: (message: string) => voi
 export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
   if (bug !== undefined)
     throw new UsageError(
-      `${where}: bug: it failed with the bug ${quoted(bug.id)} of the museum built in, and a corpus is run without.`,
+      `${where}: bug: it failed with the bug ${quoted(bug.id)} of the bug catalogue applied, and a corpus runs without patches.`,
     );
 }
 

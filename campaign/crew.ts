@@ -4,21 +4,21 @@ import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
 import type { Job } from "./protocol.ts";
 import type { PlannedRun } from "./run-plan.ts";
 
-/** A run on its way: its number in the plan, what the plan says of it, and what a runner gets. */
+/** A run in progress: its number in the plan, its planned input, and the job for a worker. */
 export type Task = { readonly index: number; readonly run: PlannedRun; readonly job: Job };
 
 export type RemoteListener = {
   readonly onResult: (task: Task, result: PoolResult) => void;
-  /** Instead of a result: the run kills whoever executes it, and must not be tried here. */
+  /** Called instead of `onResult` for a run that kills its workers. It must not be executed locally. */
   readonly onDeadly: (task: Task) => void;
   readonly onDiverged: (task: Task, difference: string) => void;
 };
 
-/** Who executes runs on other machines (queue/coordinator.ts). */
+/** Executes runs on other machines. */
 export type Elsewhere = {
-  /** As `Crew.run`; what a run left is there when it did not hold. */
+  /** Executes the tasks. The result of a run that did not pass includes its details. */
   run(tasks: Iterable<Task>, listener: RemoteListener): Promise<void>;
-  /** No result is waited for any more. */
+  /** Stops waiting for results. */
   stop(reason: StopReason): void;
 };
 

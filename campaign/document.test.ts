@@ -22,7 +22,7 @@ test.each([
   ['{\n\n  "a": NaN\n}', 'line 3: expected a value, found "NaN".'],
   ["{\n'a': 1}", `line 2: expected a key or }, found "'". JSON quotes with ".`],
   ['{"a": 1\n "b": 2}', 'line 2: expected a comma or a closing bracket, found "\\"".'],
-  ['{"a": "C:\\dir"}', "line 1: \\d is not an escape of JSON; write a backslash as \\\\."],
+  ['{"a": "C:\\dir"}', "line 1: \\d is not a JSON escape; write a backslash as \\\\."],
   ['{"a": "b\n}\n', "line 1: a string is not closed before the end of its line."],
   ["{}\n{}", "line 2: more text follows the document."],
   [`\n${"[".repeat(501)}${"]".repeat(501)}`, "line 2: lists and objects are nested more than 500 levels deep."],

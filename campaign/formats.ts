@@ -26,5 +26,5 @@ export function demandVersion(name: StoredFormat, value: unknown, where: string)
 /** Checks the version first, because a newer version may have any other fields. Throws UsageError. */
 export function demandStored(name: StoredFormat, schema: z.ZodType, value: unknown, where: string): void {
   demandVersion(name, value, where);
-  demandDocument(schema, value, where, "Expected what a campaign writes (docs/store.md).");
+  demandDocument(schema, value, where, "Expected a file written by a campaign (docs/store.md).");
 }

@@ -58,8 +58,8 @@ function commentAt(text: string, at: number): string | null {
 function stringCause(text: string, at: number): string {
   if (/^(\\(u[0-9a-fA-F]{0,3})?)?\n?$/.test(text.slice(at))) return CUT_OFF;
   if (text[at] === "\n") return "a string is not closed before the end of its line.";
-  if (text[at] === "\\") return `${text.slice(at, at + 2)} is not an escape of JSON; write a backslash as \\\\.`;
-  return `a string holds the control character ${quoted(text[at])}; write it as an escape.`;
+  if (text[at] === "\\") return `${text.slice(at, at + 2)} is not a JSON escape; write a backslash as \\\\.`;
+  return `a string contains the control character ${quoted(text[at])}; write it as an escape.`;
 }
 
 function tokenCause(text: string, at: number, expected: Expected, previous: string): string {

@@ -52,10 +52,10 @@ async function watched(url: string, loadMsMax: number): Promise<Record<string, u
     fail = reject;
   });
   trouble.catch(() => {});
-  const onIdle = (): void => fail(new Error("its top level waits for something that never comes (an await there)."));
-  const onError = (error: unknown): void => fail(new Error(`outside of any call it throws ${messageOf(error)}`));
+  const onIdle = (): void => fail(new Error("a top-level await never settles."));
+  const onError = (error: unknown): void => fail(new Error(`it threw an uncaught exception: ${messageOf(error)}`));
   const timer = setTimeout(
-    () => fail(new Error(`its top level was not done after ${loadMsMax / 1000} s; it must only define scenarios.`)),
+    () => fail(new Error(`its top level had not finished after ${loadMsMax / 1000} s; it must only define scenarios.`)),
     loadMsMax,
   );
   // What the file waits for must not be kept alive by our clock: an empty event loop tells at once.

@@ -37,7 +37,7 @@ export function locateScenario(repro: Repro, reproFile: string, given?: string):
   if (found !== undefined) return found;
   throw new UsageError(
     `${reproFile}: file: the scenario ${quoted(repro.scenario)} comes from ${quoted(repro.file)}, and there is no such file under the working folder ` +
-      `or above the repro (looked at: ${places.slice(0, 4).map(shortened).join(", ")}${places.length > 4 ? ", …" : ""}). Say where it is now with --scenario FILE.`,
+      `or above the repro (looked at: ${places.slice(0, 4).map(shortened).join(", ")}${places.length > 4 ? ", …" : ""}). Give its current path with --scenario FILE.`,
   );
 }
 

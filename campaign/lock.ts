@@ -25,7 +25,7 @@ export function lockFolder(folder: string): () => void {
   };
 }
 
-/** Whether a process is at the campaign in this folder. */
+/** Whether a process is running the campaign in this folder. */
 export function isLocked(folder: string): boolean {
   const holder = readHolder(path.join(folder, "lock"));
   return holder !== null && isAlive(holder);
@@ -79,7 +79,7 @@ function takeOver(file: string, text: string): void {
 function held(file: string, holder: Holder | null): UsageError {
   const who = holder === null ? "Another process" : `Process ${holder.pid} on ${holder.machine}`;
   return new UsageError(
-    `${who} is at the campaign in ${path.dirname(file)}. Wait for its end, or choose another folder. (If there is no such process any more, remove ${file}.)`,
+    `${who} is running the campaign in ${path.dirname(file)}. Wait for it to finish, or choose another folder. (If that process no longer exists, remove ${file}.)`,
   );
 }
 

@@ -27,7 +27,7 @@ export function partsOf(folders: readonly string[]): readonly [Part, ...Part[]] 
     const text = campaign.flags["shard"];
     const shard = typeof text === "string" ? parseShard(text) : null;
     if (shard === null)
-      throw new UsageError(`${folder} holds a whole campaign: merge puts together what campaign --shard has left.`);
+      throw new UsageError(`${folder} is not a shard: merge takes the folders that campaign --shard writes.`);
     return { folder, campaign, shard };
   });
   const seen = new Map<number, Part>();
@@ -65,7 +65,7 @@ export function demandWhole({ parts, whole, isPartial }: Merging): void {
     const file = stored.path("results");
     for (const { line, number } of stored.results((message) => refuseTorn(message, isPartial))) {
       const index = whole.runs.indexOf(line);
-      const why = index < 0 ? "no run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
+      const why = index < 0 ? "not a run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
       if (why !== null) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is ${why}.`);
       if (!seen.add(index)) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is a second result.`);
       if (!isPartial) demandFailure(stored.failure(line), line);
@@ -81,7 +81,7 @@ export function demandWhole({ parts, whole, isPartial }: Merging): void {
   throw new UsageError(`merge: ${told.join(", ")}. ${COMPLETE}`);
 }
 
-const COMPLETE = "Finish it (a campaign goes on with --resume), or merge what there is with --partial.";
+const COMPLETE = "Finish it with campaign --resume, or merge the available results with --partial.";
 
 function refuseTorn(message: string, isPartial: boolean): void {
   if (!isPartial) throw new UsageError(`${message} ${COMPLETE}`);
@@ -91,7 +91,7 @@ function refuseTorn(message: string, isPartial: boolean): void {
 function demandFailure(failure: StoredFailure, line: RunLine): void {
   if (line.repro === null || failure.has("repro")) return;
   throw new UsageError(
-    `merge: ${failure.path("repro")} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it by --partial.`,
+    `merge: ${failure.path("repro")} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it with --partial.`,
   );
 }
 

@@ -16,14 +16,14 @@ import type { RunLine } from "./run-line.ts";
 export type Showing = Pick<RunLine, "marks" | "sometimes" | "faults" | "signature" | "states">;
 
 export type NoveltyReport = {
-  /** Different things that were seen, and how many of them in one run alone. */
+  /** How many distinct coverage items were reached. `once` of them were reached by only one run. */
   readonly seen: number;
   readonly once: number;
-  /** How many new things the next run is expected to show; never below one in all runs so far. */
+  /** The expected number of new items in the next run; at least 1 divided by the number of runs. */
   readonly perRun: number;
-  /** After this many more runs half of that; null where no thing was rare enough to say. */
+  /** How many more runs would halve `perRun`; null if there are too few rare items for an estimate. */
   readonly halvedAfter: number | null;
-  /** What `perRun` was after fewer runs, on average over all orders. */
+  /** `perRun` after fewer runs, averaged over all orders of the runs. */
   readonly curve: readonly { readonly runs: number; readonly perRun: number }[];
 };
 

@@ -56,10 +56,10 @@ export function narrowToKinds(
     const { name, faults, plan } = entry.scenario;
     const missing = faults.kinds.filter((kind) => !kinds.includes(kind));
     if (missing.length === faults.kinds.length) {
-      const has = faults.kinds.length === 0 ? "it has no faults" : `it executes ${faults.kinds.join(", ")}`;
-      notices.push(`scenario ${name} executes none of ${kinds.join(", ")}: ${has}. It is left out.`);
+      const has = faults.kinds.length === 0 ? "it has no faults" : `it supports ${faults.kinds.join(", ")}`;
+      notices.push(`scenario ${name} supports none of ${kinds.join(", ")}: ${has}. It is skipped.`);
     } else if (plan !== undefined && missing.length > 0) {
-      notices.push(`scenario ${name} has a plan of its own that also needs ${missing.join(", ")}. It is left out.`);
+      notices.push(`scenario ${name} has a plan of its own that also needs ${missing.join(", ")}. It is skipped.`);
     } else kept.push(restrictKinds(entry, kinds));
   }
   if (kept.length === 0 && entries.length > 0) throw new UsageError(`--nemesis: ${notices.join("\n")}`);

@@ -192,7 +192,7 @@ export class Pool {
       return;
     }
     const job = runner.sent.shift();
-    if (job === undefined || job.id !== message.id) throw new Error(`runner answered run ${message.id} out of turn`);
+    if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
     runner.startedMs = Date.now();
     this.#options.onResult(job, message);
     this.#feed(runner);

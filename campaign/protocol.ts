@@ -26,7 +26,7 @@ export type Job = {
   readonly untilUs?: number;
 };
 
-/** A run that did not hold, in full. */
+/** The full record of a run that failed or is unknown. */
 export type FailureDetails = {
   readonly result: RunResult;
   readonly history: readonly HistoryEvent[];

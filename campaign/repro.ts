@@ -78,6 +78,7 @@ const reproSchema = z.strictObject({
   bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
 });
 
+/** The complete input of a recorded run, with its result and the hashes of the code that ran (docs/store.md). */
 export type Repro = {
   readonly format: 1;
   readonly tool: string;
@@ -97,10 +98,10 @@ export type Repro = {
   readonly bug?: { readonly id: string; readonly patch: string };
 };
 
-/** How large an input is, for people. */
+/** The size of a run's input. */
 export type InputSize = {
   readonly faults: number;
-  /** Single messages that choices lose or delay; absent when there are none. */
+  /** How many individual messages are lost or delayed by choices; absent if none. */
   readonly messages?: number;
   readonly operations: number;
   readonly clients: number;
@@ -109,18 +110,18 @@ export type InputSize = {
 };
 
 export type ShrinkRecord = {
-  /** How the run fails, before and after; the first one leads. */
+  /** How the run fails, both before and after shrinking. The first is the primary one. */
   readonly signatures: readonly Signature[];
   readonly attempts: number;
-  /** False: a limit ended the search, and more could perhaps be taken away. */
+  /** False if a limit ended the search, so that a smaller run may exist. */
   readonly isComplete: boolean;
   readonly before: InputSize;
   readonly after: InputSize;
-  /** For each part how many attempts were made, and how many left it smaller. */
+  /** For each part of the input: how many attempts were made, and how many succeeded. */
   readonly tried: { readonly [part: string]: { readonly attempts: number; readonly smaller: number } };
 };
 
-/** What the code of a campaign is, for its repros: asked once, since hashing takes a while. */
+/** The hashes and commit of the running code, computed once for many repros. */
 export class Provenance {
   readonly #tool: Sources = hashSources();
   readonly #commit: Commit | null = gitCommit();
@@ -130,7 +131,7 @@ export class Provenance {
     return this.#commit;
   }
 
-  /** The rooms of the tool, and the file of a user with all it imports. */
+  /** The hashes of Seedbed's layers, and of a scenario file with its imports. */
   sources(file: string | null): Sources {
     if (file === null) return this.#tool;
     const known = this.#files.get(file) ?? hashUserFile(file);
@@ -210,7 +211,7 @@ export function changedPrograms({ programs = {} }: Repro, now: RunResult["progra
   const changed = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
   if (changed.length === 0) return [];
   const have = changed.length === 1 ? "the program has" : "programs have";
-  return [`${have} changed since the failure was recorded, or a package of it: ${changed.sort().join(", ")}`];
+  return [`${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`];
 }
 
 /**
@@ -224,7 +225,7 @@ export function firstInvalid(result: Pick<RunResult, "properties">): string | nu
   return result.properties.find((property) => property.verdict === "invalid")?.name ?? null;
 }
 
-/** Reads a repro. Throws UsageError saying what is wrong with the file and where. */
+/** Reads a repro file. Throws UsageError with the place and cause if it is invalid. */
 export function readRepro(file: string): Repro {
   return parseRepro(readTextFile(file), file);
 }
@@ -245,7 +246,7 @@ function demandOnce(choices: Repro["input"]["choices"], where: string): void {
     const before = seen.get(at);
     if (before !== undefined)
       throw new UsageError(
-        `${where}: input.choices[${i}].at: ${quoted(at)} is held by choices[${before}] already. Remove one of them.`,
+        `${where}: input.choices[${i}].at: ${quoted(at)} is already set by choices[${before}]. Remove one of them.`,
       );
     seen.set(at, i);
   });

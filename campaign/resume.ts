@@ -45,7 +45,7 @@ export function demandSameConfig(
   then: CampaignConfig,
   now: CampaignConfig,
   folder: string,
-  next: string = "Give the same ones, with --resume.",
+  next: string = "Repeat the original flags with --resume.",
 ): void {
   const plain = JSON.parse(JSON.stringify(now)) as CampaignConfig;
   const names = [...new Set([...Object.keys(then.flags), ...Object.keys(plain.flags)])];
@@ -60,7 +60,7 @@ export function demandSameConfig(
   const changed = changedSources(then.sources, plain.sources);
   if (changed.length > 0) {
     throw new UsageError(
-      `${folder} was started with other sources: ${changed.slice(0, SHOWN_MAX).map(shownPath).join(", ")} changed since. Its results would not mix; start a new campaign.`,
+      `${folder} was started with other sources: ${changed.slice(0, SHOWN_MAX).map(shownPath).join(", ")} changed since. Old and new results cannot be combined; start a new campaign.`,
     );
   }
 }
@@ -89,7 +89,7 @@ export function demandKnownLines(runs: RunPlan, folder: string): (placed: Placed
   return ({ line, number }) => {
     const index = runs.indexOf(line);
     if (index < 0) {
-      const what = line.isCorpus ? "a repro of the corpus that is no longer there" : "no run of this campaign";
+      const what = line.isCorpus ? "a repro of the corpus that is no longer there" : "not a run of this campaign";
       throw new UsageError(
         `${file}: line ${number} (${shownRun(line)}) is ${what}. Remove it, or start a new campaign.`,
       );

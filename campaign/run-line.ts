@@ -15,7 +15,7 @@ import type { FaultCounts, OperationCounts, PropertyResult, RunVerdict } from ".
 import type { StateVisit } from "../run/states.ts";
 import type { ValidationResult } from "../run/validation.ts";
 
-/** What a line of results.jsonl holds. */
+/** The result of one run: a line of results.jsonl. */
 export type RunLine = {
   readonly scenario: string;
   readonly seed: string;
@@ -26,12 +26,12 @@ export type RunLine = {
   readonly wallMs: number;
   readonly operations: OperationCounts;
   readonly faults: FaultCounts;
-  /** How many faults the plan has, and how many of them never struck, by reason. */
+  /** How many faults the plan has. `unstruck` counts those that were never injected, by reason. */
   readonly planned?: number;
   readonly unstruck?: { readonly [code: string]: number };
   readonly counts: { readonly [name: string]: number };
   readonly sometimes: { readonly [name: string]: boolean };
-  /** How near reachability properties came to being true; absent where none gave a distance. */
+  /** How close each reachability property came to being true; absent if none reported a distance. */
   readonly distances?: { readonly [name: string]: number };
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
@@ -42,12 +42,12 @@ export type RunLine = {
   readonly specification?: ValidationResult;
   /** The Node version, if the run had guests: their digests depend on it. */
   readonly node?: string;
-  /** From corpus/: counted apart. */
+  /** The run came from the corpus. Such runs are counted separately. */
   readonly isCorpus: boolean;
-  /** Which repro of the corpus: two of them may have one seed. */
+  /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
   readonly repro: string | null;
-  /** Of a failed run: how it failed (signature.ts). Runs with one signature count as one kind of failure. */
+  /** How a failed run failed. Runs with the same signature count as one kind of failure. */
   readonly signature?: string;
   readonly reason?: string;
   /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
@@ -130,7 +130,7 @@ export function* eachLine(file: string, notice: (message: string) => void): Gene
   for (const raw of rawLines(file)) {
     if (damaged !== undefined)
       throw new UsageError(
-        `${file}: line ${damaged.number} is damaged (its CRC-32 does not fit). Remove that line to go on without its result.`,
+        `${file}: line ${damaged.number} is damaged (its CRC-32 does not match). Remove that line to continue without its result.`,
       );
     const { number, end } = raw;
     const text = raw.bytes.toString("utf8");
@@ -138,7 +138,7 @@ export function* eachLine(file: string, notice: (message: string) => void): Gene
     if (text[8] !== " " || checksum(json) !== text.slice(0, 8)) damaged = raw;
     else yield { line: parseLine(json, `${file}: line ${number}`), number, end };
   }
-  if (damaged !== undefined) notice(`${file}: the last line is torn and was dropped; its run is done again.`);
+  if (damaged !== undefined) notice(`${file}: the last line is torn and was dropped; its run will be repeated.`);
 }
 
 /** Those of the lines that are wanted, by default all. Throws UsageError also for two of them about one run. */
@@ -170,12 +170,12 @@ export function shownRun({ scenario, seed }: Pick<RunLine, "scenario" | "seed">)
 
 export function twice(file: string, line: RunLine, number: number, before: number): UsageError {
   return new UsageError(
-    `${file}: line ${number} is about the same run as line ${before} (${shownRun(line)}). Remove one of them.`,
+    `${file}: line ${number} is a result of the same run as line ${before} (${shownRun(line)}). Remove one of them.`,
   );
 }
 
 function parseLine(json: string, where: string): RunLine {
-  const next = "Remove the line to do its run again.";
+  const next = "Remove the line to repeat its run.";
   const value = parseJson(json, where, next);
   demandVersion("results", value, where);
   demandDocument(lineSchema, value, where, next);

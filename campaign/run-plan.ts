@@ -12,21 +12,21 @@ import { isInShard, type Shard } from "./shard.ts";
 export type PlannedRun = {
   readonly entry: Cataloged;
   readonly input: RunInput;
-  /** In a guided search: what results call the run instead of its seed, which mutations share. */
+  /** In a guided search, the name of the run in results. Mutations of one run share its seed. */
   readonly name?: string;
   readonly isCorpus: boolean;
-  /** Which repro of the corpus it is: two of them may have one seed. */
+  /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
-  /** Of a shrunk repro: the property that it failed. */
+  /** For a shrunk repro: the only property that is checked. */
   readonly soleProperty?: string;
 };
 
 export type RunPlan = Iterable<PlannedRun> & {
-  /** Runs have the numbers below this one. */
+  /** Runs are numbered from 0 to `length` - 1. */
   readonly length: number;
   /** How many runs there are: fewer than `length` in a shard, which keeps the numbers of the whole. */
   readonly size: number;
-  /** Of these, repros of the corpus. */
+  /** How many of the runs come from the corpus. */
   readonly corpusLength: number;
   /** How many runs each scenario has, by its name. */
   readonly counts: ReadonlyMap<string, number>;
@@ -36,12 +36,12 @@ export type RunPlan = Iterable<PlannedRun> & {
   at(index: number): PlannedRun;
   /** The number of a run; -1 where the plan has no such run. */
   indexOf(run: RunName): number;
-  /** Only where results decide on later runs (search/guided-plan.ts). */
+  /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
 };
 
 export type Rounds = {
-  /** Runs from this number on are not known before all earlier ones have been learnt. */
+  /** The first run that cannot be generated until all earlier results have been passed to `learn`. */
   end(): number;
   learn(index: number, line: RunLine): void;
 };

@@ -51,8 +51,8 @@ test.each<[string, string, RegExp]>([
   ["a verdict that is none", JSON.stringify(line({ verdict: "great" as never })), /line 2: verdict: /],
   ["a number that is text", JSON.stringify(line({ events: "x" as never })), /line 2: events: /],
   ["no operations", JSON.stringify(line({ operations: undefined as never })), /line 2: operations: /],
-  ["the run of another line", JSON.stringify(line()), /line 2 is about the same run as line 1/],
-  ["two verdicts for a seed", JSON.stringify(line({ verdict: "failed" })), /line 2 is about the same run as line 1/],
+  ["the run of another line", JSON.stringify(line()), /line 2 is a result of the same run as line 1/],
+  ["two verdicts for a seed", JSON.stringify(line({ verdict: "failed" })), /line 2 is a result of the same run as line 1/],
 ])("a line with the right checksum and %s is refused with its place", (_what, json, message) => {
   const raw = json.startsWith("{not") ? withChecksum(json) : formatLine(JSON.parse(json));
   const file = results(formatLine(line()), raw);
@@ -102,7 +102,7 @@ test.each<[string, string, RegExp]>([
 test("one process at a time goes on with a campaign; a lock that a dead process left is taken over", () => {
   const folder = path.join(temporary(), "a", "b");
   const store = Store.create(folder, CONFIG);
-  expect(() => Store.resume(folder, () => {})).toThrow(/is at the campaign in/);
+  expect(() => Store.resume(folder, () => {})).toThrow(/is running the campaign in/);
   store.append(line());
   store.close();
   const again = Store.resume(folder, () => {});

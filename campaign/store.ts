@@ -24,7 +24,7 @@ type Demand = (campaign: CampaignConfig) => (placed: PlacedLine) => void;
 
 type Files = { readonly [name: string]: string };
 
-/** What the file system refused: told with its path, exit code 70, and what was written before is kept. */
+/** A write failed. The message has the path, the exit code is 70, and earlier results are kept. */
 export class StoreError extends Error {
   constructor(message: string) {
     super(message);
@@ -32,6 +32,7 @@ export class StoreError extends Error {
   }
 }
 
+/** Writes the folder of a campaign (docs/store.md), and locks it until `close`. */
 export class Store {
   readonly folder: string;
   readonly #file: number;
@@ -43,15 +44,15 @@ export class Store {
     this.#unlock = unlock;
   }
 
-  /** Makes the folder of a new campaign. Throws UsageError when it cannot be written, or holds a campaign already. */
+  /** Creates the folder of a new campaign. Throws UsageError if it is not writable or already contains one. */
   static create(
     folder: string,
     campaign: unknown,
-    next: string = `Go on with it by ${shellFlag("--resume", folder)}, or choose another --out.`,
+    next: string = `Continue it with ${shellFlag("--resume", folder)}, or choose another --out.`,
   ): Store {
     const refuse = (): void => {
       if (!StoredCampaign.isIn(folder)) return;
-      throw new UsageError(`${folder} holds a campaign already. ${next}`);
+      throw new UsageError(`${folder} already contains a campaign. ${next}`);
     };
     refuse();
     return usable(folder, () => {
@@ -104,7 +105,7 @@ export class Store {
     );
   }
 
-  /** Appends one result. Throws StoreError: the campaign then stops and keeps what is there. */
+  /** Appends one result. Throws StoreError; earlier results are kept. */
   append(line: RunLine): void {
     const text = formatLine({ ...line, format: FORMAT_VERSIONS.results });
     // Unlike writeSync it writes all or throws.
@@ -130,11 +131,12 @@ export class Store {
     return failureFolderIn(this.folder, typeof run === "string" ? { scenario: run, seed: seed! } : run);
   }
 
-  /** Throws StoreError. */
+  /** Writes a file in the campaign's folder atomically. Throws StoreError. */
   writeFile(name: string, text: string): void {
     written(path.join(this.folder, name), () => writeWhole(path.join(this.folder, name), text));
   }
 
+  /** Syncs the results to disk and releases the lock. */
   close(): void {
     try {
       fs.fsyncSync(this.#file);
@@ -180,7 +182,7 @@ function written(file: string, write: () => void): void {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     throw new StoreError(
-      `The results could not be written: ${code} (${file}). What was written before is kept; free some space, then go on with --resume.`,
+      `The results could not be written: ${code} (${file}). What was written before is kept; free some space, then continue with --resume.`,
     );
   }
 }

@@ -71,7 +71,7 @@ export class StoredCampaign {
   /** The value that was given to `Store.create`, unchecked. */
   rawConfig(): unknown {
     if (!this.has("config"))
-      throw new UsageError(`${this.folder} holds no campaign (there is no ${CAMPAIGN_FILES.config}).`);
+      throw new UsageError(`${this.folder} contains no campaign (there is no ${CAMPAIGN_FILES.config}).`);
     return this.#json("config");
   }
 
@@ -90,7 +90,7 @@ export class StoredCampaign {
   report(): StoredReport {
     if (!this.has("report"))
       throw new UsageError(
-        `${this.folder} has no ${CAMPAIGN_FILES.report}: the campaign has not ended. campaign ${shellFlag("--resume", this.folder)} goes on with it.`,
+        `${this.folder} has no ${CAMPAIGN_FILES.report}: the campaign has not ended. Continue it with campaign ${shellFlag("--resume", this.folder)}.`,
       );
     const value = this.#json("report");
     demandStored("report", reportSchema, value, this.path("report"));
@@ -113,7 +113,7 @@ export class StoredCampaign {
 
   #json(name: CampaignFile): unknown {
     const file = this.path(name);
-    return parseJson(readTextFile(file), file, "Expected what a campaign writes (docs/store.md).");
+    return parseJson(readTextFile(file), file, "Expected a file written by a campaign (docs/store.md).");
   }
 
   /** Reports of the first release list no reasons and no unknown runs, but the results have both. */

@@ -120,27 +120,27 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
 /** Flags beside --resume that a campaign which goes on cannot follow. */
 export function demandResumable(args: CampaignArguments, campaign: CampaignConfig): void {
   if (args.lastFailed)
-    throw new UsageError("--resume: a campaign of --last-failed cannot be gone on with. Start it again.");
+    throw new UsageError("--resume: a campaign of --last-failed cannot be resumed. Start it again.");
   if (args.base !== undefined && campaign.base !== null && args.base !== campaign.base) {
     throw new UsageError(
       `--base ${quoted(args.base)}: the campaign in ${args.resume} has base ${quoted(campaign.base)}.`,
     );
   }
   if (args.out !== undefined && path.resolve(args.out) !== path.resolve(args.resume!))
-    throw new UsageError("--out: results go on in the folder of --resume. Leave --out away.");
+    throw new UsageError("--out: a resumed campaign writes to the folder of --resume. Remove --out.");
 }
 
 /** Flags that contradict each other. */
 export function demandFitting(args: CampaignArguments): void {
   const seeds = seedsOf(args.seed, args.seeds, 1);
   if (args.lastFailed && (args.seed.length > 0 || args.seeds !== undefined || args.base !== undefined))
-    throw new UsageError("--last-failed says which seeds are run: it cannot be given with --seed, --seeds or --base.");
+    throw new UsageError("--last-failed selects the seeds: it cannot be given with --seed, --seeds or --base.");
   if (isGuided(args.strategy)) demandOnePiece(args);
   if (args.shard !== undefined) {
     if (args.lastFailed) throw new UsageError("--shard cannot be given with --last-failed.");
     if (seeds.kind === "counted" && args.base === undefined && args.resume === undefined)
       throw new UsageError(
-        "--shard: every shard has to draw from the same seeds. Give all of them the same --base, --seeds A..B or --seed.",
+        "--shard: every shard needs the same seeds. Give all of them the same --base, --seeds A..B or --seed.",
       );
   }
   if (args.bail && args.maxFailures !== undefined)
@@ -152,7 +152,7 @@ export function demandFitting(args: CampaignArguments): void {
 }
 
 function demandOnePiece({ strategy, shard, queue, lastFailed }: CampaignArguments): void {
-  if (lastFailed) throw new UsageError(`--last-failed says which runs there are: leave out --strategy ${strategy}.`);
+  if (lastFailed) throw new UsageError(`--last-failed selects the runs: remove --strategy ${strategy}.`);
   if (shard === undefined && queue === undefined) return;
   throw new UsageError(
     `--strategy ${strategy} cannot be given with ${shard === undefined ? "--queue" : "--shard"}: each round needs all results of the one before. Give each machine a --base of its own.`,

@@ -19,7 +19,7 @@ const RECORDS = new Set<string>([
 export function writeOut(file: string, text: string): void {
   const old = fs.statSync(file, { throwIfNoEntry: false });
   if (old?.isFile() === true && isRecord(file))
-    throw new UsageError(`${file} is a record of a campaign, and would be lost. --out names another file.`);
+    throw new UsageError(`${file} is a record of a campaign, and would be lost. Choose another file with --out.`);
   try {
     // A pipe, a device or a link is written where it is.
     if (old?.isFile() !== true || fs.lstatSync(file).isSymbolicLink()) fs.writeFileSync(file, text);
@@ -27,7 +27,7 @@ export function writeOut(file: string, text: string): void {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "EISDIR" ? "it is a folder" : (code ?? String(error));
-    throw new UsageError(`${file} cannot be written: ${reason}. --out names another file.`);
+    throw new UsageError(`${file} cannot be written: ${reason}. Choose another file with --out.`);
   }
 }
 

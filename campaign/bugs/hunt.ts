@@ -73,7 +73,7 @@ export async function hunt(bug: Bug, mutant: Mutant, options: HuntOptions): Prom
   // A wrong setting should be told before any process starts.
   resolveSettings(scenario, "0", bug.settings ?? {});
   if (options.by === "specification" && scenario.specification === undefined)
-    throw new UsageError(`${bug.id}: the scenario ${scenario.name} has no specification that could judge alone.`);
+    throw new UsageError(`${bug.id}: the scenario ${scenario.name} has no specification to check against.`);
   const starts: HuntStart[] = [];
   const search = new Search(bug, mutant, options);
   // Mutations draw plans, and to install the guards for each costs milliseconds.

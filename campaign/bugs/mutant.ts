@@ -36,7 +36,7 @@ function hashOf(text: string): string {
 export function demandSources(): void {
   if (!import.meta.url.endsWith(".ts"))
     throw new UsageError(
-      "the museum is built from the sources of the tool, which the package does not hold: clone its repository.",
+      "the bug catalogue patches Seedbed's sources, which the package does not include: clone its repository.",
     );
 }
 

@@ -24,7 +24,7 @@ export function parsePatch(text: string): FilePatch[] {
       hunk = null;
     } else if (line.startsWith("@@")) {
       const file = files.at(-1);
-      if (file === undefined) throw new PatchError("a hunk stands before the name of its file");
+      if (file === undefined) throw new PatchError("a hunk comes before the name of its file");
       hunk = { before: [], after: [] };
       file.hunks.push(hunk);
     } else if (hunk !== null && /^[ +-]/.test(line) && !line.startsWith("--- ")) {

@@ -5,9 +5,9 @@
 import type { TraceRecord } from "../../sim/trace.ts";
 import { FUTURES, type Share } from "./futures.ts";
 
-/** Of the futures that keep every outcome up to and including `event`, how many fail. */
+/** Of `futures` schedules that match the run up to and including `event`, `failed` fail. */
 export type CurvePoint = {
-  /** 0: nothing is kept. The last event: everything is, and all of them fail. */
+  /** At 0 nothing is fixed. At the last event everything is, and every schedule fails. */
   readonly event: number;
   readonly timeUs: number;
   readonly failed: number;
@@ -15,10 +15,10 @@ export type CurvePoint = {
 };
 
 export type Decision = {
-  /** The event that made more futures fail than any other that was looked at. */
+  /** The sampled event that raised the failing share the most. */
   readonly event: number;
   readonly timeUs: number;
-  /** Of the futures that keep everything before it, and of those that keep it too. */
+  /** The failing share with everything before the event fixed. `after` also fixes the event. */
   readonly before: Share;
   readonly after: Share;
 };

@@ -14,16 +14,17 @@ import { type CurvePoint, type Decision, decide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
 import { FUTURES, type Futures, futuresOf, Interrupted, type Share } from "./futures.ts";
 
+/** Why a run failed, measured by running it under other schedules (docs/explaining.md). */
 export type Explanation = FaultAnswers & {
-  /** With every fault. */
+  /** How many schedules fail with every fault present. */
   readonly whole: Share;
-  /** Where choices lose or delay single messages: with them, and with none of them. */
+  /** If choices lose or delay individual messages: the failing share with and without those choices. */
   readonly messages?: { readonly with: Share; readonly without: Share };
-  /** How the failure became certain: the points that were looked at, by event, the first and the last event among them. */
+  /** The failing share at each sampled event, in order, including the first and the last. */
   readonly curve: readonly CurvePoint[];
-  /** Null: most futures fail from the start, or no single event made a clear difference. */
+  /** Null if most schedules fail from the start, or if no single event made a clear difference. */
   readonly decision: Decision | null;
-  /** Where a check of the history began to fail. Null for monitors, whose violation is in the trace. */
+  /** Where the history first became invalid. Null for a monitor, whose violation is in the trace. */
   readonly wrong: FirstWrong | null;
 };
 

@@ -6,25 +6,25 @@ import type { Plan } from "../../nemesis/index.ts";
 import type { Share } from "./futures.ts";
 
 export type FaultPart = {
-  /** Its place in the plan. */
+  /** Its index in the plan. */
   readonly index: number;
   readonly kind: string;
-  /** With every fault, asked in the same way. */
+  /** The failing share with every fault present. */
   readonly with: Share;
-  /** Without this fault; where a group was taken away at once, without all of it. */
+  /** The share without this fault, or without its group if several were removed together. */
   readonly without: Share;
-  /** With a dummy in its place; null where taking it away changed nothing. */
+  /** The share with a harmless fault in its place; null if removing it changed nothing. */
   readonly withDummy: Share | null;
-  /** Without it, clearly fewer futures fail, and with the dummy too. */
+  /** Clearly fewer schedules fail without it, and also with the harmless replacement. */
   readonly isNeeded: boolean;
 };
 
-/** Faults of which one must be there: without any single one of them the failure stays, without all of them it does not. */
+/** A group of faults of which the failure needs at least one, but no particular one. */
 export type Redundancy = {
-  /** Places in the plan. */
+  /** Indexes in the plan. */
   readonly faults: readonly number[];
   readonly without: Share;
-  /** By fault: with it as the only one of them. */
+  /** For each fault: the failing share when it is the only one of the group. */
   readonly alone: readonly Share[];
 };
 

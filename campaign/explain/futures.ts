@@ -7,7 +7,7 @@ import type { Failing } from "../shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../shrink/laboratory.ts";
 import type { PoolResult } from "../pool.ts";
 
-/** Of this many futures, in how many the same property broke. */
+/** How many schedules failed, out of how many. */
 export type Share = { readonly failed: number; readonly of: number };
 
 /** Each question is asked of this many. */

@@ -66,7 +66,7 @@ export async function connect(url: string, notice: (message: string) => void): P
   // It connects again by itself, for as long as that takes.
   redis.on("error", () => {});
   const onGone = (): void => {
-    if (!isWaitingForData) notice(`${address.shown} is gone; waiting for it to come back`);
+    if (!isWaitingForData) notice(`${address.shown} is disconnected; waiting for it to come back`);
     isWaitingForData = false;
   };
   redis.on("ready", () => redis.once("reconnecting", onGone));
@@ -85,7 +85,7 @@ async function waitForServer(
     if ("hasInfo" in result) return result.hasInfo;
     if (performance.now() >= endMs)
       throw new UsageError(`--queue: ${address.shown} cannot be reached: ${errorText(result.failure, address)}`);
-    if (attempt === 0) notice(`${address.shown} does not answer; trying again for ${RESTART_MS / 1_000} s`);
+    if (attempt === 0) notice(`${address.shown} does not respond; trying again for ${RESTART_MS / 1_000} s`);
     await delay(RETRY_MS);
   }
 }

@@ -230,7 +230,7 @@ async function waitForOthers(redis: Connection["redis"], campaign: Announcement)
   while (!(await claim(redis, campaign))) {
     if (performance.now() > endMs) {
       throw new UsageError(
-        "--queue: another campaign has this queue. Wait for its end, or take another database: redis://host/1",
+        "--queue: another campaign is using this queue. Wait for it to finish, or use another database: redis://host/1",
       );
     }
     await delay(LOOK_MS);
@@ -240,7 +240,7 @@ async function waitForOthers(redis: Connection["redis"], campaign: Announcement)
 /** `first` is absent where the run was not executed before. */
 function compare(task: Task, first: string | null | undefined, second: string | null, listener: RemoteListener): void {
   if (first === undefined || first === second) return;
-  listener.onDiverged(task, `A worker came to digest ${first}, and the next execution to ${second}.`);
+  listener.onDiverged(task, `A worker reported digest ${first}, and the next execution produced ${second}.`);
 }
 
 /** A worker looks for the files of a user below its own working folder. */

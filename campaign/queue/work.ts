@@ -77,11 +77,11 @@ async function followCampaigns(connection: Connection, options: WorkOptions): Pr
 
 function demandSame({ version, sources, files }: Announcement): void {
   if (version !== toolVersion())
-    throw new UsageError(`The campaign is one of seedbed ${version}, and this is ${toolVersion()}.`);
+    throw new UsageError(`The campaign uses seedbed ${version}, and this worker has ${toolVersion()}.`);
   const changed = changedSources(sources, ownSources(files));
   if (changed.length > 0)
     throw new UsageError(
-      `This machine has other sources than the campaign: ${changed.slice(0, 10).map(quoted).join(", ")}. Its results would not mix.`,
+      `This machine's sources differ from the campaign's: ${changed.slice(0, 10).map(quoted).join(", ")}. Their results cannot be combined.`,
     );
 }
 

@@ -24,13 +24,13 @@ export async function reproduce(
   mustKeepProperty = true,
 ): Promise<Reproduced> {
   const [result] = await laboratory.run(as, [repro.input]);
-  if (result === undefined) return { kind: "unknown", reason: "it was not run before the end of the time" };
+  if (result === undefined) return { kind: "unknown", reason: "shrinking was stopped before the failure was reproduced" };
   if (result.type === "killed") return { kind: "unknown", reason: `its run was ${result.reason}` };
   if (result.type === "error") throw new Error(`${repro.scenario}: ${result.message}\n${result.stack}`);
   const { summary, details } = result;
   if (isAsRecorded && summary.digest !== repro.digest) return { kind: "diverged" };
   if (summary.verdict === "held" || details === null) return { kind: "held" };
-  if (summary.verdict === "unknown") return { kind: "unknown", reason: "it does not fail, and not all is known" };
+  if (summary.verdict === "unknown") return { kind: "unknown", reason: "its verdict is now unknown" };
   const property = firstInvalid(details.result);
   if (mustKeepProperty && property !== repro.property) return { kind: "another", property };
   const failing = failingOf(details);
