@@ -132,7 +132,8 @@ class Campaign {
     else
       await elsewhere.run(this.#tasks(), {
         onResult: take,
-        onDeadly: (task) => this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
+        onDeadly: (task) =>
+          this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
         onDiverged: (task, difference) => this.#diverged(task, difference),
       });
     if (this.#next >= this.#plan.length) return;

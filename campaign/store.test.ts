@@ -52,7 +52,11 @@ test.each<[string, string, RegExp]>([
   ["a number that is text", JSON.stringify(line({ events: "x" as never })), /line 2: events: /],
   ["no operations", JSON.stringify(line({ operations: undefined as never })), /line 2: operations: /],
   ["the run of another line", JSON.stringify(line()), /line 2 is a result of the same run as line 1/],
-  ["two verdicts for a seed", JSON.stringify(line({ verdict: "failed" })), /line 2 is a result of the same run as line 1/],
+  [
+    "two verdicts for a seed",
+    JSON.stringify(line({ verdict: "failed" })),
+    /line 2 is a result of the same run as line 1/,
+  ],
 ])("a line with the right checksum and %s is refused with its place", (_what, json, message) => {
   const raw = json.startsWith("{not") ? withChecksum(json) : formatLine(JSON.parse(json));
   const file = results(formatLine(line()), raw);

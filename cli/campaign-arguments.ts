@@ -119,8 +119,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
 
 /** Flags beside --resume that a campaign which goes on cannot follow. */
 export function demandResumable(args: CampaignArguments, campaign: CampaignConfig): void {
-  if (args.lastFailed)
-    throw new UsageError("--resume: a campaign of --last-failed cannot be resumed. Start it again.");
+  if (args.lastFailed) throw new UsageError("--resume: a campaign of --last-failed cannot be resumed. Start it again.");
   if (args.base !== undefined && campaign.base !== null && args.base !== campaign.base) {
     throw new UsageError(
       `--base ${quoted(args.base)}: the campaign in ${args.resume} has base ${quoted(campaign.base)}.`,

@@ -24,7 +24,8 @@ export async function reproduce(
   mustKeepProperty = true,
 ): Promise<Reproduced> {
   const [result] = await laboratory.run(as, [repro.input]);
-  if (result === undefined) return { kind: "unknown", reason: "shrinking was stopped before the failure was reproduced" };
+  if (result === undefined)
+    return { kind: "unknown", reason: "shrinking was stopped before the failure was reproduced" };
   if (result.type === "killed") return { kind: "unknown", reason: `its run was ${result.reason}` };
   if (result.type === "error") throw new Error(`${repro.scenario}: ${result.message}\n${result.stack}`);
   const { summary, details } = result;

@@ -124,7 +124,7 @@ test("a repro that holds now is said to hold, and nothing is written", async () 
   });
   const { code, err } = await shrinkOf(target, { out: "nothing.json" });
   expect({ code, isWritten: fs.existsSync("nothing.json") }).toEqual({ code: 0, isWritten: false });
-  expect(err).toContain("it does not fail any more");
+  expect(err).toContain("the run no longer fails");
 });
 
 test("another digest though nothing differs is nondeterminism", async () => {

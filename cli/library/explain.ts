@@ -25,7 +25,7 @@ export type ExplainResult =
 
 const REASONS: { readonly [verdict in RunVerdict]: string } = {
   failed: "it has no plan and no operations to explain",
-  held: "it does not fail any more",
+  held: "the run no longer fails",
   unknown: "its verdict is now unknown",
 };
 
