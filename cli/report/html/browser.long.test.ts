@@ -51,7 +51,7 @@ test("opens with the verdict and the operations that prove it, and a click on on
 });
 
 test("a system without roles or observed state gets no legend for them and no state panel", async () => {
-  expect(await page.locator(".legend").textContent()).toBe("");
+  expect((await page.locator(".legend").textContent())!.trim()).toBe("down or paused");
   expect(await page.locator(".details .record").count()).toBe(1);
   expect(await page.locator(".states").count()).toBe(0);
 });
