@@ -426,7 +426,7 @@ describe("docs/tla.md", () => {
   );
 
   it("lists the modules that are missing", () => {
-    const line = section.split("\n").find((text) => text.startsWith("Not there: "));
+    const line = section.split("\n").find((text) => text.startsWith("Missing modules: "));
     expect(listed(line)).toEqual([...missingModules].sort());
   });
 });
