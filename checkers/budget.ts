@@ -6,15 +6,15 @@
  */
 
 export type Budget = {
-  /** Configurations expanded, model steps taken, and whatever a model adds. */
+  /** The maximum number of search steps, including those that a model charges. */
   readonly stepsMax: number;
-  /** Bytes held by the search's own tables. */
+  /** The maximum size of the search tables, in bytes. */
   readonly bytesMax: number;
 };
 
 export const DEFAULT_BUDGET: Budget = { stepsMax: 100_000_000, bytesMax: 1_073_741_824 };
 
-/** Thrown by a Meter whose budget is spent; checkers turn it into an unknown verdict. */
+/** Thrown by a Meter when its budget is exhausted. Checkers turn it into an unknown verdict. */
 export class BudgetSpent extends Error {
   constructor(reason: string) {
     super(reason);
@@ -49,7 +49,9 @@ export class Meter {
   /** Accounts for a table that grows (or shrinks, when negative). Throws BudgetSpent when it would not fit. */
   hold(bytes: number): void {
     if (this.#bytes + bytes > this.budget.bytesMax) {
-      throw new BudgetSpent(`stopped at ${this.#bytes} bytes: the next table would pass ${this.budget.bytesMax}`);
+      throw new BudgetSpent(
+        `stopped at ${this.#bytes} bytes: the search needs more than its budget of ${this.budget.bytesMax}`,
+      );
     }
     this.#bytes += bytes;
   }

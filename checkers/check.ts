@@ -14,23 +14,23 @@ import { transactionCheckers } from "./transactions/registry.ts";
 import type { Unknown, Verdict } from "./verdict.ts";
 
 export type CheckRequest = {
-  /** A name from CHECKERS; absent: told from the file, if it can be. */
+  /** A name from CHECKERS. By default, the model is detected from the history. */
   readonly model?: string;
   readonly options?: Readonly<Record<string, PlainJson>>;
   readonly budget?: Budget;
   readonly isShrinking?: boolean;
 };
 
-/** Every model that `--model` knows. */
+/** Every model that `--model` accepts. */
 export const CHECKERS: readonly HistoryChecker[] = [
   ...LINEARIZABLE_CHECKERS,
   ...[...transactionCheckers.values(), ...jepsenCheckers.values()].map(fromNamed),
 ];
 
 /**
- * Judges a history. Throws CheckUsageError for an unknown model or option, or when the model cannot be told;
- * HistoryError for a history that contradicts itself or is none of the model. A history without a completed operation
- * is unknown.
+ * Checks a history. Throws CheckUsageError for an unknown model or option, or if the model cannot be detected. Throws
+ * HistoryError if the history is malformed or does not fit the model. A history without a completed operation is
+ * unknown.
  */
 export function checkHistory(history: RecordedHistory, request: CheckRequest = {}): Verdict {
   const checker = checkerFor(history, request.model);
@@ -64,7 +64,7 @@ export function optionsFromText(
         return [name, readOneValue(text, "json", 0)];
       } catch (error) {
         if (!(error instanceof HistoryError)) throw error;
-        const advice = `text is written in quotes: ${name}='${JSON.stringify(text)}'`;
+        const advice = `a string needs quotes: ${name}='${JSON.stringify(text)}'`;
         throw new CheckUsageError(`option ${name}: expected JSON, found ${show(text)}; ${advice}`);
       }
     }),
@@ -84,7 +84,7 @@ function demandKnown(checker: HistoryChecker, options: Readonly<Record<string, P
 function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
   if (history.init === undefined || Object.hasOwn(checker.options, "init")) return;
   throw new CheckUsageError(
-    `the file gives a first state, init ${show(history.init)}; model ${checker.name} takes none`,
+    `the file gives an initial state, init ${show(history.init)}, but model ${checker.name} does not accept one`,
   );
 }
 
@@ -99,7 +99,7 @@ function demandOneAtATime(events: readonly HistoryEvent[]): void {
     if (invocation === undefined) continue;
     if (type === "invoke") {
       const found = `a second invoke, ${show(f)} (entry ${index}, process ${process})`;
-      throw new HistoryError(0, "the completion of the operation before", found);
+      throw new HistoryError(0, "the completion of the previous operation", found);
     }
     requireSameOperation(invocation, event);
   }
@@ -124,7 +124,7 @@ function fromNamed(named: NamedChecker): HistoryChecker {
   };
 }
 
-/** The checker that checkHistory would take. Throws CheckUsageError with the list of models. */
+/** Returns the checker that checkHistory would use. Throws CheckUsageError, listing the models, if there is none. */
 export function checkerFor(history: RecordedHistory, model?: string): HistoryChecker {
   const name = model ?? guessModel(history);
   const names = CHECKERS.map((checker) => checker.name).join(", ");
@@ -135,7 +135,7 @@ export function checkerFor(history: RecordedHistory, model?: string): HistoryChe
     );
   }
   const found = CHECKERS.find((checker) => checker.name === name);
-  if (found === undefined) throw new CheckUsageError(`no model ${show(name)}; there are ${names}`);
+  if (found === undefined) throw new CheckUsageError(`no model ${show(name)}; the models are ${names}`);
   return found;
 }
 
@@ -159,7 +159,7 @@ function emptyVerdict(history: RecordedHistory, checker: string): Unknown {
     kind: "unknown",
     checker,
     operations,
-    reason: "no operation completed with ok, so there is nothing to judge",
+    reason: "no operation completed with ok, so there is nothing to check",
     progress: { operationsPassed: 0, steps: 0, bytes: 0, widest: 0 },
   };
 }

@@ -7,10 +7,10 @@ import type { PlainJson } from "./history.ts";
 import type { Verdict } from "./verdict.ts";
 
 export type CheckOptions = {
-  /** Values by name: JSON, or the text of a command line where an option is a number, a word or true and false. */
+  /** Option values by name. Numbers, words and booleans may also be given as command-line text. */
   readonly options: Readonly<Record<string, PlainJson>>;
   readonly budget: Budget;
-  /** Shrink the evidence of an invalid history; true by default, false saves time. */
+  /** Whether to minimize the evidence of an invalid history. Default: true; false is faster. */
   readonly isShrinking: boolean;
 };
 
@@ -19,17 +19,17 @@ export type HistoryChecker = {
   readonly name: string;
   /** One line for `seedbed list`. */
   readonly summary: string;
-  /** Names of the options that it takes, each with its meaning. */
+  /** A description of each option, by name. */
   readonly options: Readonly<Record<string, string>>;
-  /** Options whose text on a command line is JSON; the others are read by their own rules. */
+  /** Options whose command-line text is parsed as JSON. */
   readonly jsonOptions?: readonly string[];
-  /** True for a model that says something about a history in which every operation failed. */
+  /** True if the model can check a history in which every operation failed. */
   readonly judgesFailures?: boolean;
-  /** Throws HistoryError when the history is none of this model. */
+  /** Throws HistoryError if the history does not fit this model. */
   check(history: RecordedHistory, options: CheckOptions): Verdict;
 };
 
-/** A request that cannot be carried out: an unknown model, option or format, or a model that the file does not tell. */
+/** An unknown model, option or format, or a model that cannot be detected from the file. */
 export class CheckUsageError extends Error {
   constructor(message: string) {
     super(message);

@@ -16,9 +16,9 @@ import { compareText, isSameValue } from "./values.ts";
 import type { Evidence, Verdict } from "./verdict.ts";
 
 export type FinalContents = {
-  /** The value of each key at the end; a key that is not here holds nothing (null). */
+  /** The final value of each key. A missing key is null. */
   readonly values: ReadonlyMap<string, PlainJson>;
-  /** What every key held before the first write; null unless given. */
+  /** The initial value of every key. Default: null. */
   readonly init?: PlainJson;
 };
 
@@ -27,8 +27,8 @@ type Write = { readonly operation: Operation; readonly value: PlainJson };
 const LOST_SHOWN_MAX = 8;
 
 /**
- * Operations with a function that is not a read and no write make the verdict unknown, as does a history without any
- * write.
+ * Checks that the final contents lose no acknowledged write. The verdict is unknown if the history has no write, or an
+ * operation that is neither a read nor a write.
  */
 export function checkDurability(operations: readonly Operation[], contents: FinalContents): Verdict {
   const byKey = new Map<string, Write[]>();
@@ -88,7 +88,7 @@ function explainLoss(key: string, writes: readonly Write[], possible: readonly W
       .map((write) => `${tell(write)} was acknowledged at entry ${write.operation.return}`),
     source.length === 0
       ? `no operation ever wrote ${show(final)}`
-      : `${show(final)} was written only by what had returned before: ${source.slice(-3).map(tell).join(", ")}`,
+      : `${show(final)} was written only by earlier operations: ${source.slice(-3).map(tell).join(", ")}`,
   ];
   const proof = [...acked, ...source].map(({ operation }) => operation);
   proof.sort((left, right) => left.call - right.call);

@@ -17,9 +17,9 @@ export type EventType = "invoke" | "ok" | "fail" | "info";
 
 /** One line of `history-jsonl`. */
 export type HistoryEvent = {
-  /** Position in the history; strictly increasing, and the only order that checkers look at. */
+  /** Position in the history. Strictly increasing; checkers order entries by it. */
   readonly index: number;
-  /** Virtual time, for people; -1 where the format has none. */
+  /** Virtual time in microseconds; -1 if the format has none. */
   readonly timeUs: number;
   readonly process: number;
   readonly type: EventType;
@@ -34,7 +34,7 @@ export type HistoryEvent = {
   readonly error?: PlainJson;
 };
 
-/** An invocation with its completion. `fail` has none: it did not happen. */
+/** An invocation and its completion. A call that ended in `fail` had no effect and is not an Operation. */
 export type Operation = {
   /** Position in the list of operations, in order of invocation. */
   readonly id: number;
@@ -43,7 +43,7 @@ export type Operation = {
   readonly key: string | undefined;
   /** The argument. */
   readonly input: PlainJson;
-  /** What the completion said: its `result`, else its `value`; null while pending. */
+  /** The completion's `result`, or else its `value`. Null while pending. */
   readonly output: PlainJson;
   readonly isPending: boolean;
   /** Index of the invocation. */
@@ -57,7 +57,7 @@ export type Operation = {
 
 /** A history that cannot be read, with the place, what was expected and what was found. */
 export class HistoryError extends Error {
-  /** Line of the file, from 1; 0 where the fault has no line. */
+  /** The line in the file, from 1; 0 if the error has no line. */
   readonly line: number;
   readonly expected: string;
   readonly found: string;
@@ -77,8 +77,8 @@ export function show(value: unknown): string {
 }
 
 /**
- * Pairs invocations with completions. Operations whose completion is `fail` are left out.
- * Throws HistoryError when indexes do not rise, a process invokes twice, or a completion has no invocation.
+ * Pairs invocations with completions and omits operations that ended in `fail`. Throws HistoryError if indexes do not
+ * increase, a process invokes twice, or a completion has no invocation.
  */
 export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
   // Entries stay: a map that is deleted from keeps allocating new tables.
@@ -95,7 +95,7 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
         throw new HistoryError(0, `no invocation by a process after its info`, `${show(event.f)} ${where(event)}`);
       }
       if (open.get(event.process) !== undefined) {
-        throw new HistoryError(0, "the completion of the operation before", `a second invoke ${where(event)}`);
+        throw new HistoryError(0, "the completion of the previous operation", `a second invoke ${where(event)}`);
       }
       open.set(event.process, position);
       continue;

@@ -1,5 +1,5 @@
 /**
- * The public face of checkers/: histories in, verdicts out.
+ * The entry point `seedbed/checkers`: history readers, consistency checkers and monitors.
  */
 export * from "./balancer/index.ts";
 export { isLinearizable } from "./linearizability/brute-force.ts";

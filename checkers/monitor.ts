@@ -6,23 +6,23 @@
  * The types of the records stand in the record.ts of each system, which the system imports too.
  */
 
-/** What is known of a record from outside of the system. */
+/** When and where a record was observed. */
 export type Moment = {
-  /** True time, microseconds. */
+  /** Virtual time in microseconds, unaffected by clock faults. */
   readonly timeUs: number;
   /** The host that the record is from, and its boot. */
   readonly host: string;
   readonly incarnation: number;
-  /** The disk of this host broke a promise that its peers rely on: what it says reaches none of them. */
+  /** True if the host's disk lost data that peers rely on. Its messages then reach no peer. */
   readonly isQuarantined: boolean;
 };
 
-/** By the kind of a record: what to do with it. `Records` gives the type of each kind. */
+/** A handler for each kind of record. `Records` maps each kind to its type. */
 export type Listeners<Records> = {
   readonly [Kind in keyof Records]?: (record: Records[Kind], moment: Moment) => void;
 };
 
-/** Happens to a host, whatever runs on it; every monitor can listen. The record is the name of the host. */
+/** Host lifecycle records, which every monitor can listen to. Each record is the host's name. */
 export type HostRecords = {
   readonly "host.up": string;
   readonly "host.down": string;
@@ -31,32 +31,29 @@ export type HostRecords = {
 };
 
 export type Violation = {
-  /** One sentence with the names and numbers. */
+  /** A one-sentence description. */
   readonly message: string;
-  /** The rule, where a monitor has several: the verdict has its name then. */
+  /** The violated rule, if the monitor has several. It becomes the name of the verdict's property. */
   readonly property?: string;
   readonly host?: string;
-  /** When it was found, where that helps a reader. */
+  /** When the violation was found. */
   readonly timeUs?: number;
-  /** The numbers again, by name. */
+  /** The values in the message, by name. */
   readonly evidence?: { readonly [name: string]: string | number };
 };
 
 export type Monitor<Records> = {
-  /** Of the property that its verdict is about. */
+  /** The name of the property that the monitor checks. */
   readonly name: string;
   readonly listens: Listeners<Records & HostRecords>;
   /** In the order in which they were found. */
   readonly violations: readonly Violation[];
-  /**
-   * The disk of this host was wiped or harmed in this boot or before it: what it held to be durable is not a promise
-   * any more.
-   */
+  /** The host's disk was wiped or damaged in or before this boot, so it may have lost durable data. */
   forgive?(host: string, incarnation: number, timeUs: number): void;
-  /** Judges what is still going on when the run ends; called once, after the last record. */
+  /** Checks what is still in progress when the run ends. Called once, after the last record. */
   finish?(timeUs: number): void;
-  /** How many operations, or whatever it counts, it has judged. */
+  /** The number of operations or records checked. */
   judged?(): number;
-  /** Why its silence proves nothing; null when it had something to judge. */
+  /** Explains why the monitor had nothing to check, which makes its verdict unknown. Otherwise null. */
   idle?(): string | null;
 };

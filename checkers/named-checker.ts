@@ -12,21 +12,21 @@ import type { Verdict } from "./verdict.ts";
 export type CheckerOptions = Readonly<Record<string, PlainJson>>;
 
 export type NamedChecker = {
-  /** What `--model` calls it. */
+  /** The value of `--model`. */
   readonly name: string;
-  /** One line for lists: what it rejects. */
+  /** A one-line description for `seedbed list`. */
   readonly summary: string;
-  /** Its options with one line each; any other name throws OptionError. */
+  /** A description of each option, by name. Any other option throws OptionError. */
   readonly options: Readonly<Record<string, string>>;
   /** Options whose text on a command line is JSON. */
   readonly jsonOptions?: readonly string[];
-  /** True when it says something about a history in which every operation failed. */
+  /** True if the checker can check a history in which every operation failed. */
   readonly judgesFailures?: boolean;
-  /** Throws OptionError for options; a history that makes no sense gives the verdict unknown with the reason. */
+  /** Throws OptionError for invalid options. A malformed history gives an unknown verdict with the reason. */
   check(history: readonly HistoryEvent[], options: CheckerOptions, budget: Budget): Verdict;
 };
 
-/** An option that a checker does not have, or a value that it cannot read: a usage error. */
+/** A usage error: an unknown option, or an invalid value for one. */
 export class OptionError extends Error {
   constructor(message: string) {
     super(message);
@@ -81,5 +81,5 @@ export function listOption(options: CheckerOptions, name: string): readonly stri
   if (value === undefined) return undefined;
   if (typeof value === "string") return value.split(",").filter((word) => word !== "");
   if (Array.isArray(value) && value.every((word): word is string => typeof word === "string")) return value;
-  throw new OptionError(`option ${name}: expected words with commas between, found ${show(value)}.`);
+  throw new OptionError(`option ${name}: expected a comma-separated list, found ${show(value)}.`);
 }

@@ -12,7 +12,7 @@ export type Valid = {
   readonly kind: "valid";
   /** The algorithm that decided: "frontier", "zones", "list-append", … */
   readonly checker: string;
-  /** How many operations were judged. */
+  /** The number of operations checked. */
   readonly operations: number;
   /**
    * Linearizability: ids of operations in the order of a legal sequential execution, key by key; pending ones only if
@@ -32,13 +32,13 @@ export type Invalid = {
 export type Evidence = {
   /** What was violated, in a few words: "linearizability", "lost update". */
   readonly property: string;
-  /** The proof in sentences, the most telling first; at most ten. */
+  /** The explanation in at most ten lines. Failure signatures derive from the first, so keep its wording stable. */
   readonly lines: readonly string[];
-  /** In which of several ways a monitor was violated: its bare sentence, where the lines have a time or more before it. */
+  /** For a monitor: the message of its first violation, without the time or other prefix that `lines` adds. */
   readonly sentence?: string;
   /** The operations that prove it, in order of invocation. */
   readonly proof: readonly Operation[];
-  /** The same as data, with whatever else the checker knows. */
+  /** The evidence as structured data. */
   readonly details?: PlainJson;
 };
 

@@ -5,7 +5,7 @@
  * the place in the source and the operator calls that led there. Anything else thrown is a bug in the engine.
  */
 
-/** A stretch of a module's text; lines and columns count from 1, the end is inclusive. */
+/** A range in a module's text. Lines and columns start at 1, and the end is inclusive. */
 export type Span = {
   readonly module: string;
   readonly line: number;
@@ -14,7 +14,10 @@ export type Span = {
   readonly endColumn: number;
 };
 
-/** `syntax`: cannot be parsed; `resolve`: names, arities, configuration; `evaluation`: went wrong while evaluated. */
+/**
+ * `syntax`: a parse error; `resolve`: a wrong name or arity; `config`: an invalid configuration; `evaluation`: a
+ * runtime error.
+ */
 export type TlaErrorKind = "syntax" | "resolve" | "config" | "evaluation";
 
 /** An operator that was being evaluated when the error occurred, and where it was called. */
@@ -26,7 +29,7 @@ export class TlaError extends Error {
   readonly kind: TlaErrorKind;
   span: Span | undefined;
   readonly calls: Call[] = [];
-  /** Whether it is an Assert of the specification that was false: a check may note it and go on. */
+  /** True for a failed Assert, after which a check can continue. */
   isAssertion: boolean = false;
 
   constructor(kind: TlaErrorKind, message: string, span?: Span) {
@@ -51,12 +54,12 @@ export function describeSpan(span: Span): string {
   return `line ${span.line}, column ${span.column} of ${what}`;
 }
 
-/** TLC's way to name a stretch of text, used in counterexamples. */
+/** Formats a range as TLC does in counterexamples. */
 export function describeRange(span: Span): string {
   return `line ${span.line}, col ${span.column} to line ${span.endLine}, col ${span.endColumn} of module ${span.module}`;
 }
 
-/** The message, its place, and the calls that led there: never a JavaScript stack. */
+/** Formats the message, its location and the TLA+ call stack. */
 export function describeError(error: TlaError): string {
   const lines = [error.span === undefined ? error.message : `${describeSpan(error.span)}: ${error.message}`];
   for (const { name, span, times } of error.calls)
@@ -88,4 +91,4 @@ export function isStackOverflow(error: unknown): boolean {
   return error instanceof RangeError && error.message.includes("call stack");
 }
 
-export const RECURSES_TOO_DEEP = "the evaluation recurses too deep (is a recursive definition endless?)";
+export const RECURSES_TOO_DEEP = "the evaluation recurses too deep (does a recursive definition lack a base case?)";

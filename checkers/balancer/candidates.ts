@@ -31,11 +31,12 @@ export function poolFault(record: ChoiceRecord, knowledge: Knowledge): string | 
     const standing = weights.get(backend);
     const vip = record.vip;
     if (standing === undefined)
-      return `${backend} was drawn for ${vip}, and is none of its candidates [${[...weights.keys()].join(", ")}]`;
-    if (standing !== weight) return `${backend} was drawn for ${vip} with weight ${weight}, its entry says ${standing}`;
+      return `${backend} was drawn for ${vip}, but is not among its candidates [${[...weights.keys()].join(", ")}]`;
+    if (standing !== weight)
+      return `${backend} was drawn for ${vip} with weight ${weight}, but its entry has weight ${standing}`;
   }
   if (record.candidates !== weights.size)
-    return `the choice for ${record.vip} had ${record.candidates} candidates, and ${weights.size} may get connections`;
+    return `the choice for ${record.vip} had ${record.candidates} candidates, but ${weights.size} backends are eligible`;
   return classFault(record, [...weights.keys()], knowledge);
 }
 
@@ -53,15 +54,18 @@ function classFault(record: ChoiceRecord, candidates: readonly string[], knowled
   for (const { backend } of drawnOf(record)) {
     const found = classOf(backend, knowledge);
     if (found !== candidateClass)
-      return `${backend} was drawn for ${vip} as one of class ${candidateClass}, and is of class ${found}`;
+      return `${backend} was drawn for ${vip} from class ${candidateClass}, but is in class ${found}`;
   }
   const members = classes.filter((each) => each === candidateClass).length;
-  if (pool > members) return `${pool} of class ${candidateClass} were drawn from for ${vip}, and there are ${members}`;
+  if (pool > members)
+    return `the choice for ${vip} drew from ${pool} backends of class ${candidateClass}, but the class has ${members}`;
   if (candidates.length > knowledge.wholeScanMax) return null;
   const best = Math.min(...classes);
   if (best !== candidateClass)
-    return `class ${candidateClass} was drawn from for ${vip}, and class ${best} has members`;
-  return pool === members ? null : `${pool} of class ${best} were drawn from for ${vip}, and there are ${members}`;
+    return `the choice for ${vip} drew from class ${candidateClass}, but the better class ${best} has members`;
+  return pool === members
+    ? null
+    : `the choice for ${vip} drew from ${pool} backends of class ${best}, but the class has ${members}`;
 }
 
 function candidatesOf({ service, reachable }: Knowledge): ReadonlyMap<string, number> {

@@ -29,7 +29,7 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
   readonly violations: BalancerViolation[] = [];
   readonly #idleUs: number;
   readonly #ledgers: Map<string, Ledger> = new Map();
-  /** Connections that were forgotten for their silence. */
+  /** The number of connections that were dropped as idle. */
   forgotten = 0;
 
   constructor({ idleUs }: { readonly idleUs: number }) {
@@ -43,7 +43,7 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
     for (const [connection, lastUs] of this.#lastUsOf(record)) {
       const silentUs = atUs - lastUs;
       if (silentUs >= this.#idleUs === found.has(connection)) continue;
-      const what = found.has(connection) ? "is forgotten as idle" : "stays";
+      const what = found.has(connection) ? "was dropped as idle" : "was kept";
       const message = `connection ${connection} ${what}, ${silentUs} us after its last packet (idle time ${this.#idleUs} us)`;
       this.#violate(record, message);
     }

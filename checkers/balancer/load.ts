@@ -31,12 +31,12 @@ function doubleLog(bins: number): number {
   return steps;
 }
 
-/** The largest load that two choices may leave; for bins that are chosen by load alone. */
+/** An upper bound on the load of any bin when each choice takes the less loaded of two random bins. */
 export function maxLoadOfTwoChoices(balls: number, bins: number): number {
   return Math.ceil(balls / bins) + doubleLog(bins) + SLACK;
 }
 
-/** The largest count that a share of `expected` choices may come to. */
+/** An upper bound on a random count whose mean is `expected`. */
 export function countMax(expected: number): number {
   const third = LOG_ODDS / 3;
   return Math.ceil(expected + third + Math.sqrt(third * third + 2 * expected * LOG_ODDS));

@@ -5,7 +5,7 @@
  * Every record carries the node and its boot: what a boot knew ends with it.
  */
 
-/** The records, by the kind under which they are observed. */
+/** The record types of the balancer, by observation kind. */
 export type BalancerRecords = {
   readonly "balancer.choice": ChoiceRecord;
   readonly "balancer.attempt": AttemptRecord;
@@ -19,14 +19,14 @@ export type BalancerRecords = {
   readonly "balancer.publish": PublishRecord;
   readonly "balancer.task": TaskRecord;
   readonly "balancer.verified": VerifiedRecord;
-  /** A client has rested for long enough: all that was going on has come to its end. */
+  /** A client has waited long enough for all its activity to end. */
   readonly "balancer.rested": null;
   readonly "membership.reach": BalancerReachRecord;
 };
 
 export type Origin = { readonly host: string; readonly incarnation: number };
 
-/** A candidate as the choice saw it. */
+/** A candidate backend as the balancer saw it when choosing. */
 export type CandidateRecord = {
   readonly backend: string;
   readonly costQ8: number;
@@ -40,7 +40,7 @@ export type ChoiceRecord = Origin & {
   /** On the monotonic clock of the host. */
   readonly atUs: number;
   readonly connection: number;
-  /** What the packets of the client's connection have in common: one connection at a time is tracked for each. */
+  /** Identifies the packets of a client connection. One connection at a time is tracked per flow. */
   readonly flow: string;
   readonly vip: string;
   readonly chosen: CandidateRecord;
@@ -48,17 +48,15 @@ export type ChoiceRecord = Origin & {
   /** 0: reachable and admitted by the breaker; 1: admitted; 2: the rest. */
   readonly candidateClass: 0 | 1 | 2;
   /**
-   * Backends that were looked at: those of the service that take connections and whose agents are in reach, or all if
-   * none is.
+   * The number of backends considered: those that accept connections and whose agents are reachable, or all if there
+   * are none.
    */
   readonly candidates: number;
-  /** Those of the best class, among which the two were drawn. */
+  /** The number of candidates in the best class, from which the two were drawn. */
   readonly pool: number;
 };
 
-/**
- * "balancer.attempt": an attempt began or ended, or a connection was forgotten; `pending` of the backend after that.
- */
+/** "balancer.attempt": an attempt began or ended, or a connection was dropped. `pending` is the backend's new count. */
 export type AttemptRecord = Origin & {
   /** On the monotonic clock of the host. */
   readonly atUs: number;
@@ -66,21 +64,19 @@ export type AttemptRecord = Origin & {
   readonly connection: number;
   readonly backend: string;
   readonly waitsFor: "accept" | "reply" | null;
-  /**
-   * The client's number of the request: of a success that of the answer that came; 0 for an open, null for "forget".
-   */
+  /** The client's request number: that of the response for a success, 0 for an open, null for "forget". */
   readonly request: number | null;
   /** How long the attempt took; 0 for the other kinds. */
   readonly tookUs: number;
   readonly pending: number;
 };
 
-/** "balancer.forgot": what was known of a backend is dropped; the next it hears of it is new. */
+/** "balancer.forgot": the balancer discarded its statistics for a backend. */
 export type ForgotRecord = Origin & { readonly backend: string };
 
 /**
- * "balancer.reach": the agents that this balancer takes to be in reach; empty: all. "membership.reach": the nodes that
- * this one reaches.
+ * "balancer.reach": the agents that this balancer considers reachable; empty means all. "membership.reach": the nodes
+ * that this node reaches.
  */
 export type BalancerReachRecord = Origin & { readonly reachable: readonly string[] };
 
@@ -90,7 +86,7 @@ export type BalancerReachRecord = Origin & { readonly reachable: readonly string
  */
 export type PacketRecord = Origin & { readonly atUs: number; readonly connection: number; readonly backend: string };
 
-/** "balancer.idle": the table was searched for idle connections, and these are about to be forgotten. */
+/** "balancer.idle": a scan found these idle connections, which are about to be dropped. */
 export type IdleRecord = Origin & { readonly atUs: number; readonly connections: readonly number[] };
 
 /** "balancer.step": a change of the tables of one node. */
@@ -119,20 +115,17 @@ export type DiffRecord = Origin & {
 
 export type ServiceRecord = { readonly vip: string; readonly backends: readonly string[] };
 
-/**
- * "balancer.entries": the replicated entries of a VIP, as this node now has them; as they came, before anything is made
- * of them.
- */
+/** "balancer.entries": the replicated entries of a VIP as this node received them, before processing. */
 export type EntriesRecord = Origin & { readonly vip: string; readonly backends: readonly string[] };
 
-/** "balancer.publish": entries that this node is about to write and to take away, each `vip backend`. */
+/** "balancer.publish": entries that this node is about to add and remove, each as `vip backend`. */
 export type PublishRecord = Origin & { readonly added: readonly string[]; readonly removed: readonly string[] };
 
-/** "balancer.task": a task of this node changed; said by what runs it, not by what publishes it. */
+/** "balancer.task": a task on this node changed. Reported by the task runner, not by the publisher. */
 export type TaskRecord = Origin & {
   readonly task: string;
   readonly state: string;
-  /** Whether something answers at the port. */
+  /** Whether the task responds on its port. */
   readonly isServing: boolean;
   readonly backend: string;
   readonly protocol: string;
@@ -142,12 +135,14 @@ export type TaskRecord = Origin & {
   readonly weight: number;
 };
 
-/** "balancer.verified": what came of a request that a client made once all was quiet, for what runs at every node. */
+/**
+ * "balancer.verified": the outcome of a request, made after the cluster settled, to a service that runs on every node.
+ */
 export type VerifiedRecord = {
   readonly client: string;
   readonly vip: string;
-  /** Empty when every connection got its answers. */
+  /** Empty if every connection received its responses. */
   readonly error: string;
-  /** The names of the tasks that answered. */
+  /** The names of the tasks that responded. */
   readonly servers: readonly string[];
 };

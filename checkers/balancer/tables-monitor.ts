@@ -49,7 +49,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.diff-exact",
         record,
-        `the diff starts at ${describe(record.old)} while ${standing} stands`,
+        `the diff starts at ${describe(record.old)} while ${standing} is installed`,
       );
     const touched = [...record.added.map(({ vip }) => vip), ...record.removed, ...record.changed.map(({ vip }) => vip)];
     if (new Set(touched).size !== touched.length)
@@ -57,7 +57,11 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     for (const vip of record.removed) {
       const live = tables.entries.get(vip) ?? [];
       if (live.length > 0)
-        this.#violate("balancer.live-vip-removed", record, `${vip} is to go while ${live.join(", ")} stand in the map`);
+        this.#violate(
+          "balancer.live-vip-removed",
+          record,
+          `${vip} is being removed while the map still has ${live.join(", ")}`,
+        );
     }
     this.#checkNext(tables, record);
   }
@@ -95,7 +99,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     }
     expected.sort((x, y) => byText(x.vip, y.vip));
     if (describe(expected) === describe(record.next)) return;
-    const message = `${describe(record.next)} is to stand, and the entries say ${describe(expected)}`;
+    const message = `${describe(record.next)} is being installed, but the entries require ${describe(expected)}`;
     this.#violate("balancer.live-vip-removed", record, message);
   }
 
@@ -105,20 +109,20 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.diff-exact",
         record,
-        `${record.kind} of ${record.vip}, which ${isThere ? "stands" : "does not stand"}`,
+        `${record.kind} of ${record.vip}, which ${isThere ? "already exists" : "does not exist"}`,
       );
     tables.services.set(record.vip, record.backends);
   }
 
   #removeService(tables: Tables, record: Extract<StepRecord, { readonly kind: "remove-service" }>): void {
     if (!tables.services.delete(record.vip))
-      this.#violate("balancer.diff-exact", record, `remove-service of ${record.vip}, which does not stand`);
+      this.#violate("balancer.diff-exact", record, `remove-service of ${record.vip}, which does not exist`);
     for (const [endpoint, vip] of tables.routes) {
       if (vip === record.vip)
         this.#violate(
           "balancer.service-before-route",
           record,
-          `the service ${vip} goes while ${endpoint} still leads to it`,
+          `the service ${vip} is removed while ${endpoint} still routes to it`,
         );
     }
   }
@@ -126,14 +130,14 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
   #addRoute(tables: Tables, record: Extract<StepRecord, { readonly kind: "add-route" }>): void {
     const { endpoint, vip } = record;
     if (!tables.services.has(vip))
-      this.#violate("balancer.service-before-route", record, `${endpoint} leads to ${vip} before that service stands`);
+      this.#violate("balancer.service-before-route", record, `${endpoint} routes to ${vip} before that service exists`);
     const address = addressOf(endpoint);
     for (const [other, otherVip] of tables.routes) {
       if (addressOf(other) === address && hostOf(otherVip) !== hostOf(vip))
         this.#violate(
           "balancer.name-bijection",
           record,
-          `${address} stands for ${hostOf(otherVip)} and for ${hostOf(vip)}`,
+          `${address} is assigned to both ${hostOf(otherVip)} and ${hostOf(vip)}`,
         );
       if (addressOf(other) !== address && hostOf(otherVip) === hostOf(vip))
         this.#violate(
@@ -152,7 +156,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       this.#violate("balancer.name-bijection", record, `${name} has the addresses ${before} and ${address}`);
     for (const [other, otherAddress] of tables.names) {
       if (other !== name && otherAddress === address)
-        this.#violate("balancer.name-bijection", record, `${address} stands for ${other} and for ${name}`);
+        this.#violate("balancer.name-bijection", record, `${address} is assigned to both ${other} and ${name}`);
     }
     tables.names.set(name, address);
     this.#checkNames(tables, record);
@@ -166,7 +170,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
         this.#violate(
           "balancer.route-before-name",
           record,
-          `the name ${name} is told as ${address}, and no route leads there`,
+          `the name ${name} resolves to ${address}, which has no route`,
         );
     }
   }

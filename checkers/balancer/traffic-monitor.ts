@@ -1,7 +1,7 @@
 /**
  * Watches the choices and connections of all balancers, one ledger for each node and boot.
  *
- * - pending equals the attempts under way, at every step, and a connection keeps its backend;
+ * - pending equals the attempts in flight, at every step, and a connection keeps its backend;
  * - an attempt succeeds by the answer to its own request;
  * - two candidates are distinct, the better score wins, what was learned of a backend counts, and one of which nothing
  *   is known gets one connection until it has answered;
@@ -34,7 +34,7 @@ export type TrafficOptions = {
   readonly backoffUs: number;
   /** The longest that an attempt can wait. */
   readonly attemptUsMax: number;
-  /** Sets up to this size are looked at whole. */
+  /** Backend sets up to this size are scanned completely. */
   readonly wholeScanMax: number;
 };
 
@@ -97,7 +97,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     this.#options = options;
   }
 
-  /** What the balancer takes to be in reach: this monitor judges its choices by what it could know. */
+  /** Records which agents the balancer considers reachable. Its choices are checked against this knowledge. */
   onReach(record: BalancerReachRecord): void {
     const ledger = this.#ledger(record);
     const { size } = ledger.reachable;
@@ -122,7 +122,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.pending",
         record,
-        `${record.backend} was forgotten with ${known.inFlight} attempts under way`,
+        `${record.backend} was dropped with ${known.inFlight} attempts in flight`,
       );
     backends.delete(record.backend);
   }
@@ -130,7 +130,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   onPacket(record: PacketRecord): void {
     const connection = this.#ledger(record).connections.get(record.connection);
     if (connection === undefined || connection.backend === record.backend) return;
-    const message = `connection ${record.connection} has ${connection.backend}, and a packet of it went to ${record.backend}`;
+    const message = `connection ${record.connection} belongs to ${connection.backend}, but one of its packets went to ${record.backend}`;
     this.#violate("balancer.connection-moved", record, message);
   }
 
@@ -147,7 +147,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.connection-moved",
         record,
-        `an attempt of connection ${record.connection} counts for ${record.backend}, it has ${connection.backend}`,
+        `an attempt of connection ${record.connection} was counted for ${record.backend}, but the connection belongs to ${connection.backend}`,
       );
     this.#checkAnswer(connection, record);
     if (record.kind === "begin") {
@@ -162,7 +162,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (record.kind === "failure" && known.failures === this.#options.failuresMax) this.trips += 1;
     restart(ledger, record.backend, record.atUs);
     if (record.pending === known.inFlight) return;
-    const message = `pending of ${record.backend} is ${record.pending} after ${record.kind} of connection ${record.connection}, with ${known.inFlight} attempts under way`;
+    const message = `pending of ${record.backend} is ${record.pending} after ${record.kind} of connection ${record.connection}, with ${known.inFlight} attempts in flight`;
     this.#violate("balancer.pending", record, message);
   }
 
@@ -170,13 +170,13 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   #checkFlow(ledger: Ledger, record: ChoiceRecord): void {
     const tracked = ledger.flows.get(record.flow);
     if (tracked === undefined) return;
-    const message = `${record.flow} has connection ${tracked}, and got connection ${record.connection} besides it`;
+    const message = `${record.flow} already has connection ${tracked}, but also got connection ${record.connection}`;
     this.#violate("balancer.connection-moved", record, message);
   }
 
   #checkAnswer({ request }: Connection, record: AttemptRecord): void {
     if (record.kind !== "success" || request === record.request) return;
-    const message = `the answer to request ${record.request} ended the attempt of connection ${record.connection} that waits for request ${request}`;
+    const message = `the response to request ${record.request} ended the attempt of connection ${record.connection} that waits for request ${request}`;
     this.#violate("balancer.answer-of-another", record, message);
   }
 
@@ -201,7 +201,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   #checkCandidate(ledger: Ledger, record: ChoiceRecord, candidate: CandidateRecord): void {
     const known = knownOf(ledger, candidate.backend);
     if (candidate.pending !== known.inFlight) {
-      const message = `the choice for ${record.vip} counted ${candidate.pending} pending at ${candidate.backend}, with ${known.inFlight} attempts under way`;
+      const message = `the choice for ${record.vip} counted ${candidate.pending} pending at ${candidate.backend}, with ${known.inFlight} attempts in flight`;
       this.#violate("balancer.pending", record, message);
     }
     const scored = scoreFault(candidate);
@@ -210,7 +210,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     const isFresh =
       sample !== null && sample.tookUs >= NOTABLE_US && record.atUs - sample.atUs <= this.#options.decayUs;
     if (isFresh && candidate.costQ8 === 0) {
-      const message = `${candidate.backend} took ${sample.tookUs} us ${record.atUs - sample.atUs} us ago, and the choice for ${record.vip} knew of no cost`;
+      const message = `${candidate.backend} took ${sample.tookUs} us ${record.atUs - sample.atUs} us ago, but the choice for ${record.vip} had no cost for it`;
       this.#violate("balancer.choice-history", record, message);
     }
   }
@@ -218,7 +218,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   #checkPair(ledger: Ledger, record: ChoiceRecord, other: CandidateRecord): void {
     const { chosen } = record;
     if (chosen.score * other.weight > other.score * chosen.weight) {
-      const message = `${chosen.backend} with score ${chosen.score} was chosen for ${record.vip} before ${other.backend} with ${other.score}`;
+      const message = `${chosen.backend} with score ${chosen.score} was chosen for ${record.vip} over ${other.backend} with ${other.score}`;
       this.#violate("balancer.choice-score", record, message);
     }
     const newcomer = knownOf(ledger, chosen.backend);
@@ -227,7 +227,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       sample !== null && sample.tookUs >= NOTABLE_US && record.atUs - sample.atUs <= this.#options.decayUs;
     // Weights may outdo even the penalty; no scenario draws such ones.
     if (newcomer.sample === null && newcomer.inFlight > 0 && isOtherKnown) {
-      const message = `${chosen.backend} has never answered and has ${newcomer.inFlight} attempts under way, and was chosen for ${record.vip} before ${other.backend}, which is known`;
+      const message = `${chosen.backend} has never responded and has ${newcomer.inFlight} attempts in flight, but was chosen for ${record.vip} over ${other.backend}, which is known`;
       this.#violate("balancer.choice-newcomer", record, message);
     }
   }
@@ -258,7 +258,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       return failures < failuresMax || record.atUs - lastUs >= backoffUs;
     });
     if (sinceUs < backoffUs && sound.length > 0 && record.candidates <= wholeScanMax) {
-      const message = `${record.chosen.backend} has failed ${known.failures} times and was chosen ${sinceUs} us after its last failure or probe, with ${sound[0]} at hand (backoff ${backoffUs} us)`;
+      const message = `${record.chosen.backend} has failed ${known.failures} times and was chosen ${sinceUs} us after its last failure or probe, although ${sound[0]} was available (backoff ${backoffUs} us)`;
       this.#violate("balancer.breaker-probes", record, message);
     }
     known.lastUs = record.atUs;
@@ -296,7 +296,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (share === null) return;
     share.count += 1;
     if (share.count <= countMax(share.expected)) return;
-    const message = `${record.chosen.backend} got ${share.count} of the choices for ${record.vip}; two at random give it ${Math.floor(share.expected)} at most, and ${countMax(share.expected)} with luck`;
+    const message = `${record.chosen.backend} got ${share.count} of the choices for ${record.vip}; two random choices give it at most ${Math.floor(share.expected)} on average, and the limit is ${countMax(share.expected)}`;
     this.#violate("balancer.load-spread", record, message);
   }
 

@@ -27,12 +27,9 @@ import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from ".
 
 export type TruthOptions = {
   readonly staleUsMax: number;
-  /** How long every node may need to hear of the end of a task, or of a node. */
+  /** The time that a node may take to learn that a task or node has stopped. */
   readonly deadUsMax: number;
-  /**
-   * How long a node has been as it is now: down, or running one boot. One that boots again and again tells nobody of
-   * its death.
-   */
+  /** How long a node has been down, or up without a restart. Peers may never detect the crashes of a flapping node. */
   readonly steadyForUs: (node: string) => { readonly isDown: boolean; readonly forUs: number };
 };
 
@@ -78,12 +75,12 @@ export class TruthMonitor {
     this.#options = options;
   }
 
-  /** All faults have been over for long enough. */
+  /** Call when all faults have been over long enough for the cluster to settle. */
   settle(nowUs: number): void {
     this.#settledUs ??= nowUs;
   }
 
-  /** This host has not run for some time up to now. */
+  /** Call when this host has been stalled until now. */
   stalled(host: string, nowUs: number): void {
     const view = this.#views.get(host);
     if (view !== undefined) view.stalledUs = nowUs;
@@ -108,13 +105,13 @@ export class TruthMonitor {
     const wanted = new Set(isSameBoot ? this.#entriesOf(record.host) : []);
     for (const entry of record.removed) {
       if (wanted.has(entry))
-        this.#violate("balancer.live-entry-removed", record, `the entry ${entry} of a running task is taken away`);
+        this.#violate("balancer.live-entry-removed", record, `the entry ${entry} of a running task was removed`);
       if (agentOf(entry.slice(entry.indexOf(" ") + 1)) !== record.host)
         this.#violate("balancer.live-entry-removed", record, `the entry ${entry} belongs to another node`);
     }
     for (const entry of record.added) {
       if (!wanted.has(entry))
-        this.#violate("balancer.installed-union", record, `the entry ${entry} is added, and no task asks for it`);
+        this.#violate("balancer.installed-union", record, `the entry ${entry} was added, but no task requires it`);
     }
   }
 
@@ -163,8 +160,8 @@ export class TruthMonitor {
   }
 
   /**
-   * A request for what runs everywhere, of which `task` is the name. It must succeed at once, unless a node is still
-   * coming or going: one that boots again and again is chosen now and then.
+   * Checks a request to `task`, a service that runs on every node. It must succeed at once, unless a node is still
+   * joining, leaving or restarting.
    */
   onVerified(
     record: VerifiedRecord,
@@ -177,21 +174,18 @@ export class TruthMonitor {
       this.#violate(
         "balancer.settled-requests",
         origin,
-        `after all is quiet a request for ${record.vip} failed: ${record.error}`,
+        `after the cluster settled, a request for ${record.vip} failed: ${record.error}`,
       );
     const foreign = record.servers.find((server) => !server.startsWith(`${task}.`));
     if (foreign !== undefined)
       this.#violate(
         "balancer.settled-requests",
         origin,
-        `after all is quiet ${foreign} answered a request for ${record.vip}`,
+        `after the cluster settled, ${foreign} served a request for ${record.vip}`,
       );
   }
 
-  /**
-   * Judges what is installed at the end, at nodes whose balancers have run for long enough. Call once, after the last
-   * record.
-   */
+  /** Checks the final tables of nodes whose balancers ran long enough. Call once, after the last record. */
   finish(runningNodes: readonly string[]): void {
     if (this.#settledUs === null) return;
     const live = new Set(runningNodes);
@@ -209,7 +203,7 @@ export class TruthMonitor {
         const installed = (view.services.get(vip) ?? []).filter((backend) => live.has(agentOf(backend)));
         const expected = [...new Set(wanted.get(vip) ?? [])].sort(byText);
         if (installed.join(" ") === expected.join(" ")) continue;
-        const message = `after all is quiet ${vip} has [${installed.join(" ")}] of the running nodes, and their tasks ask for [${expected.join(" ")}]`;
+        const message = `after the cluster settled, ${vip} has [${installed.join(" ")}] on the running nodes, but their tasks require [${expected.join(" ")}]`;
         this.#violate("balancer.installed-union", { host: node, incarnation: view.incarnation }, message);
       }
     }
@@ -225,7 +219,7 @@ export class TruthMonitor {
       return weight > 0 && this.#staleUs(view, view.foundSince.get(agentOf(backend)), nowUs) > staleUsMax;
     });
     if (better === undefined) return;
-    const message = `a connection to ${record.vip} went to ${record.chosen.backend}, whose agent was out of reach for ${lostUs} us, with ${better} in reach`;
+    const message = `a connection to ${record.vip} went to ${record.chosen.backend}, whose agent was unreachable for ${lostUs} us, although ${better} was reachable`;
     this.#violate("balancer.traffic-to-unreachable", record, message);
   }
 
@@ -236,7 +230,7 @@ export class TruthMonitor {
     const { isDown, forUs } = this.#options.steadyForUs(agentOf(backend));
     const deadUs = isDown ? forUs : endedUs === undefined ? 0 : Math.min(forUs, nowUs - endedUs);
     if (deadUs <= this.#options.deadUsMax) return;
-    const message = `after all is quiet a connection to ${record.vip} went to ${backend}, where no task has run for ${deadUs} us`;
+    const message = `after the cluster settled, a connection to ${record.vip} went to ${backend}, where no task has run for ${deadUs} us`;
     this.#violate("balancer.traffic-to-dead", record, message);
   }
 

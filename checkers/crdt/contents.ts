@@ -9,10 +9,10 @@ import { HistoryError, type PlainJson, show } from "../history.ts";
 
 export type UpdateId = { readonly actor: string; readonly counter: number };
 
-/** Invariant of each list: low, high, low, high, …, ascending, no two intervals touching. */
+/** The updates that a replica has, by actor: ascending, non-adjacent counter intervals as low, high, low, high, …. */
 export type Contents = ReadonlyMap<string, readonly number[]>;
 
-/** Throws HistoryError for anything that is no contents. */
+/** Throws HistoryError if the value is not valid Contents. */
 export function parseContents(json: PlainJson): Contents {
   if (json === null || typeof json !== "object" || Array.isArray(json)) throw malformed(json);
   const contents = new Map<string, readonly number[]>();
@@ -89,7 +89,7 @@ function uniteIntervals(a: readonly number[], b: readonly number[]): number[] {
   return result;
 }
 
-/** Equal for equal contents, whatever the order of actors. */
+/** A canonical string for the contents, independent of the order of actors. */
 export function keyOfContents(contents: Contents): string {
   const names = [...contents.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   return names.map((actor) => `${actor}:${contents.get(actor)!.join()}`).join(" ");

@@ -10,8 +10,8 @@ function amountOf({ f, value }: Call): number {
 }
 
 /**
- * A counter shows the sum of what is held; each unanswered call may have counted or not, so then the sum has bounds.
- * `isBounded`: never below zero.
+ * A counter returns the sum of its replica's updates. Calls without a response may or may not count, which widens the
+ * sum to a range. With `isBounded`, it must never be negative.
  */
 export function counterSpec(name: string, options: { readonly isBounded?: boolean } = {}): CrdtSpec {
   return {
@@ -48,7 +48,7 @@ function rightsOf({ id, call, told }: UpdateRecord, actor: string): number {
   return receiver === actor ? amount : 0;
 }
 
-/** A register that keeps the largest (sign 1) or smallest (sign -1) number put; null before the first. */
+/** A register that keeps the largest (sign 1) or smallest (sign -1) number written. Initially null. */
 export function extremumSpec(name: string, sign: 1 | -1): CrdtSpec {
   return {
     name,

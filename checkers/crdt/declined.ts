@@ -9,7 +9,9 @@ import type { CrdtSpec, DeclinedRecord, UpdateIndex } from "./record.ts";
 /** What an operation replica answers when it lacks something that a call speaks about. */
 const MISSING = "missing-dots";
 
-/** Null when the store was right, or when what it held is not known whole; else a sentence. */
+/**
+ * Describes why the store should not have declined the call. Null if it was right, or its contents are not fully known.
+ */
 export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec: CrdtSpec): string | null {
   const { saw, observed, error } = declined;
   if (error === MISSING && observed !== undefined)

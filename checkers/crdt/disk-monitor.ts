@@ -18,7 +18,10 @@ export class DiskMonitor {
   readonly violations: Violation[] = [];
   readonly #states: Set<string> = new Set();
 
-  /** The replica has promised this, or relies on it: `how` says which ("acknowledged"). */
+  /**
+   * Checks that the disk durably holds what the replica promised or relies on. `how` is the verb, such as
+   * "acknowledged".
+   */
   claimed(replica: string, how: string, claim: Contents, disk: DiskImage): void {
     const missing = firstMissing(disk.holds, claim);
     if (missing !== null)
@@ -26,8 +29,8 @@ export class DiskMonitor {
   }
 
   /**
-   * The update was acknowledged with this many copies; `others`: the disks of the other replicas, null where one was
-   * harmed.
+   * Checks an update that was acknowledged with this many copies. `others` has the other replicas' disks, null if
+   * damaged.
    */
   copied(replica: string, id: UpdateId, copies: number, others: readonly (DiskImage | null)[]): void {
     const count = others.filter((disk) => disk === null || holds(disk.holds, id)).length;
@@ -41,7 +44,7 @@ export class DiskMonitor {
     this.#states.add(nameOfState(state));
   }
 
-  /** Every replica has reported each of its states to `reached`. */
+  /** Checks that the disk holds a state that some replica had. Every state must have been reported to `reached`. */
   stored(replica: string, disk: DiskImage): void {
     const strange = disk.states.find((state) => !this.#states.has(nameOfState(state)));
     if (strange === undefined) return;

@@ -18,7 +18,7 @@ export type DurabilityRecord =
       readonly kind: "boot";
       readonly replica: string;
       readonly holds: Contents;
-      /** True when the disk was harmed since the boot before. */
+      /** True if the disk was damaged since the previous boot. */
       readonly isHarmed: boolean;
     }
   | {
@@ -29,7 +29,7 @@ export type DurabilityRecord =
       readonly copies: number;
     }
   | { readonly kind: "acknowledged"; readonly id: UpdateId }
-  /** The replica has told its peer, or was seen, to hold this durably. */
+  /** The replica reported to a peer, or was observed, to hold this durably. */
   | { readonly kind: "durable"; readonly replica: string; readonly holds: Contents };
 
 type DurabilityPromise = {
@@ -55,7 +55,7 @@ export class DurabilityMonitor {
     else uniteInto(this.#durableOf(record.replica), record.holds);
   }
 
-  /** The end of a run whose replicas have converged to these contents; null, or the first update that is missing. */
+  /** Checks the contents to which the replicas converged. Describes the first missing update, or returns null. */
   judgeEnd(replica: string, contents: Contents): string | null {
     for (const [owner, durable] of this.#durable) {
       const lost = firstMissing(contents, durable);

@@ -7,7 +7,7 @@ import type { Call, CrdtSpec, UpdateRecord } from "./record.ts";
 import { groupBy } from "./sets.ts";
 
 /**
- * The value of a call on a key is both key and value of the call on the object. Shown are [key, what the object shows].
+ * Checks each key with `object`. A call's value is both key and value of the inner call. Reads return [key, value] pairs.
  */
 export function keyedSpec(name: string, object: CrdtSpec): CrdtSpec {
   return {

@@ -1,17 +1,11 @@
 /** The laws that a join of states must obey, on states that a run has really reached. */
 
 export type Lattice = {
-  /**
-   * The encoded join of two encoded states. Throws for bytes that are no state: a run that has reached such a state
-   * breaks its type.
-   */
+  /** Joins two encoded states. Throws for bytes that are not a valid state, which counts as a violation. */
   join(a: Uint8Array, b: Uint8Array): Uint8Array;
 };
 
-/**
- * Null, or the first law that some of the states break: idempotent, commutative, associative. Cubic in the number of
- * states.
- */
+/** Describes the first violation of idempotence, commutativity or associativity, or returns null. Takes cubic time. */
 export function findBrokenLaw(lattice: Lattice, states: readonly Uint8Array[]): string | null {
   try {
     return tryLaws(lattice, states);

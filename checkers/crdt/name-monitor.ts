@@ -1,15 +1,14 @@
 import type { Violation } from "../monitor.ts";
 
 /**
- * Whether a name stands for one thing, whoever gives it and in whatever boot. What takes the name of an earlier update
- * or request is taken for that one: it is dropped as a repetition, or is given its answer. Nobody may notice, since a
- * request without an answer is allowed.
+ * Checks that no id of an update or request is used twice, across hosts and boots. A reused id is dropped as a
+ * duplicate or gets the earlier response. Other checks can miss this, since a request may go without a response.
  */
 export class NameMonitor {
   readonly violations: Violation[] = [];
   readonly #givers: Map<string, string> = new Map();
 
-  /** `giver` ("boot 2 of c1") has named something new. `name` says of what kind it is: "request c1#2/7". */
+  /** Records that `giver` ("boot 2 of c1") issued an id. `name` includes its kind: "request c1#2/7". */
   given(name: string, giver: string): void {
     const before = this.#givers.get(name);
     if (before === undefined) this.#givers.set(name, giver);

@@ -2,21 +2,18 @@
 import type { PlainJson } from "../history.ts";
 import { type Contents, covers, holds, nameOf, uniteInto, type UpdateId } from "./contents.ts";
 
-/** What a client asked for, in the words of its type: add, remove, increment, insert, move, … */
+/** A client's call, named as in its type: add, remove, increment, insert, move, …. */
 export type Call = { readonly f: string; readonly key: string | null; readonly value: PlainJson };
 
 export type UpdateRecord = {
   readonly id: UpdateId;
   readonly replica: string;
   readonly call: Call;
-  /** What the replica decided and told: the stamp of a write, the neighbours of an insert. */
+  /** What the replica chose and returned: the timestamp of a write, or the neighbours of an insert. */
   readonly told: PlainJson;
-  /** What the replica held when it took the update; the update itself is not in it. */
+  /** The updates that the replica had before it applied this one. */
   readonly saw: Contents;
-  /**
-   * What the client had read that this update speaks about: it takes away what this holds, and nothing else that the
-   * replica held. Absent: it speaks about all that the replica held.
-   */
+  /** The updates that the client had read. This update removes only those. Default: all that the replica had. */
   readonly observed?: Contents;
 };
 
@@ -26,42 +23,42 @@ export type ReadRecord = {
   readonly value: PlainJson;
   /** A digest of the whole state; null where the recorder has none. */
   readonly state: string | null;
-  /** Names the history that the state has forgotten; states are compared where it is equal. */
+  /** Identifies the history that was trimmed. States are compared only if this is equal. */
   readonly trimmed: string;
-  /** Virtual time, for people. */
+  /** Virtual time, for display only. */
   readonly timeUs: number;
 };
 
 export type ReplicaHistory = {
   readonly updates: readonly UpdateRecord[];
-  /** Calls that nobody answered: each may be one of the updates that reads hold and `updates` does not have. */
+  /** Calls without a response. Each may account for an update that reads include and `updates` lacks. */
   readonly unanswered: readonly Call[];
   readonly reads: readonly ReadRecord[];
 };
 
-/** A call for which a store made no update: there was nothing to do, or it refused. */
+/** A call that produced no update, because it was a no-op or the store refused it. */
 export type DeclinedRecord = {
   readonly replica: string;
-  /** Under which name the store would have made it. */
+  /** The actor that would have made the update. */
   readonly actor: string;
   readonly call: Call;
-  /** Why it was refused; null: there was nothing to do. */
+  /** Why the call was refused; null for a no-op. */
   readonly error: string | null;
   /** What the replica held when it decided. */
   readonly saw: Contents;
-  /** As of an update: what the call speaks about, if not all that the replica held. */
+  /** The updates that the client had read, as in UpdateRecord. */
   readonly observed?: Contents;
 };
 
-/** What a declined call is judged by. */
+/** The context in which a declined call is checked. */
 export type DeclinedView = {
   /** What the replica held, in the order of `updates` of the history. */
   readonly updates: readonly UpdateRecord[];
-  /** What the call speaks about. */
+  /** The updates that the call applies to. */
   readonly spoken: readonly UpdateRecord[];
 };
 
-/** What a read is judged by: the updates that the replica held, and how they had seen each other. */
+/** The context in which a read is checked: the replica's updates and their causal order. */
 export type View = {
   /** In the order of `updates` of the history. */
   readonly updates: readonly UpdateRecord[];
@@ -69,21 +66,20 @@ export type View = {
   readonly unanswered: readonly Call[];
 };
 
-/** What a type must show. Sentences have no subject: "shows 3, expected 5". */
+/** The specification of a CRDT. Its messages have no subject: "shows 3, expected 5". */
 export type CrdtSpec = {
   readonly name: string;
-  /**
-   * Null, or what is wrong with showing `value` when exactly the updates of the view are held, closed under what they
-   * saw.
-   */
+  /** Describes why `value` is wrong for the causally closed updates in the view, or returns null. */
   judge(view: View, value: PlainJson): string | null;
-  /** By which a replica trims the history of this type: from the stamp of an update. Absent: it keeps none. */
+  /** The time of an update, by which replicas trim history. Absent for types without history. */
   timeOf?(update: Pick<UpdateRecord, "told">): number;
-  /** Whether updates fit together, whatever is read: stamps that rise along what was seen. */
+  /** Checks the updates regardless of reads, for example that timestamps increase in causal order. */
   judgeUpdates?(index: UpdateIndex): string | null;
-  /** Null, or why the store had to make an update of this call. Absent: every call makes one. */
+  /**
+   * Describes why this call should have produced an update, or returns null. If absent, every call must produce one.
+   */
   judgeDeclined?(declined: DeclinedRecord, view: DeclinedView): string | null;
-  /** What several reads must agree on, at any moment and in any replica. */
+  /** Checks constraints between reads, across all times and replicas. */
   judgeReads?(history: ReplicaHistory, index: UpdateIndex): string | null;
 };
 

@@ -11,12 +11,12 @@ import { type Contents, firstMissing, keyOfContents, nameOf } from "./contents.t
 export type ReplicaStep = {
   readonly replica: string;
   readonly incarnation: number;
-  /** The object; "" for a replica of one. */
+  /** The object's key; "" if the replica has a single object. */
   readonly key: string;
   readonly holds: Contents;
-  /** What a power loss now would not take. */
+  /** The updates that would survive a power loss now. */
   readonly durable: Contents;
-  /** Names the history that the state has forgotten. */
+  /** Identifies the history that was trimmed. */
   readonly trimmed: string;
   /** A digest of the state. */
   readonly state: string;

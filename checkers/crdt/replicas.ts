@@ -15,7 +15,9 @@ import type { Evidence, Verdict } from "../verdict.ts";
 import { keyOfContents, sizeOfContents } from "./contents.ts";
 import { type CrdtSpec, type ReadRecord, type ReplicaHistory, UpdateIndex } from "./record.ts";
 
-/** A history without a single read that could be judged gives unknown. */
+/**
+ * Checks strong eventual consistency and the type's specification. The verdict is unknown if no read can be checked.
+ */
 export function checkReplicas(history: ReplicaHistory, spec: CrdtSpec): Verdict {
   const operations = history.updates.length + history.reads.length;
   const invalid = (property: string, lines: readonly string[]): Verdict => {
@@ -40,7 +42,7 @@ export function checkReplicas(history: ReplicaHistory, spec: CrdtSpec): Verdict 
 }
 
 function nothingJudged(spec: CrdtSpec, operations: number): Verdict {
-  const reason = "no read held everything that its updates had seen";
+  const reason = "no read could be checked: in each, the replica lacked a causal dependency of its updates";
   const progress = { operationsPassed: 0, steps: 0, bytes: 0, widest: 0 };
   return { kind: "unknown", checker: spec.name, operations, reason, progress };
 }

@@ -96,7 +96,7 @@ export const enableWinsSpec: CrdtSpec = writesSpec("enable-wins-flag", (live) =>
 
 export const disableWinsSpec: CrdtSpec = writesSpec("disable-wins-flag", (live) => live.length > 0 && live.every(isOn));
 
-/** Registers that keep concurrent values: shown ascending, equal ones once. */
+/** A multi-value register returns the concurrent values in ascending order, without duplicates. */
 export function concurrentValuesSpec(name: string): CrdtSpec {
   return writesSpec(name, valuesOf);
 }
@@ -105,10 +105,7 @@ export function valuesOf(live: readonly UpdateRecord[]): readonly string[] {
   return [...new Set(live.map(({ call }) => String(call.value)))].sort(compareText);
 }
 
-/**
- * The last writer wins: the greatest stamp [time, actor] that a replica told. A stamp lies above all that its write had
- * seen.
- */
+/** Last writer wins: the highest timestamp [time, actor]. A write's timestamp must exceed all that it observed. */
 export const lwwSpec: CrdtSpec = {
   name: "lww-register",
   judge: (view, value) => {

@@ -223,7 +223,7 @@ describe("histories that cannot be", () => {
     messageOf(() => pairOperations(events.map((event, index) => ({ ...base, index, ...event }))));
 
   it("are refused with what was expected", () => {
-    expect(pair({}, {})).toContain("expected the completion of the operation before, found a second invoke");
+    expect(pair({}, {})).toContain("expected the completion of the previous operation, found a second invoke");
     expect(pair({ type: "ok" })).toContain("expected an invoke before the completion, found ok");
     expect(pair({}, { type: "ok", f: "get" })).toContain('expected the completion of "put", found "get"');
     expect(pair({ index: 5 }, { index: 5, process: 1 })).toContain("expected an index above 5, found 5");

@@ -17,7 +17,7 @@ const VERSION = 1;
 /** Checkers keep processes in 32 bits. */
 const PROCESS_MAX = 1_000_000_000;
 
-/** Yields the events of a file. Throws HistoryError at the first line that is none. */
+/** Yields the events of a file. Throws HistoryError at the first invalid line. */
 export function* readHistoryJsonl(chunks: Iterable<string>): Generator<HistoryEvent> {
   let last = Number.NEGATIVE_INFINITY;
   for (const line of readLines(chunks)) {

@@ -30,11 +30,11 @@ export type RecordedHistory = {
   readonly format: FormatName;
   /** Empty for formats that record finished operations instead of events. */
   readonly events: readonly HistoryEvent[];
-  /** For formats that record finished operations; else ask operationsOf. */
+  /** Set only for formats that record finished operations. operationsOf works for every format. */
   readonly operations: readonly Operation[] | undefined;
   /** The model that the file names, or that its format implies. */
   readonly model: string | undefined;
-  /** The first state, where the file gives one. */
+  /** The initial state, if the file gives one. */
   readonly init: PlainJson | undefined;
 };
 
@@ -44,7 +44,10 @@ export const BINARY = "a binary file, such as DBCop's history.bincode or Cobra's
 /** Characters looked at to detect a format. */
 const HEAD_LENGTH = 4096;
 
-/** Throws HistoryError for a damaged or empty file, CheckUsageError for a format that is unknown or cannot be told. */
+/**
+ * Reads a history from chunks of text. Throws HistoryError for a damaged or empty file, and CheckUsageError if the
+ * format is unknown or cannot be detected.
+ */
 export function readHistory(chunks: Iterable<string>, options: { readonly format?: string } = {}): RecordedHistory {
   const { head, all } = readHead(normalizeText(chunks));
   if (head.trim() === "") throw new HistoryError(1, "a history", "an empty file");
@@ -52,7 +55,9 @@ export function readHistory(chunks: Iterable<string>, options: { readonly format
   if (format === undefined) {
     const other = unreadFormat(head);
     if (other !== undefined) {
-      throw new CheckUsageError(`this looks like ${other}, which is not read; the formats are ${FORMATS.join(", ")}`);
+      throw new CheckUsageError(
+        `this looks like ${other}, which is not supported; the formats are ${FORMATS.join(", ")}`,
+      );
     }
     throw new CheckUsageError(
       `the format cannot be detected from the beginning ${show(head.slice(0, 40))}; name one of ${FORMATS.join(", ")}`,
@@ -66,7 +71,7 @@ export function operationsOf(history: RecordedHistory): readonly Operation[] {
   return history.operations ?? pairOperations(history.events);
 }
 
-/** The format of a file that begins like this; undefined when nothing fits. */
+/** Detects the format from the beginning of a file. Undefined if none matches. */
 export function detectFormat(head: string): FormatName | undefined {
   if (isJepsenLog(head)) return "jepsen-log";
   const start = head.replace(/^(\s|;[^\n]*(\n|$))+/, "");
@@ -97,7 +102,7 @@ function unreadFormat(head: string): string | undefined {
 
 function formatNamed(name: string): FormatName {
   const found = FORMATS.find((format) => format === name || (name === "awdit" && format === "awdit-test"));
-  if (found === undefined) throw new CheckUsageError(`no format ${show(name)}; there are ${FORMATS.join(", ")}`);
+  if (found === undefined) throw new CheckUsageError(`no format ${show(name)}; the formats are ${FORMATS.join(", ")}`);
   return found;
 }
 

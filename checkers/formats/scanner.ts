@@ -139,7 +139,7 @@ export class Scanner {
       return String.fromCharCode(Number.parseInt(digits, 16));
     }
     const plain = ESCAPES[letter];
-    if (plain === undefined) throw new HistoryError(this.line, "an escape of a string", show(`\\${letter}`));
+    if (plain === undefined) throw new HistoryError(this.line, "a valid escape sequence", show(`\\${letter}`));
     return plain;
   }
 }

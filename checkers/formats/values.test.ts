@@ -158,9 +158,7 @@ describe("options of a command line", () => {
       expect(judge(model, "6")).toBe("invalid");
     }
     expect(judge("register", '"5"')).toBe("invalid");
-    expect(() => judge("register", "five")).toThrow(
-      'option init: expected JSON, found "five"; text is written in quotes',
-    );
+    expect(() => judge("register", "five")).toThrow('option init: expected JSON, found "five"; a string needs quotes');
     expect(() => judge("register", "9007199254740993")).not.toThrow();
   });
   it("names that no model has are refused, those of every object too", () => {
@@ -173,7 +171,7 @@ describe("options of a command line", () => {
   it("a first state in the file is taken, or refused by a model that has none", () => {
     const text = '{"model":"cas-register","ops":1,"init":5}\n{"p":0,"f":"read","v":null,"r":5,"c":0,"e":1}\n';
     expect(checkHistory(readHistory([text])).kind).toBe("valid");
-    expect(() => checkHistory(readHistory([text]), { model: "set" })).toThrow("model set takes none");
+    expect(() => checkHistory(readHistory([text]), { model: "set" })).toThrow("model set does not accept one");
   });
 });
 

@@ -97,7 +97,7 @@ function versionOf(one: Raw, longest: ReadonlyMap<string, ReadonlyMap<string, nu
       if (places?.get(textOf(element)) === place + 1) continue;
       throw new HistoryError(
         0,
-        `reads of key ${one.key} that begin each other`,
+        `reads of key ${one.key} that are prefixes of each other`,
         `${show(list)} (entry ${one.call.completion?.index})`,
       );
     }

@@ -17,16 +17,15 @@ import { type Call, conclude, onCalls, type Violation } from "./support.ts";
 
 const OPTIONS = {
   faults: "JSON list of {name, startUs, endUs}: the fault windows",
-  "stretch-us-max": "longest stretch without a success that is allowed, in microseconds (no limit)",
-  "recovery-us-max":
-    "longest time from the end of a fault to the first success that is allowed, in microseconds (no limit)",
-  "ok-permille-min": "least share of successes among the operations that completed or not, of 1000 (0)",
+  "stretch-us-max": "maximum time without a successful operation, in microseconds (no limit)",
+  "recovery-us-max": "maximum time from the end of a fault to the first success, in microseconds (no limit)",
+  "ok-permille-min": "minimum number of successes per 1000 invoked operations (0)",
 };
 
 export const availability: NamedChecker = {
   name: "availability",
   judgesFailures: true,
-  summary: "share of successes by fault window, longest unavailable stretch, time to the first success after a fault",
+  summary: "success rate per fault window, longest outage, and recovery time after a fault",
   options: OPTIONS,
   check(history, options) {
     demandKnownOptions(options, OPTIONS);
@@ -69,7 +68,7 @@ type Share = { readonly ok: number; readonly all: number };
 
 function checkAvailability(calls: readonly Call[], limits: Limits): Verdict {
   if (calls.some((call) => call.invoke.timeUs < 0))
-    throw new HistoryError(0, "a time for each event", "events without");
+    throw new HistoryError(0, "a time for each event", "an event without one");
   const startUs = calls.reduce((least, call) => Math.min(least, call.invoke.timeUs), Number.POSITIVE_INFINITY);
   const endUs = calls.reduce((most, call) => Math.max(most, call.completion?.timeUs ?? call.invoke.timeUs), 0);
   const successes = calls.filter((call) => call.outcome === "ok").map((call) => call.completion!.timeUs);

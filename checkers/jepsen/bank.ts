@@ -18,14 +18,14 @@ import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, type Violation, valueOfCall } from "./support.ts";
 
 const OPTIONS = {
-  accounts: "names of the accounts, with commas between (those of the first read)",
-  "total-amount": "what all accounts hold together (the total of the first read)",
+  accounts: "comma-separated account names (those of the first read)",
+  "total-amount": "the sum of all balances (the total of the first read)",
   "negative-balances": "true: an account may be overdrawn (false)",
 };
 
 export const bank: NamedChecker = {
   name: "bank",
-  summary: "transfers between accounts: every read shows the same total, no unknown account and no debt",
+  summary: "transfers between accounts: every read shows the same total, with no unknown account or negative balance",
   options: OPTIONS,
   check(history, options) {
     demandKnownOptions(options, OPTIONS);

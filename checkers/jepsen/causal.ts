@@ -14,7 +14,7 @@ import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violatio
  */
 export const causal: NamedChecker = {
   name: "causal",
-  summary: "a register counted up by causally ordered operations: each read shows the write before it",
+  summary: "a register incremented by causally ordered operations: each read returns the preceding write",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});
@@ -80,7 +80,7 @@ function checkCausal(calls: readonly Call[]): Verdict {
 
 export const comments: NamedChecker = {
   name: "comments",
-  summary: "blind inserts and reads of all: whoever sees a write sees those that completed before it began",
+  summary: "inserts and full reads: a read that sees a write also sees all that completed before that write began",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});

@@ -11,14 +11,14 @@ import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOf
 
 const OPTIONS = {
   "heal-us": "virtual time at which the last fault ended, in microseconds (0)",
-  "settle-us": "time that replicas have to converge after it, in microseconds (0)",
-  "reads-min": "how many reads of each key are demanded (2)",
+  "settle-us": "time allowed for replicas to converge after that, in microseconds (0)",
+  "reads-min": "minimum number of final reads of each key (2)",
   unordered: "true: reads are sets, in any order (false)",
 };
 
 export const convergence: NamedChecker = {
   name: "convergence",
-  summary: "after the heal and the last write all reads of a key are equal",
+  summary: "after the faults end and the last write completes, all reads of a key are equal",
   options: OPTIONS,
   check(history, options) {
     demandKnownOptions(options, OPTIONS);
@@ -53,7 +53,7 @@ function checkConvergence(calls: readonly Call[], { healUs, readsMin, isUnordere
   const violations: Violation[] = [];
   let unknown = finals.size === 0 ? "no key was read" : undefined;
   for (const [key, reads] of finals) {
-    if (reads.length < readsMin) unknown = `key ${key} has ${reads.length} final reads, ${readsMin} are demanded`;
+    if (reads.length < readsMin) unknown = `key ${key} has ${reads.length} final reads, but reads-min is ${readsMin}`;
     const other = reads.find((read) => stateOf(read, isUnordered) !== stateOf(reads[0]!, isUnordered));
     if (other === undefined) continue;
     const sentence = `after the heal and the last write, ${nameCall(reads[0]!)} saw key ${key} as ${textOf(valueOfCall(reads[0]!))} and ${nameCall(other)} as ${textOf(valueOfCall(other))}.`;

@@ -10,7 +10,7 @@ const OPTIONS = { init: "the value before the first operation (0)" };
 
 export const counterBounds: NamedChecker = {
   name: "counter-bounds",
-  summary: "a counter: each read lies between the adds that had completed and those that had been tried",
+  summary: "a counter: each read lies between the sum of the completed adds and that of the attempted adds",
   options: OPTIONS,
   check(history, options) {
     demandKnownOptions(options, OPTIONS);

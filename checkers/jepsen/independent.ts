@@ -21,7 +21,7 @@ export function perKey(checker: NamedChecker): NamedChecker {
       const looksSo = eventsLookIndependent(history);
       const isTuple = booleanOption(independent === undefined ? {} : { independent }, "independent", looksSo);
       const byKey = splitByKey(history, isTuple);
-      if (byKey === undefined) return unknownOf(checker.name, history.length, "a value is no [key, value] pair");
+      if (byKey === undefined) return unknownOf(checker.name, history.length, "a value is not a [key, value] pair");
       if (byKey.size === 0) return checker.check(history, rest, budget);
       const verdicts = [...byKey].map(([key, events]) => ({ key, verdict: checker.check(events, rest, budget) }));
       const worst = worstVerdict(verdicts.map(({ verdict }) => verdict))!; // there is at least one key

@@ -30,11 +30,11 @@ const TYPES: readonly string[] = [
   "nonmonotonic-send",
 ];
 
-const OPTIONS = { allow: "kinds of errors that do not count, with commas between (none)" };
+const OPTIONS = { allow: "comma-separated kinds of anomaly to ignore (none)" };
 
 export const kafka: NamedChecker = {
   name: "kafka",
-  summary: "a partitioned log: no message is lost, doubled, moved, skipped or seen before it is committed",
+  summary: "a partitioned log: no message is lost, duplicated, reordered, skipped or seen before it is committed",
   options: OPTIONS,
   check(history, options) {
     demandKnownOptions(options, OPTIONS);

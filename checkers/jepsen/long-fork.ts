@@ -10,7 +10,7 @@ import { demandKnownOptions, integerOption, type NamedChecker } from "../named-c
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
-const OPTIONS = { "group-size": "how many keys each read must name; 0: as many as it does (0)" };
+const OPTIONS = { "group-size": "the number of keys that each read must cover; 0: any number (0)" };
 
 export const longFork: NamedChecker = {
   name: "long-fork",

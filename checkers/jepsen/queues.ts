@@ -14,7 +14,7 @@ const DEQUEUES: readonly string[] = ["dequeue", "deq"];
 
 export const unorderedQueue: NamedChecker = {
   name: "unordered-queue",
-  summary: "a queue whose order does not matter: every dequeue returns something that was enqueued and not yet out",
+  summary: "an unordered queue: every dequeue returns an element that was enqueued and not yet dequeued",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});
@@ -53,11 +53,11 @@ function checkUnordered(calls: readonly Call[]): Verdict {
   return conclude({ checker: "unordered-queue", property: "a queue", calls, violations, details: null });
 }
 
-const TOTAL_OPTIONS = { "exactly-once": "true: an element that comes out twice is a violation (false)" };
+const TOTAL_OPTIONS = { "exactly-once": "true: an element that is dequeued twice is a violation (false)" };
 
 export const totalQueue: NamedChecker = {
   name: "total-queue",
-  summary: "a queue that is drained in the end: what was acknowledged comes out, and nothing else",
+  summary: "a queue drained at the end: every acknowledged element is dequeued, and none that was never enqueued",
   options: TOTAL_OPTIONS,
   check(history, options) {
     demandKnownOptions(options, TOTAL_OPTIONS);

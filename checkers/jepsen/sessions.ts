@@ -22,8 +22,8 @@ export type Guarantee = "read-your-writes" | "monotonic-reads" | "monotonic-writ
 const SUMMARIES: Readonly<Record<Guarantee, string>> = {
   "read-your-writes": "a session sees its own writes",
   "monotonic-reads": "a session never sees an older version of a key than before",
-  "monotonic-writes": "whoever sees a write of a session sees the writes it made before",
-  "writes-follow-reads": "whoever sees a write of a session sees what the session had read before it",
+  "monotonic-writes": "a reader that sees a session's write also sees that session's earlier writes",
+  "writes-follow-reads": "a reader that sees a session's write also sees what that session had read before",
 };
 
 export const GUARANTEES: readonly Guarantee[] = Object.keys(SUMMARIES) as Guarantee[];
@@ -111,7 +111,7 @@ function tell(guarantee: Guarantee, read: Access, { version, because }: Floor): 
 
 export const monotonic: NamedChecker = {
   name: "monotonic",
-  summary: "a value that only rises: no read returns less than one that had completed before it began",
+  summary: "a value that only increases: no read returns less than an operation that completed before it began",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});

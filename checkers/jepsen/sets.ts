@@ -13,7 +13,7 @@ import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violatio
 
 export const finalSet: NamedChecker = {
   name: "final-set",
-  summary: "a set that grows: the last read holds everything acknowledged and nothing that no operation added",
+  summary: "a grow-only set: the final read contains every acknowledged element, and none that was never added",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});
@@ -51,12 +51,12 @@ function checkFinalSet(calls: readonly Call[]): Verdict {
 }
 
 const SET_FULL_OPTIONS = {
-  linearizable: "true: an element must be seen by every read that began after it was known (false)",
+  linearizable: "true: once an element is acknowledged or read, every later read must return it (false)",
 };
 
 export const setFull: NamedChecker = {
   name: "set-full",
-  summary: "a set that grows, read at any time: no element is lost once it is known",
+  summary: "a grow-only set, read at any time: no element is lost once it is acknowledged or read",
   options: SET_FULL_OPTIONS,
   check(history, options) {
     demandKnownOptions(options, SET_FULL_OPTIONS);
@@ -103,20 +103,29 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
     if (isLost(element)) {
       lost.push(element.value);
       const sentence = `${textOf(element.value)} was known by entry ${knownAt(element)}, and ${nameCall(element.lastAbsent!)}, begun later, did not hold it: it is lost.`;
-      violations.push({ sentence, calls: [element.add, element.lastAbsent!] });
+      const explanation = `Lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
+      violations.push({ sentence, explanation, calls: [element.add, element.lastAbsent!] });
     } else if (element.lastPresent !== undefined) {
       stable += 1;
       if (element.staleRead === undefined) continue;
       stale.push(element.value);
       if (!isLinearizable) continue;
       const sentence = `${textOf(element.value)} was known by entry ${knownAt(element)}, but ${nameCall(element.staleRead)}, begun later, did not hold it.`;
-      violations.push({ sentence, calls: [element.add, element.staleRead] });
+      const explanation = `Stale read: ${describeMiss(element, element.staleRead)}.`;
+      violations.push({ sentence, explanation, calls: [element.add, element.staleRead] });
     }
   }
   const neverRead = elements.size - stable - lost.length;
-  const unknown = stable === 0 ? "no element was ever read and kept" : undefined;
+  const unknown = stable === 0 ? "no read returned an added element, so there is nothing to check" : undefined;
   const details = { attempts: elements.size, stable, neverRead, lost, stale };
   return conclude({ checker: "set-full", property: "a growing set", calls, violations, unknown, details });
+}
+
+/** Why the read had to return the element. */
+function describeMiss(element: Element, read: Call): string {
+  const value = textOf(element.value);
+  const fact = element.known === element.add ? `add(${value}) was acknowledged` : `a read returned ${value}`;
+  return `${fact} at history entry ${knownAt(element)}, but the read that started at entry ${read.invoke.index} did not return ${value}`;
 }
 
 function knownAt(element: Element): number {

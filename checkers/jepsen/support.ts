@@ -32,7 +32,7 @@ export function pairCalls(history: readonly HistoryEvent[]): Call[] {
     const pending = open.get(event.process) ?? [];
     if (event.type === "invoke") {
       if (event.process >= 0 && pending.length > 0) {
-        throw new HistoryError(0, "the completion of the operation before", `a second invoke (entry ${event.index})`);
+        throw new HistoryError(0, "the completion of the previous operation", `a second invoke (entry ${event.index})`);
       }
       const call: Call = { id: calls.length, invoke: event, completion: undefined, outcome: "info" };
       calls.push(call);
@@ -94,6 +94,8 @@ export function operationOfCall(call: Call): Operation {
 
 export type Violation = {
   readonly sentence: string;
+  /** Printed after the sentence if this is the first violation. It is not part of the failure's signature. */
+  readonly explanation?: string;
   /** Calls that prove it. */
   readonly calls: readonly Call[];
 };
@@ -118,9 +120,12 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     for (const violation of violations.slice(0, LINES_MAX)) {
       for (const call of violation.calls) if (proof.size < PROOF_MAX) proof.set(call.id, operationOfCall(call));
     }
-    const told = violations.length > LINES_MAX ? LINES_MAX - 1 : LINES_MAX;
-    const lines = violations.slice(0, told).map((violation) => violation.sentence);
-    if (violations.length > told) lines.push(`... and ${violations.length - told} more.`);
+    const { explanation } = violations[0]!;
+    const capacity = explanation === undefined ? LINES_MAX : LINES_MAX - 1;
+    const shown = violations.length > capacity ? capacity - 1 : capacity;
+    const lines = violations.slice(0, shown).map((violation) => violation.sentence);
+    if (explanation !== undefined) lines.splice(1, 0, explanation);
+    if (violations.length > shown) lines.push(`... and ${violations.length - shown} more.`);
     const inOrder = [...proof.values()].sort((left, right) => left.id - right.id);
     return { kind: "invalid", checker, operations, evidence: { property, lines, proof: inOrder, details } };
   }
@@ -145,7 +150,7 @@ export function onCalls(
     if (!hasAnswer) return unknownOf(checker, calls.length, "no operation completed");
     return run(calls);
   } catch (error) {
-    if (error instanceof HistoryError) return unknownOf(checker, 0, `the history makes no sense: ${error.message}`);
+    if (error instanceof HistoryError) return unknownOf(checker, 0, `the history is malformed: ${error.message}`);
     if (error instanceof BudgetSpent) return unknownOf(checker, 0, error.message);
     throw error;
   }

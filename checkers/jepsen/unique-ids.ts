@@ -7,7 +7,7 @@ import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOf
 
 export const uniqueIds: NamedChecker = {
   name: "unique-ids",
-  summary: "a generator of ids: no id is given out twice",
+  summary: "an id generator: no id is issued twice",
   options: {},
   check(history, options) {
     demandKnownOptions(options, {});
@@ -35,7 +35,7 @@ function checkIds(calls: readonly Call[]): Verdict {
       calls: [before, call],
     });
   }
-  const unknown = first.size === 0 ? "no id was given out" : undefined;
+  const unknown = first.size === 0 ? "no id was issued" : undefined;
   const details = { attempts: calls.length, acknowledged: first.size + duplicated, duplicated };
   return conclude({ checker: "unique-ids", property: "unique ids", calls, violations, unknown, details });
 }

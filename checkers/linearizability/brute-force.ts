@@ -8,7 +8,7 @@ import { DEFAULT_BUDGET, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "./model.ts";
 
-/** True when some order is legal. Ignores Model.keyOf: hand it one partition. */
+/** True if some order is legal, by brute force. Ignores Model.keyOf, so pass one partition. */
 export function isLinearizable<S>(operations: readonly Operation[], model: Model<S>): boolean {
   const meter = new Meter(DEFAULT_BUDGET);
   const isPlaced = new Array<boolean>(operations.length).fill(false);

@@ -19,9 +19,9 @@ import type { Unknown, Verdict } from "../verdict.ts";
 
 export type LinearizabilityOptions = {
   readonly budget?: Budget;
-  /** Shrink the history of an invalid verdict; true unless said otherwise. */
+  /** Whether to minimize the evidence of an invalid verdict. Default: true. */
   readonly isShrinking?: boolean;
-  /** A faster algorithm for this model; where it is unsuited the search decides. */
+  /** A faster algorithm for this model. The general search runs if it does not apply. */
   readonly special?: Special;
 };
 

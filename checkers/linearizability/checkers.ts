@@ -41,12 +41,12 @@ const CONSISTENCY = {
 };
 
 const OWNERS = { owners: "true when only the process that acquired may release" };
-const REENTRANT = { reentrant: "true when its owner may acquire it again, and then has to release it as often" };
+const REENTRANT = { reentrant: "true when the owner may acquire the lock again, and must release it as many times" };
 
 /** Leases need true time, which no sequential model has. */
 const LEASE: HistoryChecker = {
   name: "lease",
-  summary: "locks that expire at a true time: acquire (answers with its end, or [end, token]), release",
+  summary: "expiring locks: acquire (returns the expiry time, or [expiry, token]), release",
   options: INDEPENDENT,
   check: (history, { options }) => {
     const operations = objectsOf(operationsOf(history), options);
@@ -83,8 +83,8 @@ export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
   }),
   linearizable(
     "semaphore",
-    "linearizable semaphore: acquire, release, of one permit or as many as the argument says",
-    { ...OWNERS, permits: "how many may hold it at a time" },
+    "linearizable semaphore: acquire, release, with the number of permits as argument (default 1)",
+    { ...OWNERS, permits: "the number of permits" },
     (options, operations) => {
       const hasOwners = booleanOption(options, "owners", false);
       const permits = integerOption(options, "permits", 1, 1);
@@ -106,7 +106,7 @@ export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
   })),
   linearizable(
     "priority-queue",
-    "linearizable priority queue, least first: insert, poll, peek",
+    "linearizable priority queue, smallest first: insert, poll, peek",
     {},
     (_, operations) => ({
       model: priorityQueueModel(),
@@ -130,7 +130,7 @@ export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
     model: logModel(),
     special: logByPositions,
   })),
-  linearizable("monotonic-ids", "ids that rise along real time: generate", {}, () => ({
+  linearizable("monotonic-ids", "ids that increase in real-time order: generate", {}, () => ({
     model: monotonicIdsModel(),
     special: monotonicIds,
   })),

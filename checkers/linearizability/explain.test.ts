@@ -73,11 +73,11 @@ describe("the evidence of an invalid history", () => {
     expect(verdict.kind === "invalid" && verdict.evidence.lines).toMatchInlineSnapshot(`
       [
         "no order explains read() -> 3 (operation 2, process 2), which returned at entry 6",
-        "before it the state could only be 1 or 2 or 7",
-        "cas(1 to 2) -> ok (operation 1, process 1) is legal in 1 of 3, but no order that uses it makes the failing one legal",
-        "read() -> 3 (operation 2, process 2) is illegal in every one of them",
-        "write(7) (operation 3, process 3) is legal in all of them, but no order that uses it makes the failing one legal",
-        "one operation suffices to show it, whenever the 3 others in question took effect, if ever",
+        "the possible states before this operation are 1, 2, 7; its result is impossible in all of them",
+        "cas(1 to 2) -> ok (operation 1, process 1) fits 1 of 3 possible states, but no order that includes it explains the failing operation",
+        "read() -> 3 (operation 2, process 2) fits no possible state",
+        "write(7) (operation 3, process 3) fits every possible state, but no order that includes it explains the failing operation",
+        "this operation proves the violation, no matter if or when 3 other operations took effect:",
         "2: read() -> 3",
       ]
     `);

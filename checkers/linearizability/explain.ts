@@ -38,15 +38,16 @@ export function explainImpossible<S>(
   const window = openAt(problem, result, at);
   const states = statesAt(result, at);
   const candidates = judgeCandidates(problem, result, window, states, model);
+  const isImpossible = candidates.some(({ id, legalIn }) => id === failing.id && legalIn === 0);
   const lines = [
     `no order explains ${model.describe(failing)} (${name(failing)}), which returned at entry ${failing.return}`,
-    `before it the state could only be ${listStates(states, result, model)}`,
+    describeStates(states, result, model, isImpossible),
     ...candidates.slice(0, WINDOW_SHOWN_MAX).map((candidate) => candidate.line),
   ];
   if (candidates.length > WINDOW_SHOWN_MAX) {
     const more = candidates.length - WINDOW_SHOWN_MAX;
     lines.push(
-      more === 1 ? "one more was open and does not help either" : `${more} more were open and do not help either`,
+      `${more} more concurrent ${more === 1 ? "operation does" : "operations do"} not explain the result either`,
     );
   }
   const proof = options.isShrinking ? shrinkHistory(problem, at, model) : { core: window, relaxed: [] };
@@ -78,9 +79,9 @@ function name(operation: Operation): string {
 }
 
 function sufficient(core: number, relaxed: number): string {
-  const what = core === 1 ? "one operation suffices" : `${core} operations suffice`;
-  if (relaxed === 0) return `${what} to show it`;
-  return `${what} to show it, whenever the ${relaxed === 1 ? "other one" : `${relaxed} others`} in question took effect, if ever`;
+  const what = core === 1 ? "this operation proves" : `these ${core} operations prove`;
+  if (relaxed === 0) return `${what} the violation:`;
+  return `${what} the violation, no matter if or when ${relaxed === 1 ? "one other operation" : `${relaxed} other operations`} took effect:`;
 }
 
 function openAt<S>(problem: Problem, result: SearchResult<S>, at: number): Operation[] {
@@ -95,10 +96,20 @@ function statesAt<S>(result: SearchResult<S>, at: number): number[] {
   return [...states].sort((left, right) => left - right);
 }
 
-function listStates<S>(states: readonly number[], result: SearchResult<S>, model: Model<S>): string {
+function describeStates<S>(
+  states: readonly number[],
+  result: SearchResult<S>,
+  model: Model<S>,
+  isImpossible: boolean,
+): string {
   const shown = states.slice(0, STATES_SHOWN_MAX).map((state) => model.describeState(result.states.stateOf(state)));
   const more = states.length - shown.length;
-  return shown.join(" or ") + (more > 0 ? ` or one of ${more} more` : "");
+  const list = shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const isOne = states.length === 1;
+  const found = isOne
+    ? `the only possible state before this operation is ${list}`
+    : `the possible states before this operation are ${list}`;
+  return isImpossible ? `${found}; its result is impossible in ${isOne ? "that state" : "all of them"}` : found;
 }
 
 type Candidate = { readonly id: number; readonly line: string; readonly legalIn: number };
@@ -124,13 +135,13 @@ function judgeCandidates<S>(
       if (!(error instanceof BudgetSpent)) throw error;
     }
     const what = `${model.describe(operation)} (${name(operation)})`;
-    if (legalIn === 0) return { id: operation.id, line: `${what} is illegal in every one of them`, legalIn };
-    const where = legalIn === states.length ? "in all of them" : `in ${legalIn} of ${states.length}`;
+    if (legalIn === 0) return { id: operation.id, line: `${what} fits no possible state`, legalIn };
+    const where = legalIn === states.length ? "every possible state" : `${legalIn} of ${states.length} possible states`;
     const why =
       operation.id === failing.id
-        ? "but only where it was used up or other operations are then left over"
-        : "but no order that uses it makes the failing one legal";
-    return { id: operation.id, line: `${what} is legal ${where}, ${why}`, legalIn };
+        ? "but only in orders that already include it or leave other operations unexplained"
+        : "but no order that includes it explains the failing operation";
+    return { id: operation.id, line: `${what} fits ${where}, ${why}`, legalIn };
   });
 }
 

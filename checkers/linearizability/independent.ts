@@ -55,7 +55,7 @@ export function splitIndependent(operations: readonly Operation[]): readonly Ope
     // What answers true or false, or nothing, has no key in it.
     if (answered === undefined) return { ...operation, key: name, input: asked[1] };
     if (keyText(answered[0]) !== name) {
-      throw new HistoryError(0, `an answer for key ${show(asked[0])}`, `${show(output)} ${where}`);
+      throw new HistoryError(0, `a result for key ${show(asked[0])}`, `${show(output)} ${where}`);
     }
     return { ...operation, key: name, input: asked[1], output: answered[1] };
   });

@@ -14,30 +14,30 @@ import type { Operation } from "../history.ts";
 export type Model<S> = {
   readonly name: string;
   readonly init: S;
-  /** The functions that it knows. */
+  /** The operation names (`f`) that the model accepts. */
   readonly functions: readonly string[];
-  /** What it expected of an operation whose argument or outcome has the wrong shape; undefined when it is fine. */
+  /** Describes what was expected if the argument or result has the wrong shape; otherwise undefined. */
   problemWith?(operation: Operation): string | undefined;
   /** Next states; empty when illegal. Must be a pure function. Heavy steps call meter.spend. */
   step(state: S, operation: Operation, meter: Meter): readonly S[];
   /** A key of the state; equal states must have equal keys. */
   hash(state: S): string | number;
-  /** Absent: states are equal when their keys are. */
+  /** Compares states. By default, states with equal hashes are equal. */
   equal?(left: S, right: S): boolean;
-  /** Operations with equal names are alike to `step`. Absent or undefined: function, key, argument, outcome. */
+  /** Operations of one class are interchangeable in `step`. Default: the same function, key, argument and result. */
   classOf?(operation: Operation): string | undefined;
   /** Operations of different keys are independent: each key is checked on its own. Absent: one partition. */
   keyOf?(operation: Operation): string;
   describe(operation: Operation): string;
   describeState(state: S): string;
 
-  /** Promise: in every state the operation is illegal or leaves exactly that state. */
+  /** True only if the operation never changes the state: in every state it is illegal or a no-op. */
   isPure?(operation: Operation): boolean;
-  /** Promise: legal in every state, and the one state it leaves does not depend on the state before. */
+  /** True only if the operation is legal in every state and its outcome does not depend on the previous state. */
   isBlind?(operation: Operation): boolean;
   /**
-   * Promise: deleting all operations of one element from a legal sequence leaves it legal. Undefined: the operation
-   * belongs to no element and stays. Used to shrink a counterexample without making up a new one.
+   * The element that an operation belongs to, if any. Deleting all operations of one element from a legal sequence must
+   * leave it legal. Used to minimize a counterexample without creating a new violation.
    */
   elementOf?(operation: Operation): string | undefined;
 };

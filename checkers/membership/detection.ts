@@ -13,11 +13,11 @@ import { VIOLATIONS_MAX, type ViewViolation } from "./views.ts";
 
 export type DetectionBound = {
   readonly activeViewMax: number;
-  /** The longest time between two probes of a node, and the longest that a probe may stay without an answer. */
+  /** The maximum interval between probes of a node, and the maximum wait for a response. */
   readonly probeUsMax: number;
   readonly expiryUsMax: number;
   readonly oneWayUsMax: number;
-  /** Drift of the clocks over the rest, and the rounding of timers. */
+  /** Allowance for clock drift and timer rounding. */
   readonly slackUs: number;
   /** Probes begin this long after a boot at the latest. */
   readonly startUsMax: number;
@@ -38,9 +38,9 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     "host.resumed": (host, { timeUs }) => this.resumed(timeUs, host),
   };
   readonly violations: ViewViolation[] = [];
-  /** Crashes that were told as such; at most one for each observer and crash. */
+  /** Crashes that were detected, at most once per observer and crash. */
   readonly detections: Detection[] = [];
-  /** Neighbours that were taken for dead while they ran. */
+  /** Running neighbours that were declared dead. */
   falseSuspicions = 0;
   readonly #bound: DetectionBound;
   /** Nodes that are up. */
@@ -52,7 +52,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     this.#bound = bound;
   }
 
-  /** No faults from now on, and what they delayed has arrived: nobody who runs may be taken for dead. */
+  /** Call once faults have ended and delayed messages have arrived. No running node may then be declared dead. */
   quiet(timeUs: number): void {
     this.#quietUs = timeUs;
   }
@@ -107,7 +107,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** Judges what is still held at the end. */
+  /** Checks for crashed nodes that are still neighbours at the end. */
   finish(timeUs: number): void {
     for (const host of this.#runners.keys()) this.#checkAll(timeUs, host);
   }

@@ -44,15 +44,12 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
   readonly #own: Map<string, number> = new Map();
   readonly #harmed: Map<string, number> = new Map();
 
-  /** `suspectUs`: how long a suspect may refute. */
+  /** `suspectUs` is the time that a suspect has to refute the suspicion. */
   constructor({ suspectUs }: { readonly suspectUs: number }) {
     this.#suspectUs = suspectUs;
   }
 
-  /**
-   * The disk of this node was wiped or harmed in this boot, or after it: its incarnations so far are no promise any
-   * more.
-   */
+  /** The node's disk was wiped or damaged in or after this boot, so it may reuse incarnation numbers. */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
     this.#harmed.set(host, incarnation);

@@ -14,14 +14,14 @@ import type { Listeners, Monitor } from "../monitor.ts";
 import type { KvClock, KvKnown, KvReady, KvRecord, KvTaken, MembershipRecords } from "./record.ts";
 import { VIOLATIONS_MAX, type ViewViolation } from "./views.ts";
 
-/** A node told a caller that its operation is durable; `clock` is that of the key after it. */
+/** A node acknowledged an operation as durable. `clock` is the key's clock after the operation. */
 export type KvAck = {
   readonly host: string;
   readonly key: string;
   readonly clock: KvClock;
-  /** What the caller had read, when the operation was to happen only to that. */
+  /** For a conditional operation, the clock that the caller had read. */
   readonly expected?: KvClock;
-  /** When the caller asked: a node whose disk was lost after that may have lost the operation. */
+  /** When the operation was invoked. A node that lost its disk after that may have lost the operation. */
   readonly invokedUs: number;
 };
 
@@ -59,7 +59,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
   /** By key and clock. */
   readonly #hashes: Map<string, { readonly hash: number; readonly host: string }> = new Map();
 
-  /** The disk of this host was wiped or harmed in this boot, or after it: what it held is not a promise any more. */
+  /** The host's disk was wiped or damaged in or after this boot, so it may have lost durable values. */
   forgive(timeUs: number, host: string, incarnation: number): void;
   forgive(host: string, incarnation: number, timeUs: number): void;
   forgive(...args: [number, string, number] | [string, number, number]): void {
@@ -106,7 +106,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** The node has booted and told of everything that it found on its disk. */
+  /** The node has booted and reported everything on its disk. */
   ready(timeUs: number, { host, incarnation }: KvReady): void {
     const boot = this.#bootOf(host, incarnation);
     for (const [key, clock] of this.#promised.get(host) ?? []) {
@@ -121,7 +121,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** To be called when the caller has the answer. */
+  /** Call when the client receives the response. */
   acknowledge(timeUs: number, ack: KvAck): void {
     const { host, key, clock, expected, invokedUs } = ack;
     const name = `${JSON.stringify(key)} ${told(clock)}`;
@@ -138,7 +138,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     this.#violate(timeUs, host, message);
   }
 
-  /** One sentence of what these nodes, all that run, do not agree about; null when they hold the same. */
+  /** Describes how the given running nodes disagree, or returns null. */
   fault(running: readonly string[]): string | null {
     const [first, ...others] = running;
     if (first === undefined) return null;

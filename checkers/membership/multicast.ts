@@ -10,9 +10,9 @@ import { VIOLATIONS_MAX } from "./views.ts";
 
 export type MulticastOptions = {
   readonly replication: number;
-  /** In quiet times everyone has a message within this. */
+  /** The time within which every subscriber must receive a message when there are no faults. */
   readonly deliveryUsMax: number;
-  /** Asked at the end: who must have what was sent in a quiet time. */
+  /** Called at the end. Returns the nodes that must have received the messages sent without faults. */
   readonly subscribers?: () => readonly Subscriber[];
 };
 
@@ -37,7 +37,7 @@ export class MulticastMonitor implements Monitor<MembershipRecords> {
     this.#options = options;
   }
 
-  /** No faults from now on, and the overlay has healed: messages sent later reach everyone. */
+  /** Call once faults have ended and the overlay has healed. Later messages must reach every subscriber. */
   quiet(timeUs: number): void {
     this.#quietUs = timeUs;
   }
@@ -59,7 +59,7 @@ export class MulticastMonitor implements Monitor<MembershipRecords> {
     this.#count(timeUs, record);
   }
 
-  /** One sentence of who lacks a message of a quiet time; null when nobody does. */
+  /** Describes a subscriber that lacks a message sent without faults, or returns null. */
   fault(timeUs: number, subscribers: readonly Subscriber[]): string | null {
     for (const [id, { origin, timeUs: sentUs, receivers }] of this.#sent) {
       if (sentUs < this.#quietUs || timeUs - sentUs <= this.#options.deliveryUsMax) continue;

@@ -14,7 +14,7 @@ export type OverlayNode = { readonly host: string; readonly active: readonly str
 
 const NAMES_SHOWN_MAX = 6;
 
-/** One sentence of what is wrong with the graph of these nodes, all of which run; null when nothing is. */
+/** Describes a defect in the neighbour graph of the given running nodes, or returns null. */
 export function overlayFault(nodes: readonly OverlayNode[]): string | null {
   const views = new Map(nodes.map(({ host, active }) => [host, new Set(active)]));
   for (const { host, active } of nodes) {
@@ -26,7 +26,7 @@ export function overlayFault(nodes: readonly OverlayNode[]): string | null {
   return connectionFault(nodes);
 }
 
-/** As overlayFault, for connection alone: from every node there is a way to every other, over neighbours that run. */
+/** Like overlayFault, but checks only that every node reaches every other through running neighbours. */
 export function connectionFault(nodes: readonly OverlayNode[]): string | null {
   const [first] = nodes;
   if (first === undefined) return null;
@@ -56,16 +56,13 @@ function list(names: readonly string[]): string {
 }
 
 export type HalfLinkOptions = {
-  /**
-   * How long one end may hold a link that the other end, which runs, does not: two one-way times and what handling
-   * takes.
-   */
+  /** How long a link between running nodes may be one-sided: a round trip plus processing time. */
   readonly lastsUsMax: number;
 };
 
 /**
- * Feed it every view record; `quiet` says from when on links that become half are judged. A new incarnation implies a
- * crash before.
+ * Checks that no link stays one-sided, from the call of `quiet` on. Pass it every view record. A new incarnation
+ * implies an earlier crash.
  */
 export class HalfLinkMonitor implements Monitor<MembershipRecords> {
   readonly name = "membership-half-links";
@@ -87,7 +84,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     this.#options = options;
   }
 
-  /** No faults from now on, and those before are over: links that become half later are judged. */
+  /** Call once faults have ended. Links that become one-sided later are checked. */
   quiet(timeUs: number): void {
     this.#quietUs = timeUs;
   }
@@ -109,7 +106,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** The node has crashed, or stopped for a while: nothing is expected of its links. */
+  /** The node has crashed or paused, so its links are not checked. */
   down(timeUs: number, host: string): void {
     const view = this.#views.get(host);
     if (view === undefined) return;
@@ -118,7 +115,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     for (const other of [...this.#half.keys()]) this.#judge(timeUs, other, host);
   }
 
-  /** Judges what is still half at the end. */
+  /** Checks the links that are still one-sided at the end. */
   finish(timeUs: number): void {
     for (const [from, peers] of this.#half) for (const [to, sinceUs] of peers) this.#check(from, to, sinceUs, timeUs);
   }

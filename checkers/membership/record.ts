@@ -3,7 +3,7 @@
  * both sides import this file.
  */
 
-/** The records, by the kind under which they are observed. */
+/** The record types of the membership system, by observation kind. */
 export type MembershipRecords = {
   readonly "membership.view": ViewRecord;
   readonly "membership.down": DownRecord;
@@ -15,7 +15,7 @@ export type MembershipRecords = {
   readonly "membership.kv-taken": KvTaken;
   readonly "membership.kv-known": KvKnown;
   readonly "membership.multicast": MulticastRecord;
-  /** A client asks a node for a change: the number of the question. */
+  /** A client requests a change from a node. The record is the request number. */
   readonly "membership.asked": number;
   readonly "membership.acknowledged": AcknowledgedRecord;
 };
@@ -28,17 +28,17 @@ export type ViewRecord = {
   readonly passive: readonly string[];
 };
 
-/** "membership.down": a neighbour was lost for another reason than the choice of this node. */
+/** "membership.down": this node lost a neighbour that it did not choose to drop. */
 export type DownRecord = {
   readonly host: string;
   readonly incarnation: number;
   readonly peer: string;
   readonly reason: "ping" | "disconnect" | "suspect";
-  /** Monotonic time of this host: the first probe without an answer, or the arrival of the disconnect. */
+  /** On this host's monotonic clock: when the first probe without a response was sent, or the disconnect arrived. */
   readonly sinceUs: number;
 };
 
-/** "membership.record": a record was accepted at this node, its own ones included, or was trimmed. */
+/** "membership.record": this node accepted or trimmed a record, possibly its own. */
 export type MembershipRecord = {
   readonly host: string;
   readonly incarnation: number;
@@ -70,10 +70,7 @@ export type KvRecord = {
   readonly hash: number;
 };
 
-/**
- * "membership.detector": what the failure detector of a node took for true; `atUs` is on the monotonic clock of the
- * host.
- */
+/** "membership.detector": a conclusion of a node's failure detector. `atUs` is on the host's monotonic clock. */
 export type DetectorRecord = {
   readonly host: string;
   readonly incarnation: number;
@@ -94,13 +91,13 @@ export type DetectorFact =
   /** An answer to this probe, or a later one, ended the wait for the peer. */
   | { readonly kind: "answered"; readonly sequence: number };
 
-/** "membership.kv-ready": all that was found on the disk has been told. */
+/** "membership.kv-ready": the node has reported everything on its disk. */
 export type KvReady = { readonly host: string; readonly incarnation: number };
 
-/** "membership.kv-taken": this node has this value of a key in memory; its disk comes later. */
+/** "membership.kv-taken": this node has the value in memory, but not yet on disk. */
 export type KvTaken = Pick<KvRecord, "host" | "incarnation" | "key" | "clock">;
 
-/** "membership.kv-known": from now on this node takes a peer to have these values, in that boot of the peer. */
+/** "membership.kv-known": this node now assumes that a peer, in the given boot, has these values. */
 export type KvKnown = {
   readonly host: string;
   readonly incarnation: number;

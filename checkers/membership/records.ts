@@ -37,12 +37,12 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
 
   readonly #trimAfterUs: number;
 
-  /** `trimAfterUs`: how long a trimmed record must stay away, on the clock of the observer. */
+  /** `trimAfterUs` is how long a trimmed record must not return, on the observer's clock. */
   constructor({ trimAfterUs }: { readonly trimAfterUs: number } = { trimAfterUs: 0 }) {
     this.#trimAfterUs = trimAfterUs;
   }
 
-  /** The disk of this node was wiped or harmed in this boot, or after it: its epochs so far are no promise any more. */
+  /** The node's disk was wiped or damaged in or after this boot, so it may reuse epochs. */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
     this.#harmed.set(host, incarnation);

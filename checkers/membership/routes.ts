@@ -18,9 +18,9 @@ export class ReachMonitor implements Monitor<MembershipRecords> {
     "host.up": (host) => this.up(host),
     "host.down": (host, { timeUs }) => this.down(timeUs, host),
   };
-  /** What is wrong in itself in a single record. */
+  /** Violations that a single record shows. */
   readonly violations: ViewViolation[] = [];
-  /** How long it took each observer to know of each crash: at most one for each observer and crash. */
+  /** How long each observer took to detect each crash. */
   readonly losses: ReachLoss[] = [];
   readonly #reach: Map<string, ReadonlySet<string>> = new Map();
   readonly #downSinceUs: Map<string, number> = new Map();
@@ -50,7 +50,7 @@ export class ReachMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** One sentence of what keeps these nodes, all that run, from reaching exactly each other; null when nothing does. */
+  /** Describes why the given running nodes do not reach exactly each other, or returns null. */
   fault(running: readonly string[]): string | null {
     const expected = new Set(running);
     for (const host of running) {

@@ -12,7 +12,7 @@ export type ViewViolation = { readonly host: string; readonly timeUs: number; re
 /** Violations kept; later ones of a broken run say nothing new. */
 export const VIOLATIONS_MAX = 50;
 
-/** One sentence of what is wrong; null when nothing is. */
+/** Describes a defect in a node's views, or returns null. */
 export function viewFault({ host, active, passive }: ViewRecord, limits: ViewLimits): string | null {
   const { activeViewMax, passiveViewMax } = limits;
   if (active.length > activeViewMax) return `${host} has ${active.length} active nodes, at most ${activeViewMax}`;

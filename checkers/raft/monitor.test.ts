@@ -344,7 +344,7 @@ test("tells the numbers of a violation in one sentence and as data", () => {
       property: "raft.leader-completeness",
       host: "n3",
       incarnation: 1,
-      message: "n3 leads in term 2 without entry 1 of term 1, which was committed before.",
+      message: "n3 is the leader of term 2 but lacks entry 1 of term 1, which was committed before.",
       evidence: { term: 2, index: 1, entryTerm: 1, lastIndex: 0 },
     },
   ]);

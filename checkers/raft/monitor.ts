@@ -134,7 +134,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     };
   }
 
-  /** The disk of this host lied or was wiped: what it once held to be durable is not a promise any more. */
+  /** The host's disk lost synced data or was wiped, so its durable state may go back. */
   forgive(host: string): void {
     this.#harmed.add(host);
     if (this.#isForgiven(host)) this.#forgiven.add(host);
@@ -201,12 +201,12 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   #checkTruncation(mirror: Mirror, record: RaftStateRecord, previous: RaftStateRecord, from: number): void {
     const { host, term } = record;
     if (previous.role === "leader" && previous.term === record.term) {
-      const message = `${host} leads in term ${term} and replaced its own log from index ${from} on.`;
+      const message = `${host} is the leader of term ${term} and overwrote its own log from index ${from} on.`;
       this.#violate("raft.leader-append-only", record, message, { term, from });
     }
     if (from <= previous.commit) {
       const old = mirror.entries[from - mirror.baseIndex - 1];
-      const message = `${host} cut its log at index ${from}, though it was committed up to ${previous.commit}.`;
+      const message = `${host} truncated its log at index ${from}, though it was committed up to ${previous.commit}.`;
       this.#violate("raft.state-machine-safety", record, message, {
         from,
         commit: previous.commit,
@@ -219,8 +219,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   #checkConflict(mirror: Mirror, record: RaftStateRecord, from: number, entry: RaftEntryRecord | undefined): void {
     const oldTerm = mirror.entries[from - mirror.baseIndex - 1]?.term ?? -1;
     if (entry !== undefined && entry.term !== oldTerm) return;
-    const by = entry === undefined ? "by nothing" : `by another entry of term ${entry.term}`;
-    const message = `${record.host} cut its log at index ${from} and replaced the entry of term ${oldTerm} there ${by}.`;
+    const by = entry === undefined ? "with nothing" : `with another entry of term ${entry.term}`;
+    const message = `${record.host} truncated its log at index ${from} and replaced the entry of term ${oldTerm} there ${by}.`;
     this.#violate("raft.needless-cut", record, message, { from, oldTerm, newTerm: entry?.term ?? -1 });
   }
 
@@ -275,7 +275,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const { host, base } = record;
     const entry = base === undefined ? undefined : this.#committed[base.index];
     if (base === undefined || entry === undefined || entry.term === base.term) return;
-    const message = `${host} compacted its log to entry ${base.index} and remembers term ${base.term} for it; it is of term ${entry.term}.`;
+    const message = `${host} compacted its log to entry ${base.index} and recorded term ${base.term} for it, but the entry has term ${entry.term}.`;
     this.#violate("raft.log-base", record, message, { index: base.index, term: base.term, entryTerm: entry.term });
   }
 
@@ -303,10 +303,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (this.#forgiven.has(host)) return;
     const { durableTerm, durableVote, durableIndex } = old.record;
     if (term < durableTerm) {
-      const message = `${host} came back in term ${term}; it had been durable in term ${durableTerm}.`;
+      const message = `${host} restarted in term ${term}, but its durable term was ${durableTerm}.`;
       this.#violate("raft.monotone-term", record, message, { term, durableTerm });
     } else if (term === durableTerm && durableVote !== 0 && vote !== durableVote) {
-      const message = `${host} came back with vote ${vote} in term ${term}; its durable vote was ${durableVote}.`;
+      const message = `${host} restarted with vote ${vote} in term ${term}; its durable vote was ${durableVote}.`;
       this.#violate("raft.durable-state", record, message, { term, vote, durableVote });
     }
     if (durableIndex > 0 && !this.#isRecovered(mirror, durableIndex, old.entry)) {
@@ -315,14 +315,14 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#violate("raft.durable-state", record, message, { durableIndex, lastIndex });
     }
     if (record.snapshotIndex < old.record.snapshotIndex) {
-      const message = `${host} came back with snapshot ${record.snapshotIndex}; it had ${old.record.snapshotIndex}.`;
+      const message = `${host} restarted with snapshot ${record.snapshotIndex}; it had ${old.record.snapshotIndex}.`;
       this.#violate("raft.durable-state", record, message, { snapshotIndex: old.record.snapshotIndex });
     }
   }
 
   /**
-   * An acknowledgement leaves a node: what its disk holds durably, which the node was not asked, is the leader's log up
-   * to there. The last entry stands for all, by log matching.
+   * Checks an outgoing acknowledgement: the node's disk must durably hold the leader's log up to that index. By log
+   * matching, comparing the last entry is enough.
    */
   acknowledged(ack: RaftAckRecord, disk: RaftDurableLog): void {
     const { host, node, to, term, index } = ack;
@@ -376,14 +376,14 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#violate("raft.vote-safety", record, message, { term, vote, previousVote: previous.vote });
     }
     if (record.commit < previous.commit) {
-      const message = `${host} took its commit index back from ${previous.commit} to ${record.commit}.`;
+      const message = `${host} decreased its commit index from ${previous.commit} to ${record.commit}.`;
       this.#violate("raft.monotone-commit", record, message, {
         commit: record.commit,
         previousCommit: previous.commit,
       });
     }
     if (record.applied < previous.applied) {
-      const message = `${host} took its applied index back from ${previous.applied} to ${record.applied}.`;
+      const message = `${host} decreased its applied index from ${previous.applied} to ${record.applied}.`;
       this.#violate("raft.monotone-applied", record, message, {
         applied: record.applied,
         previousApplied: previous.applied,
@@ -418,7 +418,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     for (const [voter, vote] of this.#votes.get(term) ?? []) if (vote === node) votes.add(voter);
     if (!isQuorumOf(configuration, (id) => votes.has(id))) {
       const quorum = describeQuorum(configuration);
-      const message = `${host} leads in term ${term} with the durable votes of ${namesOf(votes)}; a quorum is ${quorum}.`;
+      const message = `${host} became leader in term ${term} with durable votes only from ${namesOf(votes)}; a quorum is ${quorum}.`;
       this.#violate("raft.election-quorum", record, message, { term, votes: votes.size, quorum });
     }
     this.#checkCompleteness(mirror);
@@ -431,7 +431,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const index = byTerm[Math.min(record.term, byTerm.length) - 1] ?? 0;
     const entry = this.#committed[index];
     if (entry === undefined || this.#holds(mirror, index, entry)) return;
-    const message = `${record.host} leads in term ${record.term} without entry ${index} of term ${entry.term}, which was committed before.`;
+    const message = `${record.host} is the leader of term ${record.term} but lacks entry ${index} of term ${entry.term}, which was committed before.`;
     const lastIndex = mirror.baseIndex + mirror.entries.length;
     this.#violate("raft.leader-completeness", record, message, {
       term: record.term,
@@ -470,7 +470,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       if (entry.configuration !== null) this.#settled.push({ index, configuration: entry.configuration });
       return;
     }
-    const message = `${record.host} commits another entry at index ${index} (term ${entry.term}) than ${old.host} did (term ${old.term}).`;
+    const message = `${record.host} committed a different entry at index ${index} (term ${entry.term}) than ${old.host} did (term ${old.term}).`;
     this.#violate("raft.state-machine-safety", record, message, {
       index,
       term: entry.term,
@@ -492,7 +492,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const { commit } = record;
     const entry = leader.entries[commit - leader.baseIndex - 1];
     if (entry !== undefined && entry.term !== record.term) {
-      const message = `${record.host} leads in term ${record.term} and committed entry ${commit} of term ${entry.term} by counting copies.`;
+      const message = `${record.host} is the leader of term ${record.term} and committed entry ${commit} of the older term ${entry.term} by counting replicas.`;
       this.#violate("raft.commit-own-term", record, message, { commit, term: record.term, entryTerm: entry.term });
     }
     const isHolder = (node: number): boolean => {
@@ -520,7 +520,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     // Started without a group, and not told of one yet.
     const isWaiting = own?.voters.length === 0 && index === 0 && baseIndex === 0;
     if (own === undefined || isWaiting || isSameConfiguration(own, configuration)) return;
-    const message = `${host} takes ${own.voters.join(" ") || "nobody"} for its voters; entry ${index}, which it has, says ${configuration.voters.join(" ")}.`;
+    const message = `${host} uses the voters ${own.voters.join(" ") || "(none)"}, but entry ${index} of its log lists ${configuration.voters.join(" ")}.`;
     this.#violate("raft.configuration", record, message, { index });
   }
 
@@ -543,7 +543,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
             ? null
             : `${describeQuorum(previous.configuration)} and ${describeQuorum(next.configuration)} may share no member`;
     if (reason === null) return;
-    const message = `${host} changed the group in entry ${next.index} of term ${term}, though ${reason}.`;
+    const message = `${host} changed the membership in entry ${next.index} of term ${term}, though ${reason}.`;
     this.#violate("raft.one-change-at-a-time", record, message, { index: next.index, term, commit });
   }
 
@@ -558,7 +558,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (old === undefined) {
       this.#applied.set(applied, { hash: appliedHash, host });
     } else if (old.hash !== appliedHash) {
-      const message = `${host} and ${old.host} applied different histories, or with different results, up to index ${applied}.`;
+      const message = `${host} and ${old.host} applied different entries, or got different results, up to index ${applied}.`;
       const evidence = { applied, hash: appliedHash, otherHash: old.hash, otherHost: old.host };
       this.#violate("raft.state-machine-safety", record, message, evidence);
     }

@@ -40,7 +40,7 @@ export type RaftLogChange =
       readonly entries: readonly RaftEntryRecord[];
     };
 
-/** After each atomic step of a node. */
+/** The state of a node after each atomic step. */
 export type RaftStateRecord = {
   readonly host: string;
   /** Number of the member, from 1. */
@@ -54,7 +54,7 @@ export type RaftStateRecord = {
   readonly applied: number;
   /** Hash over everything applied up to `applied`, results included: equal on all nodes at equal `applied`. */
   readonly appliedHash: number;
-  /** What the node holds to be durable: its promises to others rest on it. */
+  /** The state that the node considers durable. Its promises to peers depend on it. */
   readonly durableTerm: number;
   readonly durableVote: number;
   readonly durableIndex: number;
@@ -62,7 +62,7 @@ export type RaftStateRecord = {
   /** The last entry that was compacted away, as the log remembers it. */
   readonly base?: { readonly index: number; readonly term: number };
   readonly change: RaftLogChange | null;
-  /** Whom the node takes for the group. */
+  /** The group's membership according to this node. */
   readonly configuration?: RaftConfigurationRecord;
 };
 

@@ -40,8 +40,8 @@ export type AnalysisOptions = {
 );
 
 export const ANALYSIS_OPTIONS: Readonly<Record<string, string>> = {
-  "consistency-models": "models that must hold, with commas between (strict-serializable)",
-  anomalies: "further anomalies that must not occur; given alone, no model is demanded",
+  "consistency-models": "comma-separated consistency models that must hold (strict-serializable)",
+  anomalies: "additional anomalies to forbid; without consistency-models, only these are checked",
   orders: "auto, none, process, realtime or both: which orders may take part in cycles (auto: what the models need)",
 };
 
@@ -81,7 +81,7 @@ export type CycleCases = { count: number; readonly cases: Cycle[] };
 export type Analysis = {
   readonly records: TransactionRecords;
   readonly validity: boolean | "unknown";
-  /** What matters: forbidden anomalies and statuses, sorted. */
+  /** The forbidden anomalies and the statuses that were found, sorted. */
   readonly anomalyTypes: readonly string[];
   /** Everything found, forbidden or not. */
   readonly cycles: ReadonlyMap<string, CycleCases>;

@@ -12,10 +12,10 @@ import { guarded, unknownVerdict } from "./report.ts";
 import { WR } from "./types.ts";
 
 const SUMMARIES: Readonly<Record<IsolationLevel, string>> = {
-  "read-committed": "transactions on registers: a reader that saw a transaction must not read what that one overwrote",
-  "read-atomic": "transactions on registers: the writes of a transaction are seen all or not at all",
-  "causal-consistency":
-    "transactions on registers: what is seen includes all that came before it, by session or by reading",
+  "read-committed":
+    "transactions on registers: after reading from a transaction, a reader never sees a value that it overwrote",
+  "read-atomic": "transactions on registers: the writes of a transaction become visible together",
+  "causal-consistency": "transactions on registers: a reader that sees a transaction also sees its causal predecessors",
 };
 
 export const isolationCheckers: readonly NamedChecker[] = Object.entries(SUMMARIES).map(([level, summary]) => ({
@@ -48,7 +48,7 @@ function judge(records: TransactionRecords, result: IsolationResult): Verdict {
     if (read !== undefined) rows.add(records.opRow[read]!);
     if (lines.length < 9) lines.push(tell(records, result, hop));
   }
-  if (result.cycle.length > 0) lines.push("So the commit order would be a circle.");
+  if (result.cycle.length > 0) lines.push("The commit order would therefore have a cycle.");
   const proof = [...rows].sort((left, right) => left - right).slice(0, 32);
   const details: PlainJson = {
     level: checker,

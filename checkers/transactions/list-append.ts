@@ -17,7 +17,9 @@ import type { TransactionRecords } from "./records.ts";
 import { buildRecords } from "./records-builder.ts";
 import type { Findings } from "./types.ts";
 
-/** Throws HistoryError for a history that makes no sense, BudgetSpent when it does not fit. */
+/**
+ * Finds the anomalies of a list-append history. Throws HistoryError if it is malformed, BudgetSpent if it is too large.
+ */
 export function analyseListAppend(
   history: readonly HistoryEvent[],
   options: AnalysisOptions,
@@ -26,7 +28,7 @@ export function analyseListAppend(
   return analyseListRecords(buildRecords("list-append", history), options, budget);
 }
 
-/** The same for records that a reader has built already. */
+/** Like analyseListAppend, for records that are already built. */
 export function analyseListRecords(records: TransactionRecords, options: AnalysisOptions, budget: Budget): Analysis {
   const index = indexLists(records);
   const findings: Findings = new Map();

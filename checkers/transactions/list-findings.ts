@@ -135,7 +135,7 @@ function addIncompatible(records: TransactionRecords, shorter: number, longer: n
     const values = [listOf(records, shorter), listOf(records, longer)];
     const [first, second] = rows.map((row) => title(records, row));
     return {
-      sentence: `${first} read ${describeKey(records, shorter)} as ${show(values[0])} and ${second} as ${show(values[1])}: neither begins the other.`,
+      sentence: `${first} read ${describeKey(records, shorter)} as ${show(values[0])} and ${second} as ${show(values[1])}: neither is a prefix of the other.`,
       transactions: rows,
       details: { key: keyName(records, shorter), values, ops: rows.map((row) => eventIndex(records, row)) },
     };

@@ -86,7 +86,7 @@ function addInternal(
   const row = records.opRow[read]!;
   const wanted: PlainJson = expected.isWhole ? expected.elements : ["...", ...expected.elements];
   addFinding(findings, "internal", () => ({
-    sentence: `${title(records, row)} read ${describeKey(records, read)} as ${show(list)}, but what it had read and appended before makes that ${show(wanted)}.`,
+    sentence: `${title(records, row)} read ${describeKey(records, read)} as ${show(list)}, but its own earlier reads and appends imply ${show(wanted)}.`,
     transactions: [row],
     details: {
       op: eventIndex(records, row),

@@ -77,7 +77,7 @@ export class RecordsBuilder {
     this.#timeUsAt = new Float64Array(events);
   }
 
-  /** Throws HistoryError when indexes do not rise, a process invokes twice, or a micro-operation makes no sense. */
+  /** Throws HistoryError if indexes do not increase, a process invokes twice, or a micro-operation is malformed. */
   add(event: HistoryEvent): void {
     const position = this.#events;
     if (position > 0 && !(event.index > this.#indexAt[position - 1]!)) {
@@ -92,7 +92,7 @@ export class RecordsBuilder {
     if (event.type === "invoke") {
       if (pending !== undefined) {
         const found = `a second invoke (entry ${event.index}, process ${event.process})`;
-        throw new HistoryError(0, "the completion of the transaction before", found);
+        throw new HistoryError(0, "the completion of the previous transaction", found);
       }
       const row = this.#addRow(event.process);
       this.#invokedAt[row] = position;

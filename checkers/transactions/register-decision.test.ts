@@ -23,7 +23,7 @@ describe("rw-register against the definitions", () => {
         counts[verdict.kind] += 1;
         // Unknown only where nothing depends on anything: these histories are small.
         if (verdict.kind === "unknown")
-          expect(verdict.reason).toMatch(/nothing could be judged|no transaction completed/);
+          expect(verdict.reason).toMatch(/there is nothing to check|no transaction completed/);
         else expect(verdict.kind).toBe(isHeld ? "valid" : "invalid");
       }),
       { numRuns: RUNS, seed: 20_261_130 },

@@ -148,7 +148,7 @@ class Decider {
         other === problem && isSnapshot === question.isSnapshot && order === question.order,
     );
     if (known !== undefined) {
-      if (known.relation === undefined) throw new BudgetSpent("what is forced is too much to compute");
+      if (known.relation === undefined) throw new BudgetSpent("the ordering constraints exceed the budget");
       return known.relation;
     }
     const entry: { problem: SerialProblem; question: SerialQuestion; relation?: SerialRelation } = {
@@ -259,7 +259,7 @@ class Decider {
       order.push(hop.from < records.count ? title(records, hop.from) : "the initial state");
     }
     if (order.length > 0)
-      lines.push(`each of these would have to commit before the next, in a circle: ${order.slice(0, 6).join(", ")}`);
+      lines.push(`each of these would have to commit before the next, in a cycle: ${order.slice(0, 6).join(", ")}`);
     return this.#refute(anchor, lines, [...rows]);
   }
 
@@ -293,7 +293,8 @@ function tellCircle(
   pairs: readonly ForcedPair[],
 ): { lines: readonly string[]; rows: readonly number[] } {
   const rowOf = (number: number): number => transactions[number]!.row;
-  const name = (number: number): string => (rowOf(number) < 0 ? "a writer from before" : title(records, rowOf(number)));
+  const name = (number: number): string =>
+    rowOf(number) < 0 ? "a writer that precedes the history" : title(records, rowOf(number));
   const rows: number[] = [];
   const lines: string[] = [];
   for (const { from, to, reason } of pairs) {
@@ -303,7 +304,7 @@ function tellCircle(
       lines.push(`${name(from >> 1)} precedes ${name(to >> 1)}: ${why(records, reason, name)}`);
     }
   }
-  return { lines: [...lines, "a circle"], rows: rows.filter((row) => row >= 0) };
+  return { lines: [...lines, "this is a cycle"], rows: rows.filter((row) => row >= 0) };
 }
 
 function why(records: TransactionRecords, reason: ForcedPair["reason"], name: (number: number) => string): string {
@@ -312,20 +313,20 @@ function why(records: TransactionRecords, reason: ForcedPair["reason"], name: (n
     case "own":
       return "it starts before it commits";
     case "session":
-      return "it came before it in its process";
+      return "the same process ran it first";
     case "realtime":
       return "it had completed when the other was invoked";
     case "promise":
-      return "so the versions of a key are ordered";
+      return "the version order of a key requires it";
     case "read":
       return `the latter read key ${key} from it`;
     case "initial":
-      return `it read key ${key} as it was before every write`;
+      return `it read the initial value of key ${key}`;
     case "write":
-      return `both wrote key ${key}, and the other way round is excluded`;
+      return `both wrote key ${key}, and the opposite order is impossible`;
     case "overwritten":
       return `${name(reason.reader)} read key ${key} from the latter, and comes after the former, which wrote it too`;
     case "unseen":
-      return `it read key ${key} from ${name(reason.other)}, which precedes the latter, a writer of it too`;
+      return `it read key ${key} from ${name(reason.other)}, and the latter overwrote that value`;
   }
 }

@@ -62,7 +62,7 @@ describe("rw-register with values that nothing wrote, against the definitions", 
         const verdict = judge(events, model, initial);
         counts[verdict.kind] += 1;
         if (verdict.kind === "unknown")
-          expect(verdict.reason).toMatch(/nothing could be judged|no transaction completed/);
+          expect(verdict.reason).toMatch(/there is nothing to check|no transaction completed/);
         else expect(verdict.kind).toBe(isAllowed(txns, isSnapshot, kind, initial) ? "valid" : "invalid");
       }),
       { numRuns: RUNS, seed: 20_261_201 },

@@ -102,7 +102,7 @@ export function describeScale(transactions: number, histories: number): void {
       const verdict = verdictOf(generateTransactions(sized), "strict-serializable", 100);
       expect(verdict).toMatchObject({ kind: "unknown" });
       expect(JSON.stringify(verdict)).toContain(
-        "no order of the transactions was found that satisfies strict-serializable",
+        "could not decide whether an order of the transactions satisfies strict-serializable",
       );
     });
   });

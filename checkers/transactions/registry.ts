@@ -22,7 +22,7 @@ const listAppend: NamedChecker = {
       const verdict = judge("list-append", analyseListAppend(history, wanted, budget), { wrote: "appended" });
       const unchecked = uncheckedModels(wanted.models);
       if (verdict.kind !== "valid" || unchecked.length === 0) return verdict;
-      const reason = `list-append knows no anomaly that refutes ${unchecked.join(", ")}; ask for an isolation level that implies it, such as strict-serializable`;
+      const reason = `list-append cannot detect violations of ${unchecked.join(", ")}; choose an isolation level that implies it, such as strict-serializable`;
       return unknownVerdict("list-append", reason, verdict.operations, verdict.operations);
     });
   },
@@ -69,7 +69,7 @@ function judge(checker: string, analysis: Analysis, words: CycleWords): Verdict 
 function judgeRegisters({ analysis, open }: RegisterJudgement): Verdict {
   const verdict = judge("rw-register", analysis, { wrote: "wrote" });
   if (verdict.kind !== "valid" || open.length === 0) return verdict;
-  const reason = `no order of the transactions was found that satisfies ${open.join(", ")}, nor was it shown that there is none`;
+  const reason = `the search could not decide whether an order of the transactions satisfies ${open.join(", ")}`;
   return unknownVerdict("rw-register", reason, analysis.records.okCount, analysis.records.count);
 }
 

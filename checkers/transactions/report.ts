@@ -27,7 +27,8 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  "empty-transaction-graph": "no transaction depends on another, so nothing could be judged (empty-transaction-graph)",
+  "empty-transaction-graph":
+    "no transaction depends on another, so there is nothing to check (empty-transaction-graph)",
   "cycle-search-budget": "a cycle search stopped at its budget of steps (cycle-search-budget)",
 };
 
@@ -42,7 +43,7 @@ export function guarded(checker: string, operations: number, run: () => Verdict)
     return run();
   } catch (error) {
     if (error instanceof HistoryError) {
-      return unknownVerdict(checker, `the history makes no sense: ${error.message}`, 0, operations);
+      return unknownVerdict(checker, `the history is malformed: ${error.message}`, 0, operations);
     }
     if (error instanceof BudgetSpent) return unknownVerdict(checker, error.message, 0, operations);
     throw error;

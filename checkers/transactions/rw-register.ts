@@ -28,14 +28,14 @@ export const REGISTER_OPTIONS: Readonly<Record<string, string>> = {
   "wfr-keys": "true: within a transaction, a write of a key follows the version that the transaction read (false)",
   "sequential-keys": "true: each key is sequentially consistent (false)",
   "linearizable-keys": "true: each key is linearizable (false)",
-  "transaction-order": "JSON object from event index to place: the order that the database gave its transactions",
+  "transaction-order": "JSON object from event index to position: the order that the database gave its transactions",
   "initial-values":
     "any: a key may hold one value from before the history; nil: none does; fragment: earlier writes are missing (any, but nil where no transaction depends on another)",
 };
 
 const INITIAL_VALUES: readonly InitialValues[] = ["any", "nil", "fragment"];
 
-/** Throws OptionError for a value that makes no sense. */
+/** Throws OptionError for an invalid value. */
 export function readRegisterOptions(options: CheckerOptions): RegisterOptions {
   return {
     wfrKeys: booleanOption(options, "wfr-keys", false),
@@ -67,7 +67,9 @@ function readOrder(value: PlainJson | undefined): ReadonlyMap<number, number> {
   return order;
 }
 
-/** Throws HistoryError for a history that makes no sense, BudgetSpent when it does not fit. */
+/**
+ * Finds the anomalies of a register history. Throws HistoryError if it is malformed, BudgetSpent if it is too large.
+ */
 export function analyseRwRegister(
   history: readonly HistoryEvent[],
   options: AnalysisOptions & RegisterOptions,
@@ -76,7 +78,7 @@ export function analyseRwRegister(
   return analyseRegisterRecords(buildRecords("rw-register", history), options, budget);
 }
 
-/** The same for records that a reader has built already. */
+/** Like analyseRwRegister, for records that are already built. */
 export function analyseRegisterRecords(
   records: TransactionRecords,
   options: AnalysisOptions & RegisterOptions,

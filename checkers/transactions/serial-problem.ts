@@ -98,7 +98,7 @@ class Builder {
     for (const [version, dense] of this.#versions) {
       if (this.#writers[dense] !== -1) continue;
       if (version < records.opCount) {
-        this.#impossible ??= `key ${String(records.keys[keyOfVersion(this.#index, version)])} was read as no committed transaction left it`;
+        this.#impossible ??= `key ${String(records.keys[keyOfVersion(this.#index, version)])} was read with a value that no transaction committed`;
         continue;
       }
       const number = this.#transactions.length;

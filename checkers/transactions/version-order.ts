@@ -92,7 +92,7 @@ function addCyclicVersions(
   const versions = [...cycle].map((version) => records.values.decode(codeOf(index, version)));
   const rows = [...cycle].filter((version) => version < records.opCount).map((version) => records.opRow[version]!);
   addFinding(findings, "cyclic-versions", () => ({
-    sentence: `the values ${show(versions)} of key ${show(key)} precede each other in a circle, by ${sources.join(" and ")}.`,
+    sentence: `the values ${show(versions)} of key ${show(key)} are ordered in a cycle, according to ${sources.join(" and ")}.`,
     transactions: [...new Set(rows)].slice(0, 8),
     details: { key, scc: versions as PlainJson, sources },
   }));

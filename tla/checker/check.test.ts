@@ -93,7 +93,7 @@ Wrong == W!BSpec /\\ []Small`;
       "SPECIFICATION Spec",
     ).violations;
     expect(found!.message).toBe(
-      "line 5, column 16 of module M: the set Nat is endless, so its elements cannot be enumerated",
+      "line 5, column 16 of module M: the set Nat is infinite, so its elements cannot be enumerated",
     );
   });
 });

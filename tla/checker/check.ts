@@ -22,7 +22,7 @@ import { checkLiveness, whyNotCheckable } from "./liveness.ts";
 import { exploreDepthFirst } from "./depth-first.ts";
 
 export type CheckOptions = {
-  /** The text of a module by its name; undefined if there is none. Library modules need not be found. */
+  /** Returns a module's text, or undefined if it does not exist. Built-in modules need not be provided. */
   readonly load: (name: string) => string | undefined;
   /** Name of the root module. */
   readonly spec: string;
@@ -31,9 +31,9 @@ export type CheckOptions = {
   readonly configName?: string | undefined;
   readonly budget?: Budget | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
-  /** "breadth" finds shortest counterexamples; "depth" needs less patience for deep ones. Default: breadth. */
+  /** "breadth" (the default) finds shortest counterexamples; "depth" may find deep ones sooner. */
   readonly order?: "breadth" | "depth" | undefined;
-  /** Go on after a violation, to count everything. */
+  /** Keep searching after a violation, to count all states and violations. */
   readonly continueAfterViolation?: boolean | undefined;
   readonly surroundings?: Partial<Surroundings> | undefined;
 };
@@ -45,7 +45,9 @@ export type FoundViolation = {
   readonly name: string;
   readonly message: string;
   readonly span: Span | undefined;
-  /** How often it was found; more than once only when told to go on. The counterexample is of the first time. */
+  /**
+   * How often it occurred; above 1 only with `continueAfterViolation`. The counterexample is for the first occurrence.
+   */
   readonly count: number;
   readonly counterexample: Counterexample | undefined;
 };
@@ -65,7 +67,7 @@ export type CheckResult = {
   /** Levels of breadth-first search; 0 if the model only states assumptions. */
   readonly depth: number;
   readonly notChecked: readonly string[];
-  /** What a reader of the result should know, and is not an error. */
+  /** Caveats that do not affect the verdict. */
   readonly warnings: readonly string[];
   /** Why the search stopped before its end, if it did. */
   readonly stopped: string | undefined;
@@ -73,7 +75,10 @@ export type CheckResult = {
   readonly coverage: readonly ActionCoverage[];
 };
 
-/** Throws TlaError (kinds syntax, resolve, config) for what cannot be read; everything else is in the result. */
+/**
+ * Model-checks a specification. Throws TlaError (syntax, resolve, config) for invalid input. Violations and evaluation
+ * errors are in the result.
+ */
 export function checkSpecification(options: CheckOptions): CheckResult {
   const source: ModelSource = options;
   const model = createModel(source);
@@ -95,7 +100,7 @@ export function checkSpecification(options: CheckOptions): CheckResult {
     model.machine.level = 0;
     if (checks.init !== undefined && exploration.total === 0 && exploration.violations.length === 0)
       notChecked.push(
-        "everything: no state satisfies the initial predicate, so there is no state, step or behaviour to judge",
+        "everything: no state satisfies the initial predicate, so there is no state, step or behaviour to check",
       );
     reductions(exploration, notChecked);
     liveness(exploration, extra, notChecked);
@@ -147,7 +152,8 @@ function evaluationFailure(error: TlaError, count = 1, counterexample?: Countere
 function liveness(exploration: Exploration, found: FoundViolation[], notChecked: string[]): void {
   const { checks, model } = exploration;
   if (checks.liveness.length === 0 || exploration.violations.length > 0) {
-    if (checks.liveness.length > 0) notChecked.push(`liveness of ${namesOf(checks)}: a violation came first`);
+    if (checks.liveness.length > 0)
+      notChecked.push(`liveness of ${namesOf(checks)}: another violation was found first`);
     return;
   }
   if (exploration.stopped !== undefined) {

@@ -127,7 +127,7 @@ export function demandBehaviour(model: Model, checks: Checks): void {
   if (model.compiler.library.assumptions.length === 0)
     throw new TlaError(
       "config",
-      "there is nothing to check: the configuration names no SPECIFICATION, nor INIT and NEXT, and nothing is assumed",
+      "there is nothing to check: the configuration has neither SPECIFICATION nor INIT and NEXT, and the module has no ASSUME",
     );
 }
 

@@ -14,11 +14,11 @@ export type TraceState = { readonly action: ActionLabel | undefined; readonly va
 export type Counterexample = {
   readonly variables: readonly string[];
   readonly states: readonly TraceState[];
-  /** For liveness: after the last state the behaviour goes on at this position; the last one itself is stuttering. */
+  /** For liveness: the index of the state that follows the last one. The last index means stuttering. */
   readonly loopsTo: number | undefined;
-  /** What ALIAS makes of each state, if the configuration has one. */
+  /** Each state as ALIAS maps it, if the configuration has one. */
   readonly aliases: readonly (readonly (readonly [string, Value])[])[] | undefined;
-  /** What a reader should know about it. */
+  /** A caveat, such as why ALIAS could not be evaluated. */
   readonly note?: string | undefined;
 };
 
@@ -107,7 +107,7 @@ function aliasOf(
   );
 }
 
-/** The behaviour as TLC users know it. */
+/** Formats a counterexample as TLC does. */
 export function showCounterexample(counterexample: Counterexample): string {
   const { states, variables, aliases, loopsTo } = counterexample;
   const blocks = states.map((state, i) => {

@@ -23,7 +23,7 @@ export type Budget = {
   readonly memoryBytesMax?: number | undefined;
   /** Do not go deeper than this many levels. */
   readonly depthMax?: number | undefined;
-  /** Asked every few dozen states; a text is the reason to stop (a clock the caller owns, an interrupt). */
+  /** Called every few dozen states. Return a reason, such as a timeout or interrupt, to stop the search. */
   readonly shouldStop?: (() => string | undefined) | undefined;
 };
 export type Progress = {

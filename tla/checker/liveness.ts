@@ -52,7 +52,7 @@ export function checkLiveness(exploration: Exploration): Lasso | undefined {
 export function whyNotCheckable(model: Model, parts: readonly PlacedFormula[]): string | undefined {
   const translator = { c: model.compiler, atoms: [] as Atom[] };
   if (parts.some(({ node, site }) => mentionsImpure(node, site.place.scope)))
-    return "it asks for more than a state says (TLCGet, Trace, chance or output), which the finished graph does not keep";
+    return "it uses TLCGet, Trace, randomness or output, which the state graph does not record";
   try {
     for (const part of parts) buildAutomaton(translate(translator, part.node, part.site, true));
     return undefined;

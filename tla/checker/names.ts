@@ -8,10 +8,7 @@ import { codeOf } from "../eval/calls.ts";
 import { createModel, type ModelSource } from "../eval/model.ts";
 import { builtinModules } from "../modules/builtin.ts";
 
-/**
- * Throws TlaError (syntax, resolve, config) at the first name that stands for nothing or is used with too many
- * arguments.
- */
+/** Throws TlaError (syntax, resolve, config) at the first name that is undefined or has too many arguments. */
 export function checkNames(source: ModelSource): void {
   const model = createModel(source);
   for (const entity of model.scope.names.values()) {

@@ -17,7 +17,7 @@ export type SimulationOptions = ModelSource & {
   readonly depthMax: number;
   /** Any integer; the walks depend on nothing else. */
   readonly seed: number;
-  /** Asked after every walk; a text is the reason to stop. */
+  /** Called after every walk. Return a reason to stop. */
   readonly shouldStop?: (() => string | undefined) | undefined;
 };
 export type SimulationResult = {
@@ -26,7 +26,7 @@ export type SimulationResult = {
   readonly states: number;
   readonly depth: number;
   readonly violation: (Problem & { readonly counterexample: Counterexample }) | undefined;
-  /** Always names what a simulation cannot show. */
+  /** What the simulation did not check. Never empty. */
   readonly notChecked: readonly string[];
   readonly warnings: readonly string[];
 };
@@ -34,7 +34,7 @@ export type SimulationResult = {
 type Problem = { readonly kind: ViolationKind; readonly name: string; readonly message: string };
 type Outcome = { readonly values: Value[]; readonly label: number };
 
-/** Throws TlaError (syntax, resolve, config) for what cannot be read. */
+/** Takes random walks through a specification. Throws TlaError (syntax, resolve, config) for invalid input. */
 export function simulateSpecification(options: SimulationOptions): SimulationResult {
   const model = createModel(options);
   const checks = createChecks(model);

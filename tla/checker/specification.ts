@@ -96,7 +96,7 @@ export function behaviourOf(model: Model): Behaviour {
   if (config.init === undefined && config.next === undefined)
     return { init: undefined, next: undefined, name: "Next", fairness: [] };
   if (config.init === undefined || config.next === undefined)
-    throw new TlaError("config", "INIT and NEXT belong together: one of them is missing");
+    throw new TlaError("config", "INIT and NEXT must be given together, but one is missing");
   const init = [defined(model, config.init)];
   return { init, next: defined(model, config.next), name: config.next.name, fairness: [] };
 }

@@ -22,7 +22,7 @@ const strings: LazySet = {
   test: (value) => {
     if (typeof value === "object" && (value.kind === "string" || value.kind === "model"))
       return value.kind === "string";
-    return fail(`${showValue(value)} is not a string, but is looked for in STRING`);
+    return fail(`${showValue(value)} is not a string, so it cannot be tested for membership in STRING`);
   },
   normal: undefined,
 };
@@ -191,7 +191,7 @@ function compileArithmetic(c: Compiler, node: NodeOf<"apply">, place: Place): Ev
   };
   const exact = (value: number): number => {
     if (Number.isSafeInteger(value)) return value + 0;
-    return failAt(node.span, `the result of ${name} is beyond the integers this engine handles`);
+    return failAt(node.span, `the result of ${name} is outside the supported integer range`);
   };
   switch (name) {
     case "+":

@@ -61,7 +61,7 @@ export function resolve(c: Compiler, node: NodeOf<"apply">, place: Place): Calle
     const entity = (inside === place ? lookup : lookupBehind)(inside.scope, step.name);
     if (entity === undefined) throw new TlaError("resolve", `unknown instance ${step.name}`, node.span);
     if (entity.kind !== "instance")
-      throw new TlaError("resolve", `${step.name} is not an instance, so it has nothing behind "!"`, node.span);
+      throw new TlaError("resolve", `${step.name} is not an instance, so "!" cannot follow it`, node.span);
     if (entity.layout !== undefined) {
       const link = linkTo(inside, entity.up);
       const args = compileArguments(c, step, entity.params, place, node);
@@ -80,7 +80,7 @@ export function resolve(c: Compiler, node: NodeOf<"apply">, place: Place): Calle
   if (entity === undefined) {
     if (!isBehind) throw unknownName(node.name, node.span);
     const names = node.prefix.map((step) => step.name).join("!");
-    throw new TlaError("resolve", `the instance ${names} has no ${node.name} that is seen from outside`, node.span);
+    throw new TlaError("resolve", `the instance ${names} does not export ${node.name}`, node.span);
   }
   return { entity, place: inside, enter };
 }

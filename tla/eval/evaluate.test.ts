@@ -85,10 +85,10 @@ describe("errors name the place and the calls that led there", () => {
     ["<<1, 2>>[3]", "the function <<1, 2>> has no value at 3, which is outside its domain"],
     ["[a |-> 1].b", "the record [a |-> 1] has no field b"],
     ["{x \\in Nat : x > 3} = {4}", "cannot be compared"],
-    ["\\E x \\in Nat : x > 3 /\\ x < 2", "the set Nat is endless, so its elements cannot be enumerated"],
+    ["\\E x \\in Nat : x > 3 /\\ x < 2", "the set Nat is infinite, so its elements cannot be enumerated"],
     ["CHOOSE x \\in {1} : x > 1", "no element of {1} satisfies this CHOOSE"],
     ["IF 3 THEN 1 ELSE 2", "expected TRUE or FALSE, found 3"],
-    ["9007199254740991 + 1", "beyond the integers this engine handles"],
+    ["9007199254740991 + 1", "outside the supported integer range"],
   ])("%s", (expression, expected) => {
     const message = evaluated(expression);
     expect(message).toContain(expected);

@@ -42,7 +42,7 @@ export type Action = {
 };
 export type State = (Value | undefined)[];
 
-/** What the outside provides: output of Print, files for Json and IOUtils, environment of IOUtils. */
+/** The I/O that the caller provides: output for Print, files for Json, and environment variables for IOUtils. */
 export type Surroundings = {
   readonly print: (text: string) => void;
   readonly readText: (name: string) => string | undefined;

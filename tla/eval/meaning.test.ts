@@ -78,9 +78,9 @@ describe("the configuration", () => {
     expect(refusal(text, "SPECIFICATION Spec\nSPECIFICATION Spec", "")).toMatch(/expected SPECIFICATION once/);
     const constant = `CONSTANT K\n${text}`;
     expect(refusal(constant, "CONSTANT K = 1\nCONSTANT K = 2")).toBe(
-      "line 4, column 10 of M.cfg: expected one meaning of K, found another than in line 3, column 10 of M.cfg",
+      "line 4, column 10 of M.cfg: expected one value for K, found one that differs from that in line 3, column 10 of M.cfg",
     );
-    expect(refusal(constant, "CONSTANTS K = 1 K <- Init")).toMatch(/expected one meaning of K/);
+    expect(refusal(constant, "CONSTANTS K = 1 K <- Init")).toMatch(/expected one value for K/);
     expect(refusal(constant, "CONSTANT K = {1}\nCONSTANT K = {1}")).toBe("held");
     expect(refusal(constant, 'CONSTANT K = {1, "a"}')).toMatch(/^line 3, column 10 of M.cfg: .*cannot be compared/);
   });
@@ -123,7 +123,7 @@ describe("the configuration", () => {
     const { verdict, notChecked } = checkText(`${counter}\nNone == x = 0 /\\ FALSE`, "INIT None\nNEXT Next");
     expect(verdict).toBe("unknown");
     expect(notChecked).toEqual([
-      "everything: no state satisfies the initial predicate, so there is no state, step or behaviour to judge",
+      "everything: no state satisfies the initial predicate, so there is no state, step or behaviour to check",
     ]);
   });
 

@@ -102,8 +102,7 @@ function demandFree({ defined, surrounding, bound }: Names, name: string, span: 
   const owner = surrounding.owner(name);
   if (owner !== undefined)
     throw new TlaError("resolve", `${name} is defined twice: module ${owner}, which is extended, defines it too`, span);
-  if (bound.has(name))
-    throw new TlaError("resolve", `${name} is already bound here, and cannot mean something else`, span);
+  if (bound.has(name)) throw new TlaError("resolve", `${name} is already bound here and cannot be redefined`, span);
 }
 
 /** The names inside a binding. Throws if one of them hides another. */
@@ -182,7 +181,7 @@ function demandDefinedBefore({ bound, defined, recursive, later, surrounding }: 
     return;
   throw new TlaError(
     "resolve",
-    `${name} is used before it is defined (in ${describeSpan(place)}); move it before its use, or declare it with RECURSIVE if it is to mention itself`,
+    `${name} is used before it is defined (in ${describeSpan(place)}); move it before its use, or declare it with RECURSIVE if it refers to itself`,
     span,
   );
 }

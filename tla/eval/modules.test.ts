@@ -33,7 +33,7 @@ describe("LOCAL", () => {
   it.each(["P == I!Own", "P == I!f[1]", "P == I!J!Nat", "P == I!Int", "P == I!+(1, 1)"])(
     "is not seen behind a name: %s",
     (text) => {
-      expect(answer("I == INSTANCE In", text, hidden)).toMatch(/that is seen from outside|unknown instance/);
+      expect(answer("I == INSTANCE In", text, hidden)).toMatch(/does not export|unknown instance/);
     },
   );
 
@@ -61,7 +61,7 @@ describe("INSTANCE", () => {
   it("shows what a module defines, not what it declares or what stands around it", () => {
     const instance = "I == INSTANCE In WITH c <- 1, v <- x";
     expect(answer("", `${instance}\nP == I!Sum = <<1, x>> /\\ I!Inner!Is = x`, declaring, "INVARIANT P")).toBe("held");
-    expect(answer("", `${instance}\nP == I!Next`, declaring)).toMatch(/the instance I has no Next that is seen/);
+    expect(answer("", `${instance}\nP == I!Next`, declaring)).toMatch(/the instance I does not export Next/);
   });
 
   it.each([

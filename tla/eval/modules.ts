@@ -112,7 +112,7 @@ function findModule(
   const text = own ?? builtinModules.get(name)?.text;
   if (text === undefined) {
     const hint = missingModules.includes(name)
-      ? ": it is one of the community's that this engine does not bring; put a copy next to the specification or in a folder of --library"
+      ? ": this community module is not built in; put a copy next to the specification or in a folder of --library"
       : "";
     throw new TlaError("resolve", `module ${name} cannot be found${hint}`, at);
   }

@@ -116,5 +116,5 @@ function labelled(node: Node, name: string, lets: readonly (readonly Unit[])[]):
 }
 
 function none(node: Node, path: string, part: string): never {
-  throw new TlaError("resolve", `${path} has no part ${part} that this engine can find`, node.span);
+  throw new TlaError("resolve", `${path} has no supported subexpression ${part}`, node.span);
 }

@@ -39,7 +39,7 @@ function endless(name: string, test: (value: number) => boolean): Value {
   const check = (value: Value): boolean => {
     if (typeof value === "number") return test(value);
     if (typeof value === "object" && value.kind === "model") return false;
-    return fail(`${showValue(value)} is not a number, but is looked for in ${name}`);
+    return fail(`${showValue(value)} is not a number, so it cannot be tested for membership in ${name}`);
   };
   return { kind: "endless", name, test: check, normal: undefined };
 }
@@ -86,7 +86,7 @@ export const arithmeticModules: Readonly<Record<string, BuiltinModule>> = {
     natives: {
       Real: pure(0, () => Real),
       "/": arithmetic("/", (a, b) =>
-        b !== 0 && a % b === 0 ? a / b : fail(`${a} / ${b} is not an integer, and this engine handles no others`),
+        b !== 0 && a % b === 0 ? a / b : fail(`${a} / ${b} is not an integer, and only integers are supported`),
       ),
     },
     text: "---- MODULE Reals ----\nEXTENDS Integers\n====",

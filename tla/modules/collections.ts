@@ -38,7 +38,7 @@ function subSequence(m: Machine, args: readonly Value[]): Value {
   const items = isText(args[0]) ? asString(args[0], "SubSeq") : asSequence(m, args[0], "SubSeq");
   if (from > to) return typeof items === "string" ? m.u.string("") : m.u.emptyTuple;
   if (from < 1 || to > items.length)
-    return fail(`SubSeq from ${from} to ${to} leaves the sequence ${showValue(args[0]!)}`);
+    return fail(`SubSeq from ${from} to ${to} is out of range for the sequence ${showValue(args[0]!)}`);
   if (typeof items === "string") return m.u.string(items.slice(from - 1, to));
   return to - from + 1 === items.length ? m.u.normalise(args[0]!) : m.u.normalTuple(items.slice(from - 1, to));
 }

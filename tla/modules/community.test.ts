@@ -360,13 +360,15 @@ describe("what is missing", () => {
   it.each(operators)("%s!%s is refused by name", (module, name) => {
     expect(namesOf(module)).not.toContain(name);
     expect(refusal(`---- MODULE M ----\nEXTENDS ${module}\nASSUME ${name} = 1\n====`)).toBe(
-      `line 3, column 8 of module M: unknown name ${name}: the library module ${module} has it, but not here (docs/tla.md lists what is there); define it in the specification`,
+      `line 3, column 8 of module M: unknown name ${name}: this operator of ${module} is not built in (docs/tla.md lists those that are); define it in the specification`,
     );
   });
 
   it.each(missingModules)("module %s is refused by name, and a copy is taken", (name) => {
     expect(refusal(`---- MODULE M ----\nEXTENDS ${name}\n====`)).toMatch(
-      new RegExp(`^line 2, column 9 of module M: module ${name} cannot be found: it is one of the community's`),
+      new RegExp(
+        `^line 2, column 9 of module M: module ${name} cannot be found: this community module is not built in`,
+      ),
     );
     const load = (module: string): string | undefined =>
       ({

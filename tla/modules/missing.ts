@@ -63,5 +63,5 @@ export const missingModules: readonly string[] = [
 export function whereMissing(name: string): string {
   const module = Object.keys(missingOperators).find((key) => missingOperators[key]!.includes(name));
   if (module === undefined) return "";
-  return `: the library module ${module} has it, but not here (docs/tla.md lists what is there); define it in the specification`;
+  return `: this operator of ${module} is not built in (docs/tla.md lists those that are); define it in the specification`;
 }

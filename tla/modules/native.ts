@@ -73,5 +73,5 @@ export function elementsOf(m: Machine, value: Value | undefined): readonly Value
 export function integer(value: number, operator: string): number {
   return Number.isSafeInteger(value)
     ? value + 0
-    : fail(`the result of ${operator} is beyond the integers this engine handles`);
+    : fail(`the result of ${operator} is outside the supported integer range`);
 }

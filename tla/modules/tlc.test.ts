@@ -66,7 +66,7 @@ Post == TLCGet("all") = (1 :> <<"a">>) @@ (2 :> <<{2}>>) @@ (7 :> <<2>>)`;
 
   it.each(["action", "spec", "revision", "levle"])("refuses %s by name, before anything is searched", (name) => {
     expect(() => checkText(`${counter}\nI == TLCGet("${name}") # 0`, `${config}INVARIANT I`)).toThrow(
-      `TLCGet("${name}"): this engine keeps no such figure`,
+      `TLCGet("${name}"): this key is not supported`,
     );
   });
 
@@ -100,7 +100,7 @@ Post == TLCGet("all") = (1 :> <<"a">>) @@ (2 :> <<{2}>>) @@ (7 :> <<2>>)`;
     const text = `${counter}\nL == TLCGet("level")\nP == <>(L > 99)`;
     const { verdict, notChecked } = checkText(text, `${config}PROPERTY P`);
     expect([verdict, notChecked.length]).toEqual(["unknown", 1]);
-    expect(notChecked[0]).toMatch(/^property P: it asks for more than a state says/);
+    expect(notChecked[0]).toMatch(/^property P: it uses TLCGet, Trace, randomness or output/);
   });
 });
 

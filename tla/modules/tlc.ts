@@ -79,7 +79,7 @@ function get(m: Machine, key: Value): Value {
 }
 
 function noFigure(name: string): string {
-  return `TLCGet(${JSON.stringify(name)}): this engine keeps no such figure (it has ${Object.keys(named).slice(0, -1).join(", ")})`;
+  return `TLCGet(${JSON.stringify(name)}): this key is not supported (the keys are ${Object.keys(named).slice(0, -1).join(", ")})`;
 }
 
 /** Refuses a name that is written out, before anything is evaluated. */
@@ -91,11 +91,12 @@ function demandFigure(args: readonly Node[]): void {
 
 /** The states up to the one in `current`, as records. */
 function behaviour(m: Machine): Value {
-  const states = m.trace?.() ?? fail("Trace has a value only where a behaviour is being looked at");
+  const states = m.trace?.() ?? fail("Trace is available only while a behaviour is being checked");
   const { names } = m;
   return m.u.tuple(
     states.map((state) => {
-      if (state.some((value) => value === undefined)) return fail("Trace has no value while a state is being made");
+      if (state.some((value) => value === undefined))
+        return fail("Trace has no value while a state is being generated");
       return m.u.fcnOf(names.map((name, i) => [m.u.string(name), state[i]!] as const));
     }),
   );

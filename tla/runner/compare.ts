@@ -30,7 +30,7 @@ export function compareWithTlc(told: EngineReport, tlc: TlcResult): Comparison {
   const ours = first === undefined ? "held" : TLC_KINDS[first.kind];
   const theirs = tlc.violation ?? "held";
   const differences: string[] = [];
-  if (ours !== theirs) differences.push(`the engine says ${ours}, TLC says ${theirs}`);
+  if (ours !== theirs) differences.push(`the engine reports ${ours}, TLC reports ${theirs}`);
   else if (first === undefined) {
     for (const name of ["total", "distinct", "depth"] as const) {
       if (tlc[name] !== null && tlc[name] !== told[name])

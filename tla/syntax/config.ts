@@ -193,7 +193,7 @@ function addConstant(reader: Reader, draft: Draft, setting: ConstantSetting): vo
   if (before !== undefined && (before.operator !== setting.operator || !isSameValue(before.value, setting.value)))
     throw new TlaError(
       "config",
-      `expected one meaning of ${setting.name}, found another than in ${describeSpan(before.span)}`,
+      `expected one value for ${setting.name}, found one that differs from that in ${describeSpan(before.span)}`,
       setting.span,
     );
   if (before !== undefined) return;

@@ -59,7 +59,7 @@ function refuseBothWays(stream: Stream, left: OperatorInfo, right: OperatorInfo,
   const { line, column, endLine, endColumn } = token;
   const span: Span = { module: stream.module.name, line, column, endLine, endColumn };
   const names = [left, right].map(({ name }) => (name === "-." ? "-" : name)).join(" and ");
-  throw new TlaError("syntax", `expected parentheses: the precedence of ${names} does not say which comes first`, span);
+  throw new TlaError("syntax", `expected parentheses: the precedence of ${names} is ambiguous`, span);
 }
 
 function combine(stream: Stream, name: string, left: Node, right: Node, span: Span): Node {

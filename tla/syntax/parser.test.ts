@@ -112,7 +112,7 @@ describe("messages name line, column, what was expected and what was found", () 
     ],
     [
       "---- MODULE M ----\nA == a /\\ b \\/ c\n====",
-      "line 2, column 13 of module M: expected parentheses: the precedence of /\\ and \\/ does not say which comes first",
+      "line 2, column 13 of module M: expected parentheses: the precedence of /\\ and \\/ is ambiguous",
     ],
     ['---- MODULE M ----\nA == "abc\n====', 'line 2, column 6 of module M: expected a closing quote (") on this line'],
     [

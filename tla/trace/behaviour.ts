@@ -11,13 +11,13 @@ export type Behaviour = {
     readonly action: { readonly name: string } | undefined;
     readonly values: readonly Value[];
   }[];
-  /** Why it ends there and not with the run: the step that the specification does not allow. */
+  /** The step that the specification does not allow, if the behaviour ends before the run does. */
   readonly mismatch: string | undefined;
 };
 
 /**
- * The states up to the end of the run, or up to its first mismatch. Null where what was observed leaves them open: the
- * mapping has hidden steps, or more than one state agrees.
+ * The states up to the end of the run or its first mismatch. Null if the observations do not determine them, because
+ * the mapping has hidden steps or several states match.
  */
 export function behaviourOf(trace: TraceModel, observations: Iterable<Observation>): Behaviour | null {
   if (!hasEveryStep(trace.mapping)) return null;

@@ -29,7 +29,7 @@ export function readChanges(run: Run, changes: readonly ObservedChange[]): Chang
   const read = changes.map((change) => {
     const variable = model.variables.indexOf(change.variable);
     if (variable < 0)
-      throw new TlaError("resolve", `the trace speaks of ${change.variable}, which is not a variable of ${model.name}`);
+      throw new TlaError("resolve", `the trace refers to ${change.variable}, which is not a variable of ${model.name}`);
     return { variable, path: (change.path ?? []).map((key) => fromPlain(u, key)), value: fromPlain(u, change.value) };
   });
   return (from) => {
@@ -55,7 +55,7 @@ export function replaceAt(
   if (typeof target !== "object" || target.kind !== "fcn" || at < 0) {
     throw new TlaError(
       "evaluation",
-      `the trace changes the place ${showValue(path[depth]!)} of ${target === undefined ? "nothing" : showValue(target)}, where no such place is`,
+      `the trace changes index ${showValue(path[depth]!)} of ${target === undefined ? "nothing" : showValue(target)}, which is outside its domain`,
     );
   }
   const values = target.values.slice();

@@ -97,7 +97,7 @@ describe("a run that tells everything but ghosts", () => {
   it("may not speak of ghosts, nor of places that a sequence does not have", () => {
     const spoken: Observation = { ...send(1), changes: [{ variable: "net", value: new Set([]) }] };
     expect(() => validate([append(1, 1, 7), spoken])).toThrow("declares to be a ghost");
-    expect(validate([append(1, 3, 7)]).mismatch!.message).toContain("log has no place 3: it ends at 0");
+    expect(validate([append(1, 3, 7)]).mismatch!.message).toContain("log has no index 3: it ends at 0");
   });
 
   it("names the invariant that a step breaks", () => {

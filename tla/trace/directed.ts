@@ -86,9 +86,9 @@ function expectedAfter(run: Run, from: State, changes: readonly ObservedChange[]
   for (const change of changes) {
     const variable = model.variables.indexOf(change.variable);
     if (variable < 0)
-      throw new TlaError("resolve", `the trace speaks of ${change.variable}, which is not a variable of ${model.name}`);
+      throw new TlaError("resolve", `the trace refers to ${change.variable}, which is not a variable of ${model.name}`);
     if (isGhost(run, variable))
-      throw new TlaError("resolve", `the trace speaks of ${change.variable}, which the mapping declares to be a ghost`);
+      throw new TlaError("resolve", `the trace refers to ${change.variable}, which the mapping declares to be a ghost`);
     const path = (change.path ?? []).map((key) => fromPlain(u, key));
     const value = fromPlain(u, change.value);
     if (change.from === undefined) {
@@ -102,7 +102,7 @@ function expectedAfter(run: Run, from: State, changes: readonly ObservedChange[]
       if (whole.values.length < change.from - 1)
         throw new TlaError(
           "evaluation",
-          `${change.variable} has no place ${change.from}: it ends at ${whole.values.length}`,
+          `${change.variable} has no index ${change.from}: it ends at ${whole.values.length}`,
         );
       const joined = [...whole.values.slice(0, change.from - 1), ...end];
       values[variable] = replaceAt(run, values[variable], path, 0, u.fcn(u.range(joined.length), joined));

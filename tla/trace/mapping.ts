@@ -9,14 +9,14 @@ export type ObservedChange = {
   readonly path?: readonly PlainValue[] | undefined;
   readonly value: PlainValue;
   /**
-   * The place holds a sequence, and `value` is the list of what stands in it from this position on, to its end: a log
-   * that grew need not be told as a whole. What stands before is as it was, or was not seen.
+   * For a sequence: `value` replaces the elements from this position to the end, so a growing log need not be reported
+   * in full. `before` states whether the earlier elements are unchanged or unobserved.
    */
   readonly from?: number | undefined;
   readonly before?: "as it was" | "not seen" | undefined;
 };
 
-/** What was seen of one event. */
+/** One observed event. */
 export type Observation = {
   readonly event: string;
   /** Arguments for the action, in the order of its parameters. */
@@ -32,41 +32,41 @@ export type EventMapping =
   | { readonly kind: "composed"; readonly actions: readonly string[] }
   /** Some step of the next-state relation. */
   | { readonly kind: "next" }
-  /** The specification does not move; what was observed must still agree. */
+  /** The specification takes no step. The observed values must still match. */
   | { readonly kind: "stutter" }
-  /** Not looked at. Counted, so that a mapping that skips everything is seen. */
+  /** The event is ignored but counted, so that a mapping that skips everything is noticed. */
   | { readonly kind: "skip" }
-  /** The run has left what this mapping can follow: the answer is unknown from here on. */
+  /** The mapping cannot follow the run beyond this event, so the verdict is unknown. */
   | { readonly kind: "unknown"; readonly reason: string };
 
 export type TraceMapping = {
   readonly events: Readonly<Record<string, EventMapping>>;
   /**
-   * What holds of variables an event says nothing about: `unchanged` (the observation is complete: no search is needed)
-   * or `unknown` (the specification decides; all possibilities are followed).
+   * The treatment of variables that an event does not mention. `unchanged`: they keep their values, and no search is
+   * needed. `unknown`: the validator follows every value that the specification allows.
    */
   readonly unobserved: "unchanged" | "unknown";
   /**
-   * Variables that no implementation has, such as the network and history: the action gives them their next values, and
-   * everything else must be as observed. Only with `unobserved: "unchanged"`, and then no search is needed: an action
-   * that leaves several outcomes open is settled by what was observed, the first outcome that agrees.
+   * Variables that the implementation lacks, such as the network and history. The action computes their next values,
+   * and all other variables must match the observation. If an action has several outcomes, the first that matches is
+   * used. Requires `unobserved: "unchanged"`.
    */
   readonly ghosts?: readonly string[] | undefined;
   /**
-   * True: what an action does not mention, such as the variables of an extension, it leaves as it was. Only with
-   * ghosts.
+   * If true, variables that an action does not mention, such as those of an extension, are unchanged. Requires
+   * `ghosts`.
    */
   readonly isFramed?: boolean | undefined;
   /**
-   * With ghosts: every n-th step is judged a second time, by the predicate path, so that a fault in the generator that
-   * moves the ghosts cannot hide itself for long. Default 1.
+   * With ghosts: every n-th step is also evaluated as a predicate, to catch bugs in the evaluator that computes the
+   * ghosts. Default 1.
    */
   readonly predicateEvery?: number | undefined;
   /** Actions without parameters, or operators of the specification, that may happen unseen before an event. */
   readonly hidden?: readonly string[] | undefined;
   /** How many hidden steps may lie between two events. Default 1. */
   readonly hiddenMax?: number | undefined;
-  /** How many possible states are followed at once before the answer is "unknown". Default 64. */
+  /** The maximum number of possible states to follow at once. Beyond it, the verdict is unknown. Default 64. */
   readonly candidatesMax?: number | undefined;
   /** Check the configuration's invariants in every n-th state; 0 never. Default 1. */
   readonly invariantsEvery?: number | undefined;

@@ -33,7 +33,7 @@ export type TraceModel = {
 };
 
 /**
- * Loads and compiles the specification. Throws TlaError for what cannot be read, or a mapping that names no operator.
+ * Loads and compiles the specification. Throws TlaError for invalid input, or if the mapping names an unknown operator.
  */
 export function createTraceModel(source: ModelSource, mapping: TraceMapping): TraceModel {
   const model = createModel(source);

@@ -217,6 +217,6 @@ describe("mappings", () => {
   it("that name no operator, and events they do not know, are refused", () => {
     const bad: Partial<TraceMapping> = { events: { start: { kind: "skip" }, x: { kind: "action", action: "Nope" } } };
     expect(() => validate([start], bad)).toThrow("the mapping names Nope");
-    expect(validate([start, { event: "unheard" }]).mismatch!.message).toContain("does not know the event unheard");
+    expect(validate([start, { event: "unheard" }]).mismatch!.message).toContain("has no entry for the event unheard");
   });
 });

@@ -40,17 +40,14 @@ export type TraceMismatch = {
   readonly index: number;
   readonly event: string;
   readonly message: string;
-  /** The first false conjunct, where it stands, and the values involved. */
+  /** The first false conjunct, its location, and the values involved. */
   readonly falsehood: Falsehood | undefined;
   readonly span: Span | undefined;
   /** The invariant that the step broke; undefined if the step itself is not allowed. */
   readonly violated: string | undefined;
-  /**
-   * Actions of the next-state relation that could have been taken from there; not looked for where the mapping has
-   * ghosts.
-   */
+  /** The actions that were enabled in the last state. Not computed if the mapping has ghosts. */
   readonly enabled: readonly string[];
-  /** The last state that agreed. */
+  /** The last state that matched. */
   readonly state: Readonly<Record<string, string>>;
 };
 export type TraceResult = {
@@ -77,9 +74,9 @@ export function validateTrace(trace: TraceModel, observations: Iterable<Observat
   return validation.result();
 }
 
-/** A validation that is told of a run while it happens. */
+/** A validation that receives observations while the run is in progress. */
 export type Validation = {
-  /** False: there is nothing more to be said of this run, which has gone wrong or cannot be followed. */
+  /** Returns false once the run has mismatched or cannot be followed further. */
   observe(observation: Observation): boolean;
   /** The states that the run may be in now. */
   possible(): readonly State[];
@@ -158,7 +155,13 @@ function advance(run: Run, observation: Observation, index: number): TraceMismat
   const { mapping } = run.trace;
   const event = Object.hasOwn(mapping.events, observation.event) ? mapping.events[observation.event] : undefined;
   if (event === undefined)
-    return mismatchOf(run, observation, index, `the mapping does not know the event ${observation.event}`, undefined);
+    return mismatchOf(
+      run,
+      observation,
+      index,
+      `the mapping has no entry for the event ${observation.event}`,
+      undefined,
+    );
   if (event.kind === "skip") {
     run.skipped++;
     return undefined;

@@ -41,7 +41,7 @@ export function contains(u: Universe, set: Value, value: Value): boolean {
       if (typeof value === "number") return value >= set.low && value <= set.high;
       return typeof value === "object" && value.kind === "model"
         ? false
-        : fail(`${showValue(value)} is not a number, but is looked for in ${showValue(set)}`);
+        : fail(`${showValue(value)} is not a number, so it cannot be tested for membership in ${showValue(set)}`);
     case "powerset":
       return isSubset(u, value, set.base);
     case "fcnSet": {
@@ -85,7 +85,7 @@ function functionIn(u: Universe, value: Value, what: string, set: Value): FcnVal
     if (fcn.kind === "fcn") return fcn;
     if (fcn.kind === "model") return undefined;
   }
-  return fail(`${showValue(value)} is not a ${what}, but is looked for in ${showValue(set)}`);
+  return fail(`${showValue(value)} is not a ${what}, so it cannot be tested for membership in ${showValue(set)}`);
 }
 
 export function isSubset(u: Universe, small: Value, large: Value): boolean {
@@ -153,7 +153,7 @@ export function visit(u: Universe, set: Value, stop: (value: Value) => boolean):
         return enumerate(u, set).elements.some(stop);
       case "endless":
       case "sequences":
-        return fail(`the set ${showValue(set)} is endless, so its elements cannot be enumerated`);
+        return fail(`the set ${showValue(set)} is infinite, so its elements cannot be enumerated`);
       default:
     }
   }
@@ -232,7 +232,7 @@ export function cardinality(u: Universe, set: Value): number {
 
 function exactCount(set: Value, count: number): number {
   if (Number.isSafeInteger(count)) return count;
-  return fail(`the cardinality of ${showValue(set)} is beyond the integers this engine handles`);
+  return fail(`the cardinality of ${showValue(set)} is outside the supported integer range`);
 }
 
 /** Integer power by multiplication, exact as long as the result is a safe integer. */
@@ -242,7 +242,7 @@ export function power(base: number, exponent: number): number {
   for (let i = 0; i < exponent; i++) {
     result *= base;
     if (!Number.isSafeInteger(result))
-      return fail(`${base} to the power of ${exponent} is beyond the integers this engine handles`);
+      return fail(`${base} to the power of ${exponent} is outside the supported integer range`);
   }
   return result;
 }

@@ -255,7 +255,7 @@ export class Universe {
     if (leftKind === rightKind) {
       if (isEndless(left) || isEndless(right)) {
         return fail(
-          `${showValue(left)} and ${showValue(right)} cannot be compared: endless sets have no list of elements`,
+          `${showValue(left)} and ${showValue(right)} cannot be compared: infinite sets cannot be enumerated`,
         );
       }
       return this.#differ(left, right);
@@ -330,7 +330,7 @@ export class Universe {
     }
     if (typeof value === "boolean") return value ? CODE_OF_TRUE : CODE_OF_FALSE;
     const id = (value as Thing).id;
-    if (id === undefined) return fail(`${showValue(value)} cannot be part of a state: it is endless or an operator`);
+    if (id === undefined) return fail(`${showValue(value)} cannot be part of a state: it is infinite or an operator`);
     return id;
   }
 

@@ -27,7 +27,7 @@ export function stackModel(): Model<Items> {
   return makeContainer("stack", { push, pop: take(takeLast), peek: look(takeLast) });
 }
 
-/** The least number comes out first: insert (add), poll, peek. */
+/** Smallest number first: insert (add), poll, peek. */
 export function priorityQueueModel(): Model<Items> {
   const insert = put((items, value) => [...items, value].sort((left, right) => Number(left) - Number(right)));
   const functions = { insert, add: insert, poll: take(takeFirst), peek: look(takeFirst) };

@@ -11,7 +11,7 @@ const COMMON = {
   isPure: (operation: Operation): boolean => operation.isPending,
 };
 
-/** State: the keys of all ids given out. */
+/** Ids must be unique. The state lists the ids issued so far. */
 export function uniqueIdsModel(): Model<readonly string[]> {
   return {
     ...COMMON,
@@ -23,11 +23,11 @@ export function uniqueIdsModel(): Model<readonly string[]> {
       return given.includes(key) ? [] : [[...given, key].sort(compareText)];
     },
     hash: (given) => JSON.stringify(given),
-    describeState: (given) => `${given.length} ids given out`,
+    describeState: (given) => `${given.length} ids issued`,
   };
 }
 
-/** State: the last id given out. */
+/** Ids must increase. The state is the last id issued. */
 export function monotonicIdsModel(): Model<number> {
   return {
     ...COMMON,

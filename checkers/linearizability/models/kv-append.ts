@@ -28,8 +28,8 @@ export function kvAppendModel(): Model<string> {
 }
 
 /**
- * The model for one history: all its operations, of all keys. Those that are not of the model are left for whoever
- * refuses them.
+ * Specializes the model to one history. Pass all operations of all keys. Those that do not fit the model are ignored
+ * here.
  */
 export function kvAppendModelFor(operations: readonly Operation[]): Model<AppendState> {
   const seen = new Map<string, ReadValues>();

@@ -15,7 +15,9 @@ type MicroOperation = readonly [string, PlainJson, PlainJson];
 const READS: ReadonlySet<PlainJson> = new Set(["read", "r"]);
 const WRITES: ReadonlySet<PlainJson> = new Set(["write", "w"]);
 
-/** `init` gives the registers before the first operation, by the names of registersNamed; absent ones hold null. */
+/**
+ * `init` gives the initial values by register name (`x` matches `:x`, `"x"` and `x`). Other registers start as null.
+ */
 export function multiRegisterModel(init: Registers): Model<Registers> {
   return {
     name: "multi-register",

@@ -29,10 +29,7 @@ export function kvModel(options: RegisterOptions = {}): Model<PlainJson> {
   return makeRegister("kv", ["get", "put", "delete", "cas", "read", "write"], options);
 }
 
-/**
- * One of the models above for one history: all its operations, of all keys. Accepts and rejects the same as the plain
- * one.
- */
+/** Specializes a register model to one history, without changing verdicts. Pass all operations of all keys. */
 export function refineRegister(model: Model<PlainJson>, operations: readonly Operation[]): Model<PlainJson> {
   const seen = new Set<string | number>();
   for (const operation of operations) {

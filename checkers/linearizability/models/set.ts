@@ -12,7 +12,7 @@ import { compareText, keyOfValue } from "../../values.ts";
 /** Elements in order of code points. */
 type Elements = readonly string[];
 
-/** `isWhole` when the history reads whole sets, which ties the elements together. */
+/** Set `isWhole` if the history reads whole sets, so that elements cannot be checked independently. */
 export function setModel(isWhole: boolean): Model<Elements> {
   const model: Model<Elements> = {
     name: "set",

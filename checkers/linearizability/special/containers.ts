@@ -93,8 +93,8 @@ export function unlessUncertain({ items, pendingTakes }: Container, result: Spec
 /** "7 was in from entry 12 (operation 3 returned) until entry 40 (operation 9 was called)" */
 export function stay(item: Item): string {
   const value = show(item.value);
-  if (item.take === undefined) return `${value} was in from entry ${item.putReturn} on and never came out`;
-  return `${value} was certainly in from entry ${item.putReturn} to ${item.takeCall}`;
+  if (item.take === undefined) return `${value} was present from entry ${item.putReturn} on and was never removed`;
+  return `${value} must have been present from entry ${item.putReturn} to ${item.takeCall}`;
 }
 
 export function proofOf(...items: readonly (Item | undefined)[]): (Operation | undefined)[] {

@@ -89,13 +89,14 @@ function arrange(
 
 function broken(previous: Operation | undefined, step: Operation, value: number): SpecialResult {
   const before = valueAfter(step) - deltaOf(step);
+  const why =
+    previous === undefined
+      ? `but the counter started at ${value}, and no increment produced ${before}`
+      : before < value
+        ? `but ${nameOf(previous)} raised the counter from ${value - deltaOf(previous)} to ${value}: the two increments overlap, as in a lost update`
+        : `but no increment produced ${before}; the closest lower value is ${value} (${nameOf(previous)})`;
   return contradiction(
-    [
-      `${nameOf(step)} added ${deltaOf(step)} and left ${valueAfter(step)}, so it found ${before}`,
-      previous === undefined
-        ? `the counter began at ${value}, and no increment leads from there to ${before}`
-        : `${nameOf(previous)} left ${value}; no increment leads from there to ${before}, and none leads back`,
-    ],
+    [`${nameOf(step)} added ${deltaOf(step)} and left ${valueAfter(step)}, so it found ${before}`, why],
     [previous, step],
   );
 }

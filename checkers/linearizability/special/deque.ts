@@ -210,8 +210,8 @@ function noBottom(span: Span, end: End): SpecialResult {
   const last = span.items.reduce((best, item) => (item.takeCall > best.takeCall ? item : best));
   const lines = [
     `${span.items.length} values went in at the ${end} and came out there or stayed, last in, first out`,
-    `from entry ${span.start} to ${span.end} one of them was always in, so one was there all the time`,
-    `it would have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}; none was`,
+    `from entry ${span.start} to ${span.end} at least one of them was present, so the innermost one stayed throughout`,
+    `that value must have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}, but no value was`,
     stay(first),
     stay(last),
   ];

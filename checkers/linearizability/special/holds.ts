@@ -73,7 +73,7 @@ function notHeld(release: Operation): SpecialResult {
 function tooMany(holds: readonly Hold[], permits: number): SpecialResult {
   const lines = holds.map((hold) => {
     const until = hold.release === undefined ? "and never released" : `until entry ${hold.release.call}`;
-    return `process ${hold.acquire.process} held it from entry ${hold.acquire.return} (${nameOf(hold.acquire)}) ${until}`;
+    return `process ${hold.acquire.process} held the lock from entry ${hold.acquire.return} (${nameOf(hold.acquire)}) ${until}`;
   });
   const what =
     permits === 1 ? "two processes held one lock at a time" : `${holds.length} held ${permits} permits at a time`;

@@ -98,8 +98,8 @@ function twoHolders(first: Hold, second: Hold): SpecialResult {
 }
 
 function tell({ acquire, release, endUs }: Hold): string {
-  const back = release === undefined ? "never gave it back" : `called release at ${release.callUs} us`;
-  return `process ${acquire.process} had it at ${acquire.returnUs} us (operation ${acquire.id}) until ${endUs} us, and ${back}`;
+  const back = release === undefined ? "never released it" : `called release at ${release.callUs} us`;
+  return `process ${acquire.process} held the lease from ${acquire.returnUs} us (operation ${acquire.id}) until ${endUs} us, and ${back}`;
 }
 
 /** What is wrong with the shape of an operation; undefined when nothing is. */

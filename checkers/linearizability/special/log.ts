@@ -57,7 +57,7 @@ function findConflict(reads: readonly Operation[], longest: Operation | undefine
     return contradiction(
       [
         `${nameOf(read)} saw ${show(items[at])} at position ${at}, ${nameOf(longest)} saw ${show(whole[at])} there`,
-        "a log only grows, so neither can follow the other",
+        "the log is append-only, so one read must be a prefix of the other",
       ],
       [read, longest],
     );

@@ -140,7 +140,7 @@ function unexplained(conflicts: readonly Conflict[], pendingTakes: readonly Oper
   const count = pendingTakes.length;
   const told =
     count === 1
-      ? "one removal has no answer; whatever it took, if anything, this or a like contradiction remains"
-      : `${count} removals have no answer; whatever they took, if anything, this or a like contradiction remains`;
+      ? "one removal has an unknown outcome, but no outcome makes the history valid"
+      : `${count} removals have unknown outcomes, but no outcomes make the history valid`;
   return contradiction([...(first.kind === "invalid" ? first.evidence.lines : []), told], [...proof]);
 }

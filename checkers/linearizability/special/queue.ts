@@ -60,12 +60,15 @@ export function findInversion(items: readonly Item[]): readonly [Item, Item] | u
 
 export function inversion(first: Item, second: Item): SpecialResult {
   const [a, b] = [show(first.value), show(second.value)];
-  const came = first.take === undefined ? `${a} never did` : `${a} was only asked for at entry ${first.takeCall}`;
+  const came =
+    first.take === undefined
+      ? `but ${a} was never dequeued`
+      : `but the dequeue of ${a} started only at entry ${first.takeCall}`;
   return contradiction(
     [
       `${a} went in before ${b}, but ${b} came out before ${a}`,
-      `${a} was in at entry ${first.putReturn}, ${b} was put in from entry ${second.putCall} on`,
-      `${b} was out at entry ${second.takeReturn}, ${came}`,
+      `the enqueue of ${a} completed at entry ${first.putReturn}, before that of ${b} started at entry ${second.putCall}`,
+      `${b} was dequeued by entry ${second.takeReturn}, ${came}`,
       stay(first),
     ],
     proofOf(first, second),

@@ -160,7 +160,7 @@ function enclosed(inner: Cluster, outer: Cluster): SpecialResult {
       TWO_VALUES,
       `the value ${show(inner.value)} was written and read only while the register held ${show(outer.value)}`,
       hold(outer),
-      `every moment that all operations on ${show(inner.value)} share lies ${from}`,
+      `the operations on ${show(inner.value)} require that value at some point ${from}`,
     ],
     [inner.write, inner.firstOperation, inner.lastOperation, outer.write, outer.firstOperation, outer.lastOperation],
   );
@@ -171,7 +171,7 @@ function hold(cluster: Cluster): string {
   const since =
     firstOperation === undefined ? "the beginning" : `entry ${cluster.first} (${nameOf(firstOperation)} returned)`;
   const until = lastOperation === undefined ? "" : ` (${nameOf(lastOperation)} was called)`;
-  return `it held ${show(cluster.value)} from ${since} to entry ${cluster.last}${until}`;
+  return `it must have held ${show(cluster.value)} from ${since} to entry ${cluster.last}${until}`;
 }
 
 function replay(order: readonly Operation[], init: PlainJson): string | undefined {

@@ -103,7 +103,7 @@ export function turnedRound(
   return contradiction(
     [
       `${nameOf(placedLater)} ${tell(placedLater)} and returned at entry ${placedLater.return}`,
-      `${nameOf(placedEarlier)} ${tell(placedEarlier)}, so it comes before that, but it was called only at entry ${placedEarlier.call}`,
+      `${nameOf(placedEarlier)} ${tell(placedEarlier)}, so it must have taken effect first, but it was called later, at entry ${placedEarlier.call}`,
     ],
     [placedLater, placedEarlier],
   );

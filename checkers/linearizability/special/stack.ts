@@ -107,8 +107,8 @@ function noBottom(span: Span): SpecialResult {
   const last = span.items.reduce((best, item) => (item.takeCall > best.takeCall ? item : best));
   const lines = [
     `from entry ${span.start} to ${span.end} the stack is never empty, so one value lies at the bottom all the time`,
-    `it would have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}`,
-    `none of the ${span.items.length} values of that time can be it`,
+    `that value must have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}`,
+    `none of the ${span.items.length} values in that interval meets both conditions`,
     stay(first),
     stay(last),
   ];
