@@ -150,7 +150,7 @@ function replay(order: readonly Operation[]): string | undefined {
   for (const operation of order) {
     if (operation.f === "append") {
       if (typeof operation.output === "number" && operation.output !== log.length) {
-        return `operation ${operation.id} was told ${operation.output} at ${log.length}`;
+        return `operation ${operation.id} returned offset ${operation.output} instead of ${log.length}`;
       }
       log.push(operation.input);
     } else {
