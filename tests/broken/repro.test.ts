@@ -190,7 +190,7 @@ test.each<[what: string, fields: () => Fields, warning: RegExp]>([
   [
     "a choice that nothing is drawn at",
     () => withInput({ choices: [{ at: "no", bits: 1 }] }),
-    /choices: nothing was drawn at "no"/,
+    /choices: the run made no random choice at "no"/,
   ],
   [
     "a reseed beyond the end",

@@ -165,7 +165,7 @@ const REFUSED: readonly (readonly [what: string, fields: { readonly [field: stri
   ],
   ["a misspelt field", { chekcs: [] }, 'scenario "sound": unknown field "chekcs".\nDid you mean "checks"?'],
   ["a misspelt limit", { limits: { eventMax: 10 } }, 'limits: unknown field "eventMax".\nDid you mean "eventsMax"?'],
-  ["no checks at all", { checks: [] }, "checks: is empty, and there is no watch: nothing would be judged."],
+  ["no checks at all", { checks: [] }, "checks: is empty, and there is no watch: nothing would be checked."],
   ["a check that is a function", { checks: [() => true] }, "checks[0]: expected an object, found a function."],
   [
     "a check without a function",
@@ -230,9 +230,9 @@ const REFUSED: readonly (readonly [what: string, fields: { readonly [field: stri
     { settings: { mode: { kind: "choice", of: [Number.NaN], about: "m" } } },
     "settings.mode.of[0]: expected a text, a number, true or false, found NaN.",
   ],
-  ["no node", { node: undefined }, "node: expected a function, found nothing.\nIt makes the program of one node"],
+  ["no node", { node: undefined }, "node: expected a function, found nothing.\nIt must return a node's program"],
   ["a floor of nothing", { floors: { operationsMin: 0 } }, "floors.operationsMin: 0 is below 1."],
-  ["targets without a watch", { targets: ["leader"] }, "targets: are declared, and there is no watch that gives them."],
+  ["targets without a watch", { targets: ["leader"] }, "targets: are declared, but there is no watch to resolve them."],
   ["a name with capitals", { name: "MyRegister" }, 'name: "MyRegister" is not lower-case words joined by "-".'],
   ["no title", { title: undefined }, "title: is missing; expected a text."],
 ];

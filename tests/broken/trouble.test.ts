@@ -152,7 +152,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
   [
     "a program in the place of what makes it",
     { node: (host: { net: { open(): void } }) => host.net.open() },
-    /node\(\) threw TypeError.*\nnode makes the program of a node: node: \(\) => program/,
+    /node\(\) threw TypeError.*\nnode must return the program: write node: \(\) => program/,
   ],
   ["no program", { node: () => 5 }, /node\(\): expected a program.*, found 5/],
   ["no client", { client: () => undefined }, /client\(\): expected a client, \{ invoke\(operation\) \}, found nothing/],
@@ -265,7 +265,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
         host.timers.after(1, () => void f());
       },
     },
-    /^system-error: RangeError: Maximum call stack size exceeded.*\nDoes a function call itself/,
+    /^system-error: RangeError: Maximum call stack size exceeded.*\nCheck for infinite recursion/,
   ],
 ];
 
@@ -353,13 +353,13 @@ test("a plan none of whose faults strikes is told of, and is unknown where it mu
       index: 0,
       kind: "kill",
       code: "point-never-reached",
-      reason: 'no message "no-such" was reached (reached were answer, read, write)',
+      reason: 'its trigger, message "no-such", never occurred (seen: answer, read, write)',
     },
   ]);
   const idle = await run(probe({}), { seed: "1", plan }, { mustStrike: true });
   expect(idle.verdict).toBe("unknown");
   expect(idle.properties.find(({ name }) => name === "plan-struck")!.reason).toMatch(
-    /^the one fault of the plan never struck: faults\[0\] \(kill\): no message "no-such"/,
+    /^the plan's only fault was never injected: faults\[0\] \(kill\): its trigger, message "no-such"/,
   );
   expect(idle.digest).toBe(held.digest);
   const late = { format: 1, faults: [{ kind: "kill", hosts: ["n1"], atUs: 900_000_000_000, forUs: 1 }] };
@@ -372,7 +372,7 @@ test("a run without any judge is unknown, never held", async () => {
   const bare = probe({ checks: [], watch: () => ({}) });
   const result = await run(bare, { seed: "1" });
   expect(result).toMatchObject({ verdict: "unknown" });
-  expect(result.properties[0]!.reason).toMatch(/^no property was judged/);
+  expect(result.properties[0]!.reason).toMatch(/^nothing was checked/);
 });
 
 test("a workload that is given is checked like one that is drawn, as an error of usage", async () => {

@@ -201,7 +201,7 @@ test("what goes wrong while evaluating is told once, with its place", async () =
     exit 1
 
     an endless set
-    Error: line 5, column 16 of module Wrong: the set Nat is endless, so its elements cannot be enumerated
+    Error: line 5, column 16 of module Wrong: the set Nat is infinite, so its elements cannot be enumerated
     The behaviour up to this point:
 
     State 1: <Initial predicate>
