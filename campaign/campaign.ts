@@ -8,7 +8,6 @@
  */
 import { isSampled } from "../run/execute.ts";
 import type { RunInput } from "../run/result.ts";
-import { hasSpecification, isValidated } from "../run/validation.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
@@ -16,6 +15,7 @@ import type { CampaignOptions } from "./campaign-options.ts";
 import { isLongLived } from "../runtime/spawn.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
+import { jobOf } from "./job.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
 import type { KillReason, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
@@ -163,15 +163,7 @@ class Campaign {
 
   #task(index: number): Task {
     const run = this.#plan.at(index);
-    const { hasMonitors = true, validation = "sampled", newPerRunMin } = this.#options;
-    const { scenario, ref } = run.entry;
-    // What once failed is looked at in every way there is.
-    const isWanted = run.isCorpus && validation === "sampled" && hasSpecification(scenario);
-    const isValidating = isValidated(isWanted ? "all" : validation, scenario, nameOf(run).seed);
-    const hasStates = this.#plan.rounds !== undefined || newPerRunMin !== undefined;
-    const sole = run.soleProperty === undefined ? {} : { soleProperty: run.soleProperty };
-    const how = { hasMonitors, hasStates, isDeepChecking: false, isTracing: false, isValidating, ...sole };
-    return { index, run, job: { id: this.#nextId++, scenario: ref, input: run.input, ...how } };
+    return { index, run, job: { id: this.#nextId++, ...jobOf(run, this.#options, this.#plan.rounds !== undefined) } };
   }
 
   #stop(reason: StopReason): void {

@@ -12,14 +12,14 @@ import { quoted, UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import { corpusRuns } from "./corpus.ts";
+import { lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { readRepro } from "./repro.ts";
-import { readLines, type RunLine, shownRun } from "./run-line.ts";
+import { type RunLine, shownRun } from "./run-line.ts";
 import { listedRuns, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
 import type { GuidedSelection } from "./search/guided-plan.ts";
 import { type GuidedStrategy, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
 import type { Shard } from "./shard.ts";
-import { latestFolder } from "./store.ts";
 import { type CampaignConfig, StoredCampaign, type StoredFlags } from "./stored-campaign.ts";
 
 /** For each scenario that is named. */
@@ -279,23 +279,4 @@ function noticeLeftOut(
     const why = line.isCorpus ? "it is no longer in the corpus" : "its scenario is not among those of this campaign";
     notice(`--last-failed: ${shownRun(line)}, is skipped: ${why}.`);
   }
-}
-
-/** Also of a campaign that was interrupted: every result is stored as it comes. */
-function lastFailed(notice: Notice): {
-  readonly folder: string;
-  readonly campaign: CampaignConfig;
-  readonly failed: readonly RunLine[];
-} {
-  const folder = latestFolder(process.cwd());
-  if (folder === null) throw new UsageError("--last-failed: there is no campaign in .seedbed/runs/latest.");
-  const stored = new StoredCampaign(folder);
-  const campaign = stored.config();
-  const results = stored.path("results");
-  const { lines } = readLines(
-    results,
-    () => notice(`${results}: the last line is torn: whether its run failed is not known.`),
-    ({ verdict }) => verdict === "failed",
-  );
-  return { folder, campaign, failed: lines };
 }
