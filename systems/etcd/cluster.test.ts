@@ -62,7 +62,7 @@ test("a watch goes on at another member where it has ended, and each change come
   });
 });
 
-test("a lease that is kept alive outlives its leaders, and its key goes when nobody does", async () => {
+test("a renewed lease outlives its leaders, and its key expires when renewals stop", async () => {
   await withGroup({}, async ({ call, restart, host, leader }) => {
     const { ID } = await call("lease/grant", { TTL: 1 });
     await call("kv/put", { key: "a", lease: ID });
