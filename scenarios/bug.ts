@@ -1,21 +1,33 @@
 /** An entry of the bug catalogue. Its patch, <id>.patch, is in the same folder as the entry. */
 
+/** How hard the bug is to find. This is a model-labelled estimate, not a measurement. */
 export type Difficulty = "easy" | "medium" | "hard";
+
+/** Where a bug comes from: its kind, then the reference. */
+export type BugSource =
+  /** It occurred in another project, whose issue, report or fixing commit is cited. */
+  | `reported: ${string}`
+  /** It was inferred from another project's source code (model-labelled). No report is cited. */
+  | `source code: ${string}`
+  /** It occurred in one of Seedbed's own systems. */
+  | `Seedbed: ${string}`
+  /** It was written for this catalogue. A reference names the rule that it breaks, not an occurrence. */
+  | "invented"
+  | `invented: ${string}`;
 
 export type Bug = {
   readonly id: string;
   readonly title: string;
-  /** Where it happened. */
-  readonly source: string;
+  readonly source: BugSource;
   /** What goes wrong, step by step. */
   readonly mechanism: string;
-  /** What it violates. */
+  /** The requirement that the bug violates. */
   readonly invariant: string;
-  /** The scenario whose campaign must find it. */
+  /** The scenario whose campaign must find the bug. */
   readonly scenario: string;
-  /** Settings held for the search, where the bug lives in one shape of cluster only. */
+  /** Settings to fix during the search, for a bug that needs a particular configuration. */
   readonly settings?: { readonly [name: string]: string };
-  /** Names of the properties that may fire; any other one is a surprise worth a look. */
+  /** The properties that are expected to fail. */
   readonly checks: readonly string[];
   readonly difficulty: Difficulty;
 };

@@ -1,6 +1,4 @@
-/**
- * Historic bugs of load balancers. L4LB: dcos/minuteman and its heir, dcos-net's l4lb, by commit where there is one.
- */
+/** Catalogued bugs of the load balancer. */
 import type { Bug } from "../../bug.ts";
 
 const TABLES: Bug["checks"] = [
@@ -16,20 +14,19 @@ export const BUGS: readonly Bug[] = [
   {
     id: "PUB-28",
     title: "The balancer keeps a backend whose node is gone",
-    source: "habitat-sh/habitat#990; kubernetes/kubernetes#69668, #17284; envoyproxy/envoy#6420",
+    source: "reported: habitat-sh/habitat#990; kubernetes/kubernetes#69668, #17284; envoyproxy/envoy#6420",
     mechanism:
-      "The table follows members that join and ignores those that leave. Connections go to a node that is down, until something computes the table again.",
-    invariant: "no connection goes to an agent that has been out of reach for longer than the bound, unless all are",
+      "The table tracks members that join but not those that leave. Connections go to a dead node until the table is recomputed.",
+    invariant: "no connection goes to a node that has been unreachable beyond the bound, unless all are",
     scenario: "balancer",
     checks: ["balancer-truth", "balancer-traffic", "liveness"],
     difficulty: "easy",
   },
   {
     id: "L4LB-1",
-    title: "The diff of two sorted lists is taken the wrong way round",
-    source: "dcos/minuteman commit 24b9d3b",
-    mechanism:
-      "The walk advances in the wrong list. Adding VIP 3 to 1, 2, 4, 5 names 4 and 5 as removed, and live services lose their entries.",
+    title: "The diff of two sorted lists advances the wrong list",
+    source: "reported: dcos/minuteman commit 24b9d3b",
+    mechanism: "Adding VIP 3 to 1, 2, 4, 5 reports 4 and 5 as removed, so live services lose their entries.",
     invariant: "the diff applied to the old table gives the new one; no live VIP is removed",
     scenario: "balancer",
     checks: TABLES,
@@ -37,11 +34,11 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: "L4LB-2",
-    title: "Routes and names are told before the service stands",
-    source: "dcos/minuteman commit 2812d13 (an asynchronous cast became a synchronous call)",
+    title: "Routes and names are published before their service is installed",
+    source: "reported: dcos/minuteman commit 2812d13 (an asynchronous cast became a synchronous call)",
     mechanism:
-      "The tables are filled in the wrong order. A client that resolves the name at that moment is led to an address with nothing behind it.",
-    invariant: "a route has its service, a name its route, at every step",
+      "The tables are filled in the wrong order. A client that resolves the name in between gets an address without a service.",
+    invariant: "at every step, a route has its service and a name has its route",
     scenario: "balancer",
     checks: TABLES,
     difficulty: "easy",
@@ -49,32 +46,31 @@ export const BUGS: readonly Bug[] = [
   {
     id: "L4LB-3",
     title: "The penalty for backends without history never applies",
-    source: "dcos/minuteman, first version of its EWMA: an integer 0 was matched against the float 0.0",
+    source: "source code: the first EWMA of dcos/minuteman matched the integer 0 against the float 0.0",
     mechanism:
-      "A backend that has just come has no cost, and the clause that should hold it back until it answers never matches. Its score stays the best of all, and every choice that draws it takes it.",
-    invariant: "a backend that has never answered gets one connection while others are known",
+      "A new backend has zero cost, and the clause that should penalize it until its first response never matches. It wins every choice in which it is drawn.",
+    invariant: "a backend that has never responded gets one connection while others are available",
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-4",
-    title: "What was learned of a backend is looked up under another key",
-    source: "dcos/minuteman commit 46d6d06",
+    title: "Backend statistics are looked up under the wrong key",
+    source: "reported: dcos/minuteman commit 46d6d06",
     mechanism:
-      "Latency, failures and pending attempts are recorded under one form of the backend's name and looked up under another. Every choice finds an unknown backend, and slow or dead ones get their full share.",
-    invariant: "a choice counts what happened with its candidates",
+      "Latency, failures and pending attempts are stored under one form of the backend's name and read under another. Every backend looks new, so slow or dead ones get a full share.",
+    invariant: "a choice uses the statistics of its candidates",
     scenario: "balancer-grey",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-5",
-    title: "TASK_LOST and TASK_GONE_BY_OPERATOR are not taken for the end of a task",
-    source: "dcos/minuteman commit fc09608",
-    mechanism:
-      "The list of terminal states lacks two. A task that ended in one of them keeps its entries, and its port is soon another task's.",
-    invariant: "what is installed is the union of what running tasks ask for",
+    title: "TASK_LOST and TASK_GONE_BY_OPERATOR are not treated as terminal",
+    source: "reported: dcos/minuteman commit fc09608",
+    mechanism: "A task that ends in one of these states keeps its entries, and another task soon reuses its port.",
+    invariant: "the installed VIPs are those that running tasks request",
     scenario: "balancer",
     checks: TABLES,
     difficulty: "easy",
@@ -82,20 +78,20 @@ export const BUGS: readonly Bug[] = [
   {
     id: "L4LB-6",
     title: "Pending attempts leak when neither success nor failure is observed",
-    source: "dcos/minuteman: the count goes down in observe alone",
+    source: "source code: dcos/minuteman decrements the count only in observe",
     mechanism:
-      "A client goes away before the backend has answered. The connection is forgotten, its attempt stays in the count forever, and the backend looks busier each time.",
-    invariant: "pending is the number of attempts under way",
+      "A client disconnects before the backend responds. The connection is dropped but its attempt stays in the pending count, so the backend looks busier each time.",
+    invariant: "the pending count equals the number of attempts in progress",
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-7",
-    title: "A tripped breaker is never half open",
-    source: "dcos/minuteman: a backend is closed by its failures in a row, and only an answer resets them",
+    title: "An open circuit breaker never becomes half-open",
+    source: "invented: based on the circuit breaker of dcos/minuteman",
     mechanism:
-      "Without a probe after the backoff a tripped backend gets no connection as long as another is sound, so nothing ever resets it.",
+      "Without a probe after the backoff, the backend gets no connection while another is healthy, so its breaker never resets.",
     invariant: "a backend that has recovered is used again within a bound",
     scenario: "balancer",
     checks: TRAFFIC,
@@ -103,44 +99,44 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: "L4LB-8",
-    title: "Backends that drain go on getting connections",
-    source: "a mutation of dcos-net's l4lb, where weight 0 means no new connections",
+    title: "Draining backends keep getting new connections",
+    source: "invented: based on dcos-net's l4lb, where weight 0 means no new connections",
     mechanism:
-      "Candidates are not filtered by their weight. A task that is being killed is drawn like any other, and its new connections are cut off when it ends.",
-    invariant: "a choice draws from all backends that may get connections, and from nothing else",
+      "Candidates are not filtered by weight. A task that is being killed is still chosen, and its new connections break when it exits.",
+    invariant: "a choice draws from exactly the eligible backends",
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-9",
-    title: "A breaker counts failures in total, not in a row",
-    source: "a mutation of dcos/minuteman, where any answer resets the count",
+    title: "A circuit breaker counts total instead of consecutive failures",
+    source: "invented: based on dcos/minuteman, where any response resets the count",
     mechanism:
-      "An answer resets a breaker only once it has tripped. Single failures far apart add up, and a sound backend is left out for a backoff.",
-    invariant: "a backend is left out only after failures in a row",
+      "A response resets the count only after the breaker has opened. Isolated failures add up, and a healthy backend is excluded for a backoff period.",
+    invariant: "a backend is excluded only after consecutive failures",
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-10",
-    title: "A late answer to an earlier request ends the attempt under way",
-    source: "a mutation: any answer of the backend concluded the attempt until its request was compared",
+    title: "A late response to an earlier request completes the current attempt",
+    source: "Seedbed: a bug in systems/balancer",
     mechanism:
-      "A client has sent a request twice and gets two answers. The second one comes while the next request waits, counts as its success, resets the breaker and takes it out of the pending attempts.",
-    invariant: "an attempt succeeds by the answer to its own request",
+      "A client sends a request twice and gets two responses. The second arrives during the next request, counts as its success, resets the breaker and lowers the pending count.",
+    invariant: "an attempt succeeds only by the response to its own request",
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
   },
   {
     id: "L4LB-11",
-    title: "Connections are looked through in the order in which they were opened",
-    source: "planted: an order of last use that no packet renews",
+    title: "Idle connections are scanned in the order of opening, not of last use",
+    source: "invented",
     mechanism:
-      "The search for idle connections ends at the first that is in use. What was opened after it and has fallen silent stays, with its backend and its place in the table, until the older one ends.",
-    invariant: "a connection without packets is forgotten after its idle time, whatever others do",
+      "The scan stops at the first active connection. Newer idle connections stay in the table until the older one ends.",
+    invariant: "an idle connection is dropped after its timeout, regardless of other connections",
     scenario: "balancer",
     checks: ["balancer-idle"],
     difficulty: "easy",

@@ -1,22 +1,22 @@
-/** Bugs of the etcd store, one for each of its parts, by somebody who had seen neither its checks nor its workloads. */
+/** Model-written bugs of the etcd store, designed independently of its checks and workloads. */
 import type { Bug } from "../../bug.ts";
 
 export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-24",
-    title: "A change of the members is answered before it is committed",
-    source: "planted",
-    mechanism: "Replica.configuration gives the configuration at the end of the log, not the applied one.",
-    invariant: "an acknowledged change of the members is durable; the member list is linearizable",
+    title: "A membership change is acknowledged before it is committed",
+    source: "invented",
+    mechanism: "Replica.configuration returns the configuration at the end of the log, not the applied one.",
+    invariant: "an acknowledged membership change is durable; the member list is linearizable",
     scenario: "kv-operator",
     checks: ["etcd.members"],
     difficulty: "medium",
   },
   {
     id: "ETCD-25",
-    title: "A restored lease takes what it had left for its time to live",
-    source: "planted",
-    mechanism: "Restore grants the lease with its checkpointed remainder, which becomes its TTL for good.",
+    title: "A restored lease uses its remaining time as its TTL",
+    source: "invented",
+    mechanism: "Restore grants the lease with its checkpointed remainder, which permanently becomes its TTL.",
     invariant: "a lease ends no earlier than its granted TTL after the last renewal; grantedTTL never changes",
     scenario: "kv-lease",
     checks: ["etcd.replicas-agree", "leases"],
@@ -25,7 +25,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-26",
     title: "Previous values are read once for a whole batch of events",
-    source: "planted",
+    source: "invented",
     mechanism: "prev_kv is read at the revision before the batch, not before each event.",
     invariant: "prev_kv is the key as it was right before the event",
     scenario: "kv-watch",
@@ -35,9 +35,9 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-27",
     title: "A compaction that removes nothing is not written",
-    source: "planted",
+    source: "invented",
     mechanism: "Skipping an empty batch skips the compacted mark too.",
-    invariant: "the compacted revision never goes back, and members agree on it",
+    invariant: "the compacted revision never decreases, and members agree on it",
     scenario: "kv-compaction",
     checks: ["etcd.replicas-agree"],
     difficulty: "medium",
@@ -45,7 +45,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-28",
     title: "A comparison over a range looks at its first key only",
-    source: "planted",
+    source: "invented",
     mechanism: "The read for a comparison is limited to one record.",
     invariant: "a comparison with range_end holds only if it holds for all keys of the range",
     scenario: "kv-txn",
@@ -54,8 +54,8 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   },
   {
     id: "ETCD-29",
-    title: "Leases that a snapshot does not have survive its installation",
-    source: "planted",
+    title: "Leases missing from a snapshot survive its installation",
+    source: "invented",
     mechanism: "Restore merges the snapshot's leases into the lessor instead of replacing them.",
     invariant: "a revoked lease stays revoked; members hold equal state",
     scenario: "kv-etcd",
@@ -65,9 +65,9 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-30",
     title: "A filtered range is cut to its limit before it is filtered",
-    source: "planted",
+    source: "invented",
     mechanism: "max_mod_revision is missing from the filters that need the whole range read.",
-    invariant: "the limit applies to records that pass the filters; more says whether others do",
+    invariant: "the limit applies to records that pass the filters; `more` reports whether others remain",
     scenario: "kv-txn",
     checks: ["linearizable"],
     difficulty: "medium",
@@ -75,7 +75,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-31",
     title: "A late resignation ends a later leadership",
-    source: "planted",
+    source: "invented",
     mechanism: "Resign reuses unlock, without the comparison of the create revision.",
     invariant: "a LeaderKey gives up its own leadership only; there is one leader at a time",
     scenario: "kv-lease",
@@ -85,9 +85,9 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-32",
     title: "Forwarded commands are numbered from the start after each boot",
-    source: "planted",
+    source: "invented",
     mechanism: "Contexts are made unique by the term, not the boot, so they repeat after a reboot within a term.",
-    invariant: "an acknowledged change was applied, and an answer belongs to its request",
+    invariant: "an acknowledged change was applied, and a response belongs to its request",
     scenario: "kv-etcd",
     checks: ["etcd.names", "linearizable"],
     difficulty: "medium",
@@ -95,9 +95,9 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
   {
     id: "ETCD-33",
     title: "Fragments of a broken watch are kept for the next one",
-    source: "planted",
+    source: "invented",
     mechanism: "The buffer of fragments outlives the connection, while the watch resumes before them.",
-    invariant: "follow gives each event once, in order",
+    invariant: "follow delivers each event once, in order",
     scenario: "kv-watch",
     checks: ["watches"],
     difficulty: "medium",
