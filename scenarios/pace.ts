@@ -14,7 +14,7 @@ import type { PlannedOperation } from "../run/scenario.ts";
 export const PACE_SETTING = {
   kind: "choice",
   of: ["varied", "usual"],
-  about: "varied: with stretches in which clients do little, or only read; usual: without",
+  about: "varied: includes sparse or read-only periods; usual: a steady workload",
 } as const;
 
 /** What `paced` reads of the settings of a run. */

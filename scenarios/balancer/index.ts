@@ -4,13 +4,13 @@ import { type Listed, type Listing, listingIn } from "../listed.ts";
 export const SCENARIOS: readonly Listed[] = [
   {
     name: "balancer",
-    title: "load balancer on membership, every fault by swarm",
+    title: "load balancer on the membership stack, under all fault families",
     default: true,
     load: async () => (await import("./balancer.ts")).balancer,
   },
   {
     name: "balancer-grey",
-    title: "load balancer with backends that are slow but alive, links that are slow, lose, or carry one way only",
+    title: "load balancer with a slow backend and slow, lossy or one-way links",
     default: true,
     load: async () => (await import("./balancer.ts")).balancerGrey,
   },

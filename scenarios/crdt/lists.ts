@@ -13,9 +13,9 @@ const SETTINGS = {
     kind: "integer",
     min: 0,
     max: 900,
-    about: "share of inserts next to the one before of the same process",
+    about: "share of inserts next to the same client's previous insert",
   },
-  isBackward: { kind: "boolean", truePerMillion: 400_000, about: "typing goes backwards" },
+  isBackward: { kind: "boolean", truePerMillion: 400_000, about: "clients type backwards" },
 } as const;
 
 type ListContext = ScenarioContext<typeof SETTINGS>;

@@ -19,7 +19,7 @@ import { listed } from "./index.ts";
 
 const SETTINGS = {
   keys: { kind: "integer", min: 1, max: 4, about: "keys of the map" },
-  deletePerMille: { kind: "integer", min: 50, max: 400, about: "share of deletes of a key among updates" },
+  deletePerMille: { kind: "integer", min: 50, max: 400, about: "share of key deletions among updates" },
 } as const;
 
 const MEMBERS = 3;

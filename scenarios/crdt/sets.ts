@@ -14,7 +14,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 const SETTINGS = {
-  members: { kind: "integer", min: 1, max: 6, about: "members that are added and removed" },
+  members: { kind: "integer", min: 1, max: 6, about: "distinct set members that clients add and remove" },
   removePerMille: { kind: "integer", min: 200, max: 600, about: "share of removes among updates" },
 } as const;
 

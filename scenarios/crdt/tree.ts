@@ -8,13 +8,17 @@ import { listed } from "./index.ts";
 export const crdtTree: Scenario = crdtScenario({
   ...listed("crdt-tree"),
   settings: {
-    treeNodes: { kind: "integer", min: 3, max: 10, about: "nodes that are created, moved and deleted" },
-    trimEveryRounds: { kind: "choice", of: [0, 1, 2, 5], about: "rounds between reports for trimming; 0: never trim" },
+    treeNodes: { kind: "integer", min: 3, max: 10, about: "tree nodes that clients create, move and delete" },
+    trimEveryRounds: {
+      kind: "choice",
+      of: [0, 1, 2, 5],
+      about: "rounds between trimming reports; 0 disables trimming",
+    },
     catchUpPeers: {
       kind: "integer",
       min: 1,
       max: 3,
-      about: "with trimming: disks that may be harmed, peers that a boot waits for",
+      about: "with trimming: peers to catch up with after a restart, and disks that may be damaged",
     },
     removePerMille: { kind: "integer", min: 0, max: 200, about: "share of deletions among updates" },
   },

@@ -32,7 +32,7 @@ export function etcdLinearizable(): Check {
       const evidence = evidenceOf(history);
       const { violations, judged, skipped } = orderOf(history);
       if (violations.length > 0 || skipped <= judged) return verdictOf("linearizable", judged, violations);
-      const reason = `${skipped} answers lie where no watch has seen the changes`;
+      const reason = `${skipped} responses could not be checked, because no watch observed their revisions`;
       if (!(witness instanceof RevisionLog)) return unknownVerdict("linearizable", judged, reason);
       const byLog = judgeOrder({ ...evidence, log: witness });
       const [refuted] = byLog.violations;
@@ -40,7 +40,7 @@ export function etcdLinearizable(): Check {
       return unknownVerdict(
         "linearizable",
         judged,
-        `${reason}, and the applied log speaks against them: ${refuted.message}`,
+        `${reason}, and the applied log contradicts them: ${refuted.message}`,
       );
     },
   };
@@ -51,7 +51,8 @@ export function etcdLinearizable(): Check {
  * where the log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
  */
 export function witnessVerdict(history: RunData["history"], applied: EtcdLogMonitor): Verdict {
-  if (applied.violations.length > 0) return unknownVerdict("witness", 0, "the members have not followed the log");
+  if (applied.violations.length > 0)
+    return unknownVerdict("witness", 0, "the members' state does not match the applied log");
   const evidence = evidenceOf(history);
   const byClients = orderOf(history);
   const violations = [

@@ -14,7 +14,9 @@ const BACK_MAX = 3;
 
 export const kvCompaction: Scenario = etcdScenario({
   ...listed("kv-compaction"),
-  settings: { compactions: { kind: "choice", of: ["near"], about: "where other clients compact, too" } },
+  settings: {
+    compactions: { kind: "choice", of: ["near"], about: "ordinary clients also compact close to the newest revision" },
+  },
   operations: compactedOperations,
 });
 

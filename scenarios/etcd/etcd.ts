@@ -10,7 +10,7 @@ export const kvEtcd: Scenario = etcdScenario({
     quotaBytes: {
       kind: "choice",
       of: [2_147_483_648, 2_147_483_648, 2_147_483_648, 6_000],
-      about: "of the store; beyond it the alarm NOSPACE is raised, and clients compact",
+      about: "storage quota; exceeding it raises the NOSPACE alarm, and clients then compact",
     },
   },
   operations: etcdOperations,

@@ -26,11 +26,11 @@ type Step = Pick<PlannedOperation, "f" | "value">;
 export const kvKubernetes: Scenario = etcdScenario({
   ...listed("kv-kubernetes"),
   settings: {
-    keys: { kind: "integer", min: 2, max: 8, about: "objects of each resource" },
+    keys: { kind: "integer", min: 2, max: 8, about: "objects per resource" },
     compactions: {
       kind: "choice",
       of: ["near"],
-      about: "the API servers compact what was new at the compaction before",
+      about: "API servers compact to the revision that was current at the previous compaction",
     },
     hasLeases: { kind: "choice", of: [false], about: "no object has a lease" },
   },

@@ -31,13 +31,13 @@ type Step = Pick<PlannedOperation, "f" | "value">;
 export const kvLease: Scenario = etcdScenario({
   ...listed("kv-lease"),
   settings: {
-    hasLeases: { kind: "choice", of: [true], about: "all that clients do is about leases" },
+    hasLeases: { kind: "choice", of: [true], about: "all operations involve leases" },
     // A forgotten lock keeps everybody waiting for up to TTL_MAX seconds.
     chaosUs: {
       kind: "integer",
       min: 9_000_000,
       max: 12_000_000,
-      about: "length of the chaos phase, true microseconds",
+      about: "length of the chaos phase, in microseconds of simulation time",
     },
   },
   operations: lockOperations,

@@ -18,10 +18,14 @@ const REPLACED_US_MAX = 30_000_000;
 export const kvOperator: Scenario = etcdScenario({
   ...listed("kv-operator"),
   settings: {
-    nodes: { kind: "choice", of: [5], about: "hosts; three of them form the group" },
-    hasPreVote: { kind: "choice", of: [true], about: "a removed member raises no term" },
-    hasCheckQuorum: { kind: "choice", of: [true], about: "a member that hears the leader ignores a removed one" },
-    healing: { kind: "choice", of: ["all"], about: "a majority of the hosts is not one of the group" },
+    nodes: { kind: "choice", of: [5], about: "hosts, three of which form the initial group" },
+    hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
+    hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
+    healing: {
+      kind: "choice",
+      of: ["all"],
+      about: "all hosts are healed, because a majority of hosts may not be a majority of the group",
+    },
   },
   founders: VOTERS,
   operations: etcdOperations,

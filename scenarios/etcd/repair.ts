@@ -17,7 +17,11 @@ export const kvRepair: Scenario = etcdScenario({
   ...listed("kv-repair"),
   settings: {
     nodes: { kind: "choice", of: [3, 3, 5], about: "members of the group" },
-    hasRepair: { kind: "choice", of: [true], about: "a damaged member fetches what is lost from the others" },
+    hasRepair: {
+      kind: "choice",
+      of: [true],
+      about: "a member with a damaged log or snapshot repairs it from its peers",
+    },
   },
   operations: etcdOperations,
   plan: rotAndRestart,

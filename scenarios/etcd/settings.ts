@@ -6,78 +6,76 @@ const OWN_SETTINGS = {
   compactions: {
     kind: "choice",
     of: ["none", "far", "near"],
-    about: "how close to the newest revision clients compact: near enough that slow watchers are overtaken, or not",
+    about: "how close to the newest revision clients compact; near overtakes slow watchers",
   },
   checkpointEveryUs: {
     kind: "choice",
     of: [0, 200_000],
-    about: "how often the log is told what leases have left; 0: never, a new leader gives them their whole time again",
+    about: "interval at which remaining lease times are logged; with 0, a new leader restarts every TTL",
   },
   eventsPerTurn: {
     kind: "choice",
     of: [1_000, 4],
-    about: "events that a watcher who is behind is sent at once: all, or so few that he stays behind for a while",
+    about: "maximum events per batch for a lagging watcher; a small value keeps it lagging",
   },
   responseBytesMax: {
     kind: "choice",
     of: [1_572_864, 60],
-    about:
-      "of an answer to a watch; so few that a revision of several changes comes in parts, where a client allows it",
+    about: "maximum size of a watch response; a small value splits revisions for clients that allow fragments",
   },
   progressEveryUs: {
     kind: "choice",
     of: [600_000_000, 70_000],
-    about: "how often watches that want it hear how far they are",
+    about: "interval between progress notifications, for watches that request them",
   },
   requestBytesMax: {
     kind: "choice",
     of: [1_572_864, 1_572_864, 2_000],
-    about: "length of a request; a longer one is refused",
+    about: "maximum size of a request",
   },
   pendingMax: {
     kind: "choice",
     of: [1_000, 1_000, 1_000, 2],
-    about: "commands that may wait at the leader; it refuses more, and clients try again",
+    about: "maximum pending commands at the leader; clients retry the rejected ones",
   },
-  hasForwarding: { kind: "boolean", about: "followers hand changes to the leader, instead of sending clients there" },
+  hasForwarding: { kind: "boolean", about: "followers forward writes to the leader instead of redirecting clients" },
   hasRepair: {
     kind: "boolean",
     truePerMillion: 800_000,
-    about: "a member whose log or snapshot is damaged fetches what is lost from the others",
+    about: "a member with a damaged log or snapshot repairs it from its peers",
   },
   uncommittedBytesMax: {
     kind: "choice",
     of: [1_073_741_824, 1_073_741_824, 150],
-    about: "bytes of commands that a leader may hold uncommitted; it refuses more",
+    about: "maximum bytes of uncommitted commands at the leader",
   },
   engineUsMax: {
     kind: "choice",
     of: [0, 0, 0, 0, 20, 400],
-    about: "the engine takes up to this long for each call; 0: it answers at once",
+    about: "maximum latency of a storage engine call; with 0 it is synchronous",
   },
   sessionTtl: {
     kind: "choice",
     of: [0, 0, 0, 1, 60],
-    about: "seconds that a session lives, in which a client repeats changes whose answer is lost; 0: no sessions",
+    about: "TTL in seconds of the sessions that let clients retry writes; 0 disables sessions",
   },
   hashCheckEveryUs: {
     kind: "choice",
     of: [0, 400_000],
-    about: "how often members compare their keys with the leader's; 0: never",
+    about: "interval at which members compare their hash with the leader's; 0 disables the check",
   },
-  quotaBytes: { kind: "choice", of: [2_147_483_648], about: "of the store; beyond it the alarm NOSPACE is raised" },
+  quotaBytes: { kind: "choice", of: [2_147_483_648], about: "storage quota; exceeding it raises the NOSPACE alarm" },
   windowBytes: {
     kind: "choice",
     of: [65_536],
-    about:
-      "buffers of a connection, which hold eight segments; with small ones answers are cut, and members wait for room",
+    about: "buffer size of a connection (eight segments); small buffers split responses and cause backpressure",
   },
   hasCoverage: {
     kind: "boolean",
     truePerMillion: 0,
-    about: "every method, option and refusal is a `sometimes`; off, as that adds 20 kB to the result of each run",
+    about: "track every method, option and error as a `sometimes` property; adds 20 kB to each result",
   },
-  hasLeases: { kind: "boolean", about: "some keys have a lease, which clients keep alive or forget" },
+  hasLeases: { kind: "boolean", about: "some keys have leases, which clients renew or let expire" },
 } as const;
 
 export const ETCD_SETTINGS: typeof RAFT_SETTINGS & typeof OWN_SETTINGS = { ...RAFT_SETTINGS, ...OWN_SETTINGS };

@@ -16,7 +16,7 @@ const TXN_PER_MILLION = 700_000;
 
 export const kvTxn: Scenario = etcdScenario({
   ...listed("kv-txn"),
-  settings: { keys: { kind: "integer", min: 2, max: 6, about: "keys; few, so that transactions meet" } },
+  settings: { keys: { kind: "integer", min: 2, max: 6, about: "keys; few, so that transactions conflict" } },
   operations: txnOperations,
 });
 

@@ -15,8 +15,16 @@ import { etcdOperations, watching, WATCHERS } from "./workload.ts";
 export const kvWatch: Scenario = etcdScenario({
   ...listed("kv-watch"),
   settings: {
-    windowBytes: { kind: "choice", of: [65_536, 2_048], about: "small buffers: members wait for room" },
-    compactions: { kind: "choice", of: ["far", "near"], about: "slow watchers are overtaken, often or now and then" },
+    windowBytes: {
+      kind: "choice",
+      of: [65_536, 2_048],
+      about: "buffer size of a connection; small buffers cause backpressure",
+    },
+    compactions: {
+      kind: "choice",
+      of: ["far", "near"],
+      about: "how close to the newest revision clients compact; near often overtakes slow watchers",
+    },
   },
   operations: watchOperations,
 });

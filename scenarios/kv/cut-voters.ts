@@ -45,20 +45,29 @@ const WRITE_US_MAX = 1_000_000;
 
 const SETTINGS: KvSettingsOverride = {
   nodes: { kind: "choice", of: [3, 5], about: "members of the group" },
-  chaosUs: { kind: "choice", of: [CHAOS_US], about: "the cut heals before its end" },
+  chaosUs: { kind: "choice", of: [CHAOS_US], about: "the partition heals before the chaos phase ends" },
   latencyUs: { kind: "integer", min: 200, max: 1_500, isLogarithmic: true, about: "mean one-way latency of a link" },
   electionTimeoutUsMin: {
     kind: "integer",
     min: 120_000,
     max: 180_000,
-    about: "long against the slowest packets, so that no voter has a reason of its own to give the leader up",
+    about: "minimum election timeout; long enough that latency alone causes no election",
   },
-  attemptTimeoutUs: { kind: "integer", min: 60_000, max: 200_000, about: "a client asks the next server after this" },
-  pace: { kind: "choice", of: ["usual"], about: "the scenario has a quiet stretch of its own" },
-  hasCheckQuorum: { kind: "choice", of: [true], about: "voters ignore candidates while they hear the leader" },
-  hasPreVote: { kind: "choice", of: [true], about: "a cut voter raises no term" },
+  attemptTimeoutUs: {
+    kind: "integer",
+    min: 60_000,
+    max: 200_000,
+    about: "timeout after which a client tries the next server",
+  },
+  pace: { kind: "choice", of: ["usual"], about: "the scenario schedules its own idle period" },
+  hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
+  hasPreVote: { kind: "choice", of: [true], about: "a disconnected voter cannot raise the term" },
   healing: { kind: "choice", of: ["all"], about: "every node is healed" },
-  transferEveryUs: { kind: "choice", of: [0], about: "the lead changes for want of a quorum alone" },
+  transferEveryUs: {
+    kind: "choice",
+    of: [0],
+    about: "no leadership transfers; only the loss of a quorum changes the leader",
+  },
   ...LASTING_SESSIONS,
 };
 
@@ -130,6 +139,6 @@ function writesComplete(history: readonly HistoryEvent[]): Verdict {
   }
   const stuck = [...open.values()].find(isJudged);
   if (stuck !== undefined) return invalidVerdict(name, history.length, [`${stuck.f} ${stuck.key} never completed.`]);
-  if (completed === 0) return unknownVerdict(name, history.length, "no write was invoked during the cut");
+  if (completed === 0) return unknownVerdict(name, history.length, "no write was invoked during the partition");
   return validVerdict(name, completed);
 }

@@ -26,11 +26,15 @@ export const kvLateAnswers: Scenario = kvScenario({
   kinds: ["delay", "partition"],
   settings: {
     nodes: { kind: "choice", of: [3, 5], about: "members of the group" },
-    chaosUs: { kind: "choice", of: [3_200_000], about: "room for the old leader and the new one" },
-    pace: { kind: "choice", of: ["usual"], about: "reads and writes are under way at any time" },
-    hasCheckQuorum: { kind: "choice", of: [true], about: "voters wait for a leader that they hear" },
-    electionTimeoutUsMin: { kind: "choice", of: [ELECTION_TIMEOUT_US], about: "shorter than answers are late" },
-    transferEveryUs: { kind: "choice", of: [0], about: "the lead changes for want of a word alone" },
+    chaosUs: { kind: "choice", of: [3_200_000], about: "long enough for the old leader and a new one" },
+    pace: { kind: "choice", of: ["usual"], about: "clients are active throughout the run" },
+    hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
+    electionTimeoutUsMin: {
+      kind: "choice",
+      of: [ELECTION_TIMEOUT_US],
+      about: "minimum election timeout; shorter than the delay of the responses",
+    },
+    transferEveryUs: { kind: "choice", of: [0], about: "no leadership transfers; only a timeout changes the leader" },
   },
   plan: () => ({
     format: 1,
@@ -55,7 +59,9 @@ export const kvLeaseReads: Scenario = kvScenario({
   ...listed("kv-lease-reads"),
   // Beyond the declared drift no lease holds.
   kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
-  settings: { hasCheckQuorum: { kind: "choice", of: [true], about: "voters wait for a leader that they hear" } },
+  settings: {
+    hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
+  },
   hasLeaseReads: true,
   watch: watchPromises,
   intensityPerMille: 1500,

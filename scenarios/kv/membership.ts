@@ -18,15 +18,19 @@ const FOUNDERS = 3;
 const SETTLED_US_MAX = 15_000_000;
 
 const SETTINGS: KvSettingsOverride = {
-  nodes: { kind: "choice", of: [5, 6, 7], about: "hosts; three of them form the group, the operator adds others" },
-  hasPreVote: { kind: "choice", of: [true], about: "a removed member raises no term" },
-  hasCheckQuorum: { kind: "choice", of: [true], about: "who hears the leader ignores a removed member" },
+  nodes: { kind: "choice", of: [5, 6, 7], about: "hosts; three form the initial group, and an operator adds others" },
+  hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
+  hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
   healing: {
     kind: "choice",
     of: ["all"],
-    about: "every node is healed: a majority of the hosts is not one of the group",
+    about: "all hosts are healed, because a majority of hosts may not be a majority of the group",
   },
-  transferEveryUs: { kind: "choice", of: [0], about: "the operator has other work" },
+  transferEveryUs: {
+    kind: "choice",
+    of: [0],
+    about: "no leadership transfers; the operator changes the membership instead",
+  },
 };
 
 export const kvMembership: Scenario = kvScenario({

@@ -20,17 +20,25 @@ const RECOVERY_US_MAX = 1_800_000;
 
 const SETTINGS: KvSettingsOverride = {
   nodes: { kind: "choice", of: [3, 5], about: "members of the group" },
-  chaosUs: { kind: "choice", of: [3_200_000], about: "the cut heals shortly before its end" },
-  pace: { kind: "choice", of: ["usual"], about: "operations are under way at any time" },
-  hasCheckQuorum: { kind: "choice", of: [true], about: "without it a deaf leader would stay forever" },
+  chaosUs: { kind: "choice", of: [3_200_000], about: "the partition heals shortly before the chaos phase ends" },
+  pace: { kind: "choice", of: ["usual"], about: "clients are active throughout the run" },
+  hasCheckQuorum: {
+    kind: "choice",
+    of: [true],
+    about: "without CheckQuorum, a leader that cannot receive would never step down",
+  },
   hasPreVote: {
     kind: "choice",
     of: [true],
-    about: "without it the deaf node, once deposed, disturbs every election that it cannot hear",
+    about: "without PreVote, the deposed leader would disrupt every election",
   },
   healing: { kind: "choice", of: ["all"], about: "every node is healed" },
-  transferEveryUs: { kind: "choice", of: [0], about: "the lead changes for want of a quorum alone" },
-  sessions: { kind: "choice", of: ["ample"], about: "no write is lost for want of a session" },
+  transferEveryUs: {
+    kind: "choice",
+    of: [0],
+    about: "no leadership transfers; only the loss of a quorum changes the leader",
+  },
+  sessions: { kind: "choice", of: ["ample"], about: "enough sessions that no write fails for lack of one" },
 };
 
 export const kvDeafLeader: Scenario = kvScenario({

@@ -9,20 +9,25 @@ const OWN_SETTINGS = {
     min: 2_000_000,
     max: 60_000_000,
     isLogarithmic: true,
-    about: "log time after which a silent session expires",
+    about: "idle time, in log time, after which a session expires",
   },
   sessions: {
     kind: "choice",
     of: ["ample", "ample", "ample", "ample", "ample", "ample", "short-lived", "few"],
     about:
-      "short-lived: they expire after a twelfth of sessionTtlUs, few: there is one less than clients, so that clients lose theirs",
+      "short-lived: sessions expire after a twelfth of sessionTtlUs; few: one fewer than clients, so that some are evicted",
   },
   transferEveryUs: {
     kind: "choice",
     of: [0, 0, 0, 0, 150_000, 600_000],
-    about: "the lead is handed to another member after pauses of up to twice this; 0: never",
+    about: "mean interval between leadership transfers; 0 disables them",
   },
-  transferDraw: { kind: "integer", min: 1, max: 1_000_000, about: "when, and to whom" },
+  transferDraw: {
+    kind: "integer",
+    min: 1,
+    max: 1_000_000,
+    about: "seed for the times and targets of leadership transfers",
+  },
   hasFollowerReads: { kind: "boolean", about: "followers serve linearizable reads too" },
 } as const;
 
@@ -35,10 +40,10 @@ export type KvSettingsOverride = SettingsOverride<typeof KV_SETTINGS>;
 
 /** For scenarios that promise that writes complete: no session expires, however long its client only reads. */
 export const LASTING_SESSIONS = {
-  sessions: { kind: "choice", of: ["ample"], about: "no session makes way for another" },
+  sessions: { kind: "choice", of: ["ample"], about: "enough sessions that none is evicted" },
   sessionTtlUs: {
     kind: "choice",
     of: [60_000_000],
-    about: "longer than a run: no write is lost for want of a session",
+    about: "longer than a run, so that no session expires",
   },
 } as const;

@@ -24,12 +24,12 @@ const SETTINGS: KvSettingsOverride = {
     kind: "integer",
     min: 120_000,
     max: 180_000,
-    about: "long against the slowest packets, so that no member has a reason of its own to give the leader up",
+    about: "minimum election timeout; long enough that latency alone causes no election",
   },
-  transferEveryUs: { kind: "choice", of: [150_000, 400_000], about: "pauses between transfers, on average" },
+  transferEveryUs: { kind: "choice", of: [150_000, 400_000], about: "mean interval between leadership transfers" },
   ...LASTING_SESSIONS,
-  hasFaults: { kind: "choice", of: [false], about: "nothing fails" },
-  healing: { kind: "choice", of: ["all"], about: "nothing has to be healed" },
+  hasFaults: { kind: "choice", of: [false], about: "no faults are injected" },
+  healing: { kind: "choice", of: ["all"], about: "there are no faults to heal" },
 };
 
 export const kvTransfers: Scenario = kvScenario({

@@ -10,13 +10,13 @@ export const SCENARIOS: readonly Listed[] = [
   },
   {
     name: "lesson-wall-clock-lock",
-    title: "wrong on purpose: a lock whose leases end by the wall clock",
+    title: "wrong on purpose: a lock whose leases expire by the wall clock",
     default: false,
     load: async () => (await import("./wall-clock-lock.ts")).lessonWallClockLock,
   },
   {
     name: "lesson-unfenced-lock",
-    title: "wrong on purpose: a store that does not ask who holds the lock that guards it",
+    title: "wrong on purpose: a store guarded by a lock without fencing tokens",
     default: false,
     load: async () => (await import("./unfenced-lock.ts")).lessonUnfencedLock,
   },

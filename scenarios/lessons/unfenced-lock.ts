@@ -15,10 +15,14 @@ const PAUSES = 4;
 export const lessonUnfencedLock: Scenario = scenario({
   ...listed("lesson-unfenced-lock"),
   settings: {
-    nodes: { kind: "choice", of: [4, 5], about: "a lock service, a storage, and workers" },
-    clients: { kind: "choice", of: [2, 3], about: "client processes; each asks one worker" },
+    nodes: { kind: "choice", of: [4, 5], about: "nodes: a lock service, a storage server and workers" },
+    clients: { kind: "choice", of: [2, 3], about: "client processes, each using one worker" },
     chaosUs: { kind: "integer", min: 8_000_000, max: 10_000_000, about: "length of the chaos phase" },
-    hasFencing: { kind: "boolean", truePerMillion: 0, about: "the storage refuses who has been overtaken" },
+    hasFencing: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "the storage server rejects writes with an outdated fencing token",
+    },
   },
   faults: { kinds: ["pause"] },
   plan: (random, { nodes, settings }) => ({

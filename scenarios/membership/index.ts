@@ -4,31 +4,31 @@ import { type Listed, type Listing, listingIn } from "../listed.ts";
 export const SCENARIOS: readonly Listed[] = [
   {
     name: "membership",
-    title: "overlay, records, routes, multicast and map under every fault but unreadable sectors",
+    title: "membership stack: overlay, routes, multicast and replicated map under all fault families",
     default: true,
     load: async () => (await import("./membership.ts")).membership,
   },
   {
     name: "membership-partitions",
-    title: "clusters that fell apart find each other",
+    title: "membership: the cluster reconnects after long partitions",
     default: true,
     load: async () => (await import("./membership.ts")).membershipPartitions,
   },
   {
     name: "membership-churn",
-    title: "nodes that crash, pause and come back, in a hurry",
+    title: "membership: frequent crashes, pauses and restarts",
     default: true,
     load: async () => (await import("./membership.ts")).membershipChurn,
   },
   {
     name: "membership-wipe",
-    title: "nodes that lose their disk and come back under their old name",
+    title: "membership: nodes lose their disk and return under the same name",
     default: true,
     load: async () => (await import("./membership.ts")).membershipWipe,
   },
   {
     name: "membership-large",
-    title: "a hundred nodes, three hundred or a thousand (--set nodes=1000)",
+    title: "membership: 100, 300 or 1,000 nodes (--set nodes=1000)",
     default: false,
     load: async () => (await import("./membership.ts")).membershipLarge,
   },

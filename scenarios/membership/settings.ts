@@ -4,72 +4,86 @@ import type { SettingsOverride } from "../../run/settings.ts";
 import { PACE_SETTING } from "../pace.ts";
 
 const OWN_SETTINGS = {
-  nodes: { kind: "integer", min: 3, max: 12, about: "nodes; those beyond the active view's size make it choose" },
+  nodes: {
+    kind: "integer",
+    min: 3,
+    max: 12,
+    about: "nodes; with more than the active view holds, nodes must evict neighbours",
+  },
   clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
   keys: { kind: "integer", min: 1, max: 6, about: "keys of the map" },
-  keysDrift: { kind: "boolean", about: "keys are used one after the other, so that early ones are left alone" },
-  chaosUs: { kind: "integer", min: 4_000_000, max: 9_000_000, about: "length of the chaos phase, true microseconds" },
+  keysDrift: { kind: "boolean", about: "keys are used in sequence, so that early keys stop changing" },
+  chaosUs: {
+    kind: "integer",
+    min: 4_000_000,
+    max: 9_000_000,
+    about: "length of the chaos phase, in microseconds of simulation time",
+  },
   thinkUsMax: {
     kind: "integer",
     min: 100_000,
     max: 400_000,
     isLogarithmic: true,
-    about: "longest pause of a process between operations",
+    about: "maximum think time between a client's operations",
   },
-  contacts: { kind: "integer", min: 1, max: 3, about: "nodes that every node knows from the start" },
+  contacts: { kind: "integer", min: 1, max: 3, about: "contact nodes that every node knows at startup" },
   activeViewMax: {
     kind: "integer",
     min: 2,
     max: 7,
-    about: "neighbours of a node at most; six times as many in reserve",
+    about: "maximum neighbours per node; the passive view is six times as large",
   },
-  pace: { kind: "integer", min: 10, max: 40, isLogarithmic: true, about: "lashup's slow timers are divided by this" },
-  detector: { kind: "choice", of: ["ping", "ping", "swim"], about: "what watches the neighbours" },
+  pace: {
+    kind: "integer",
+    min: 10,
+    max: 40,
+    isLogarithmic: true,
+    about: "factor by which the slow timers are shortened from lashup's defaults",
+  },
+  detector: { kind: "choice", of: ["ping", "ping", "swim"], about: "the failure detector" },
   patienceBase: {
     kind: "choice",
     of: [1_007_000, 1_012_000, 1_018_000],
-    about:
-      "base of the logarithm that an unanswered ping may wait for, in millionths: 660, 386 or 258 ms up to a round trip of 100 ms",
+    about: "logarithm base of the ping timeout, in millionths; gives 660, 386 or 258 ms for round trips up to 100 ms",
   },
   directUs: {
     kind: "integer",
     min: 220_000,
     max: 300_000,
-    about: "SWIM: a ping without an answer is asked for through others",
+    about: "SWIM: timeout of a direct ping, after which other nodes ping the target",
   },
   indirectUs: {
     kind: "integer",
     min: 220_000,
     max: 400_000,
-    about: "SWIM: after this long more its target is suspected",
+    about: "SWIM: timeout of the indirect pings, after which the target is suspected",
   },
   suspectTurns: {
     kind: "integer",
     min: 1,
     max: 3,
-    about:
-      "SWIM: a suspect may refute for this many turns of probes through a full view and a way there and back, at most 2.5 s",
+    about: "SWIM: suspicion timeout, in probe cycles of a full view; a round trip is added, and the maximum is 2.5 s",
   },
   roundUs: {
     kind: "integer",
     min: 20_000,
     max: 100_000,
     isLogarithmic: true,
-    about: "between probes of the neighbours, each to the next one: once or twice this",
+    about: "interval between probes, each to the next neighbour; the actual interval is this or twice this",
   },
-  isDeduplicated: { kind: "boolean", about: "multicast hands each message over once, not once for each tree" },
+  isDeduplicated: { kind: "boolean", about: "multicast delivers each message once instead of once per tree" },
   isForgetful: {
     kind: "boolean",
     truePerMillion: 400_000,
     about:
-      "nodes tell of themselves twice a second, and forget in 2.5 s whom they do not hear of: long before a run ends",
+      "nodes refresh their records every 0.5 s and trim stale ones after 2.5 s, so that trimming happens within a run",
   },
   journalBytesMax: {
     kind: "integer",
     min: 1_024,
     max: 65_536,
     isLogarithmic: true,
-    about: "the map's journal is replaced by a snapshot when it is larger",
+    about: "size of the map's journal that triggers a snapshot",
   },
 } as const;
 

@@ -44,7 +44,7 @@ export function membershipSpecification(founders: number): Specification {
         "change-group": action("ChangeGroup"),
         "know-group": action("KnowGroup"),
         follow: action("Follow"),
-        "too-many-members": { kind: "unknown", reason: `more than ${MEMBERS_MAX} members came and went` },
+        "too-many-members": { kind: "unknown", reason: `the run had more than ${MEMBERS_MAX} distinct members` },
       },
     },
     observe: observeMembers,

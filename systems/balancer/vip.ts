@@ -51,7 +51,7 @@ export function parseVip(text: string): Vip {
   const port = Number(match?.[3] ?? 0);
   const vip = match === null ? null : { protocol: match[1] as Protocol, host: match[2]!, port };
   if (vip === null || port < 1 || port > PORT_MAX || vipText(vip) !== text) {
-    throw new VipError(`${JSON.stringify(text)} is no VIP: expected tcp/ or udp/, a host, ":" and a port.`);
+    throw new VipError(`${JSON.stringify(text)} is not a VIP: expected tcp/ or udp/, a host, ":" and a port.`);
   }
   return vip;
 }

@@ -30,7 +30,7 @@ describe("decoding a map", () => {
   it("takes what is inside a value for an update of its key", () => {
     expect(decodeState(map, encodeState(map, state(first, new Clock())))).toBeTruthy();
     expect(() => decodeState(map, encodeState(map, state(new Clock(), new Clock())))).toThrow(
-      "of no update of its key",
+      "belongs to no update of its key",
     );
   });
 
@@ -44,12 +44,14 @@ describe("decoding a map", () => {
 describe("decoding a list", () => {
   it("refuses waiting elements that are placed already", () => {
     const bytes = "c7010111640200016101016201400000020102016301020002616201000202000201026162";
-    expect(() => decodeState(fugueText, bytesOf(bytes))).toThrow("need not wait");
+    expect(() => decodeState(fugueText, bytesOf(bytes))).toThrow("has no missing dependency");
   });
 
   it("refuses two runs of identifiers that are one", () => {
     const bytes = bytesOf("c7010113020100010201000302000001000000000002000000000002");
-    expect(() => decodeState(identifierList(integerCodec), bytes)).toThrow("two runs of a list are one");
+    expect(() => decodeState(identifierList(integerCodec), bytes)).toThrow(
+      "two adjacent runs of a list should be a single run",
+    );
   });
 });
 

@@ -16,47 +16,50 @@ import { CrdtError, type Violation } from "./violation.ts";
 
 export type CrdtType<S, O> = {
   readonly name: string;
-  /** The bytes that name this type and what it is made of (value codecs, nested types) in the header of an encoding. */
+  /** Bytes that identify this type, its value codecs and its nested types in the header of an encoding. */
   readonly signature: readonly number[];
   create(): S;
   validateMerge(state: S, other: S): Violation | null;
-  /** Joins `other` into `state`. */
+  /** Merges `other` into `state`. `other` is not modified. */
   merge(state: S, other: S): void;
   validateOp(state: S, op: O): Violation | null;
   apply(state: S, op: O): void;
   /**
-   * A state that, merged anywhere, has the effect of `op`. `state` is the one the operation was prepared on, before it
+   * Returns a delta that has the effect of `op` when merged. `state` is the state on which `op` was prepared, before it
    * was applied.
    */
   deltaOf(state: S, op: O): S;
   /**
-   * True when `deltaOf` needs no state, and `apply` does to any state, causes missing or not, what merging the delta
-   * does.
+   * True if `deltaOf` ignores its state, and `apply` always equals merging the delta, even when dependencies are
+   * missing.
    */
   readonly isDeltaOp?: true;
   writeState(writer: ByteWriter, state: S): void;
   readState(reader: ByteReader): S;
   writeOp(writer: ByteWriter, op: O): void;
   readOp(reader: ByteReader): O;
-  /** Only types that keep history which can be forgotten once everybody has it. */
+  /** Present only for types with history that can be discarded once all replicas have it. */
   readonly trimming?: Trimming<S>;
 };
 
 /**
- * Forgetting history. Each update has a time, greater than those of all updates it was prepared on. Trimming at T needs
- * that every update with a time <= T that anybody has, or will ever have, is contained (replication/stability.ts
- * establishes it). It never changes what is read; states trimmed at different times merge to the later one.
+ * Discards stable history. Each update has a logical time greater than that of every update it was prepared on.
+ * Trimming at T requires that the state contains every update with a time <= T that any replica has or will ever have;
+ * replication/stability.ts establishes this. Trimming never changes reads. Merging two trimmed states keeps the later
+ * trim point.
  */
 export type Trimming<S> = {
-  /** The greatest time of an update contained; 0 for none. The next one prepared gets a greater one. */
+  /**
+   * Returns the greatest time of any update in the state, or 0 if there is none. The next update gets a greater time.
+   */
   timeOf(state: S): number;
-  /** The time up to which history was forgotten; 0 when nothing was. */
+  /** Returns the time up to which history was trimmed, or 0 if it never was. */
   trimmedAt(state: S): number;
-  /** Forgets what only served to place updates with times up to `time`. */
+  /** Discards the history needed only to order updates with times up to `time`. */
   trim(state: S, time: number): void;
 };
 
-/** First bytes of the signatures: one number for each type, never renumbered. */
+/** The first byte of each type's signature. The numbers are part of the encoding and never change. */
 export const TYPE_TAG = {
   clock: 1,
   dvvSet: 2,
@@ -99,7 +102,7 @@ function writeHeader(writer: ByteWriter, kind: number, signature: readonly numbe
 
 function readHeader<S, O>(reader: ByteReader, kind: number, type: CrdtType<S, O>): void {
   const magic = reader.byte("the magic byte");
-  if (magic !== MAGIC) reader.failBefore(`this is no CRDT encoding: it begins with ${magic}, expected ${MAGIC}.`);
+  if (magic !== MAGIC) reader.failBefore(`this is not a CRDT encoding: it begins with ${magic}, expected ${MAGIC}.`);
   const version = reader.byte("the version");
   if (version !== VERSION)
     reader.failBefore(`the encoding has version ${version}; this library reads version ${VERSION}.`);
@@ -115,7 +118,7 @@ function readHeader<S, O>(reader: ByteReader, kind: number, type: CrdtType<S, O>
   }
 }
 
-/** The canonical encoding: states that hold the same have the same bytes. */
+/** Returns the canonical encoding: equal states have equal bytes. */
 export function encodeState<S, O>(type: CrdtType<S, O>, state: S): Uint8Array {
   const writer = new ByteWriter(STATE_LENGTH_FIRST);
   writeHeader(writer, KIND_STATE, type.signature);
@@ -123,7 +126,7 @@ export function encodeState<S, O>(type: CrdtType<S, O>, state: S): Uint8Array {
   return writer.finish();
 }
 
-/** Throws DecodeError for anything that encodeState of this type does not write. */
+/** Decodes a state. Throws DecodeError for any bytes that `encodeState` would not produce for this type. */
 export function decodeState<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): S {
   const reader = new ByteReader(bytes);
   readHeader(reader, KIND_STATE, type);
@@ -132,6 +135,7 @@ export function decodeState<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): S {
   return state;
 }
 
+/** Returns the canonical encoding of an operation. */
 export function encodeOp<S, O>(type: CrdtType<S, O>, op: O): Uint8Array {
   const writer = new ByteWriter();
   writeHeader(writer, KIND_OP, type.signature);
@@ -139,7 +143,7 @@ export function encodeOp<S, O>(type: CrdtType<S, O>, op: O): Uint8Array {
   return writer.finish();
 }
 
-/** Throws DecodeError for anything that encodeOp of this type does not write. */
+/** Decodes an operation. Throws DecodeError for any bytes that `encodeOp` would not produce for this type. */
 export function decodeOp<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): O {
   const reader = new ByteReader(bytes);
   readHeader(reader, KIND_OP, type);
@@ -148,11 +152,12 @@ export function decodeOp<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): O {
   return op;
 }
 
-/** True when both states hold the same. */
+/** True if both states are equal. */
 export function equalStates<S, O>(type: CrdtType<S, O>, a: S, b: S): boolean {
   return equalBytes(encodeState(type, a), encodeState(type, b));
 }
 
+/** Returns an independent copy of a state. */
 export function copyState<S, O>(type: CrdtType<S, O>, state: S): S {
   const copy = type.create();
   type.merge(copy, state);
@@ -160,8 +165,8 @@ export function copyState<S, O>(type: CrdtType<S, O>, state: S): S {
 }
 
 /**
- * Joins the delta of an operation into a delta that is being put together: `merge(delta, deltaOf(state, op))`, for less
- * where the type allows. `state` is the one the operation was prepared on, before it was applied.
+ * Adds an operation to an accumulated delta. Equivalent to `merge(delta, deltaOf(state, op))`, but faster for some
+ * types. `state` is the state on which `op` was prepared, before it was applied.
  */
 export function addToDelta<S, O>(type: CrdtType<S, O>, delta: S, state: S, op: O): void {
   if (type.isDeltaOp === true) type.apply(delta, op);
@@ -176,9 +181,9 @@ export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O): voi
 }
 
 /**
- * Before a replica takes its own operation: throws CrdtError for a value that no encoding can hold, which would make
- * its journal unreadable; with `isCausal` also for one that has seen what is not here, which no peer could ever
- * deliver.
+ * Validates a replica's own operation before it is applied. Throws CrdtError for a value that cannot be encoded, which
+ * would make the journal unreadable. With `isCausal`, also throws if the operation depends on updates that the state
+ * lacks, because no peer could deliver it.
  */
 export function demandFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): void {
   const found = type.validateOp(state, op);

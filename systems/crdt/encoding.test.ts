@@ -196,7 +196,7 @@ describe("error texts", () => {
     ]).toMatchInlineSnapshot(`
       [
         "byte 0: the input ends where the magic byte should be.",
-        "byte 0: this is no CRDT encoding: it begins with 123, expected 199.",
+        "byte 0: this is not a CRDT encoding: it begins with 123, expected 199.",
         "byte 1: the encoding has version 9; this library reads version 1.",
         "byte 2: this is a state, expected an operation.",
         "byte 3: the type signature is not that of g-set(number): 8, expected 6.",

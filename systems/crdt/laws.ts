@@ -21,7 +21,7 @@ import {
 
 export type Draw = (bound: number) => number;
 
-/** One update with what its maker had seen: the indices of earlier updates. */
+/** An update, with the indices of the earlier updates that its actor had seen. */
 export type HistoryUpdate<O> = {
   readonly index: number;
   readonly actor: Actor;
@@ -31,7 +31,7 @@ export type HistoryUpdate<O> = {
 
 export type LawSubject<S, O> = {
   readonly type: CrdtType<S, O>;
-  /** Prepares an operation on the state, or null when it has none to offer. */
+  /** Prepares an operation on the state, or returns null if none is possible. */
   propose(state: S, actor: Actor, draw: Draw): O | null;
   /** What a reader sees, as plain data. */
   view(state: S): unknown;
@@ -53,7 +53,7 @@ type Replica<S> = {
 
 const ACTORS: readonly Actor[] = ["a", "b", "c"];
 
-/** Null when every law holds; otherwise a sentence that names the first one broken. */
+/** Checks the CRDT laws. Returns null if all hold, or else a description of the first violation. */
 export function checkLaws<S, O>(subject: LawSubject<S, O>, script: readonly number[]): string | null {
   const { type } = subject;
   let at = 0;
@@ -107,7 +107,7 @@ function deliver<S, O>(subject: LawSubject<S, O>, replica: Replica<S>, update: U
   const { type } = subject;
   const op = decodeOp(type, encodeOp(type, update.op));
   const found = type.validateOp(replica.byOps, op);
-  if (found !== null) return `an honest operation in causal order is refused: ${found.code}, ${found.message}`;
+  if (found !== null) return `a valid operation in causal order is rejected: ${found.code}, ${found.message}`;
   type.apply(replica.byOps, op);
   type.merge(replica.byDeltas, update.delta);
   type.apply(replica.byStates, op);
@@ -123,7 +123,7 @@ function mergeFrom<S, O>(
 ): string | null {
   const { type } = subject;
   const found = type.validateMerge(replica.byStates, other.byStates);
-  if (found !== null) return `an honest state is refused: ${found.code}, ${found.message}`;
+  if (found !== null) return `a valid state is rejected: ${found.code}, ${found.message}`;
   type.merge(replica.byStates, other.byStates);
   const missing = updates.filter((update) => other.has.has(update.index) && !replica.has.has(update.index));
   for (const update of missing) {
@@ -147,7 +147,7 @@ function checkRoads<S, O>(
   if (subject.specify === undefined) return null;
   const expected = JSON.stringify(subject.specify(updates.filter((update) => replica.has.has(update.index))));
   const found = JSON.stringify(subject.view(replica.byOps));
-  return expected === found ? null : `the view is ${found}, its specification says ${expected}`;
+  return expected === found ? null : `the view is ${found}, but the specification requires ${expected}`;
 }
 
 function checkEnd<S, O>(
@@ -176,7 +176,7 @@ function checkEnd<S, O>(
   const some = join(type, ...parts.map((update) => update.delta));
   const group = type.create();
   for (const { before, op } of parts) addToDelta(type, group, before, op);
-  if (!isSame(type, some, group)) return "a delta put together from operations differs from the joined deltas";
+  if (!isSame(type, some, group)) return "a delta accumulated from operations differs from the merged deltas";
   const [a, b, c] = [replicas[0]!.byStates, replicas[1]!.byStates, replicas[2]!.byStates];
   return (
     checkLattice(type, a, b, c) ??

@@ -15,13 +15,16 @@ export type ValueCodec<T> = {
   readonly name: string;
   /** One byte that names the codec in the header of an encoding. */
   readonly tag: number;
-  /** Throws CrdtError "out-of-range" when the value is none that the codec can hold. */
+  /**
+   * Returns the key that identifies and orders the value. Throws CrdtError "out-of-range" if the codec cannot encode
+   * it.
+   */
   keyOf(value: T): ValueKey;
   write(writer: ByteWriter, value: T): void;
   read(reader: ByteReader): T;
 };
 
-/** Null when the codec can hold the value, else why not. */
+/** Returns null if the codec can encode the value, or else the violation. */
 export function validateValue<T>(codec: ValueCodec<T>, value: T): Violation | null {
   try {
     codec.keyOf(value);
@@ -93,7 +96,7 @@ export const booleanCodec: ValueCodec<boolean> = {
   },
 };
 
-/** Byte arrays, the same when their bytes are. */
+/** Byte arrays, compared by content. */
 export const bytesCodec: ValueCodec<Uint8Array> = {
   name: "bytes",
   tag: 5,

@@ -6,13 +6,13 @@
  */
 
 export type ViolationCode =
-  /** Operations that came before this one have not arrived: keep it and try again later. */
+  /** The operation depends on operations that have not arrived. Retry it later. */
   | "missing-dots"
   /** One dot names two different updates: an actor reused its counter. */
   | "double-spent-dot"
-  /** Two different values carry the same marker. */
+  /** Two different values have the same timestamp and actor. */
   | "conflicting-marker"
-  /** A marker lies further ahead of the local clock than allowed. */
+  /** A timestamp is too far ahead of the local clock. */
   | "clock-abuse"
   /** The operation names something the state has never held. */
   | "unknown-member"
@@ -31,7 +31,7 @@ export function violation(code: ViolationCode, message: string): Violation {
   return { code, message };
 }
 
-/** Thrown by mutators that cannot be prepared, and by the validated forms of apply and merge. */
+/** Thrown when an operation cannot be prepared, and by `applyValidated` and `mergeValidated`. */
 export class CrdtError extends Error {
   readonly code: ViolationCode;
   readonly violation: Violation;

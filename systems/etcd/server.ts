@@ -73,8 +73,7 @@ const HASH_EVERY = 10;
  */
 export function etcdServer(options: EtcdServerOptions): Program {
   const { members: hosts, settings, founders = hosts.length, backup } = options;
-  if (hosts.some(({ id }, i) => id !== i + 1))
-    throw new RangeError("The ids of the hosts have to be 1, 2, … in this order.");
+  if (hosts.some(({ id }, i) => id !== i + 1)) throw new RangeError("Host ids must be 1, 2, … in order.");
   const first = backup === undefined ? {} : { firstState: imageOfBackup(backup) };
   const addressOf = ({ host, raftPort: port }: EtcdMember): Address => ({ host, port });
   return async (host) => {

@@ -1,4 +1,4 @@
-/** The bytes are not a valid encoding: says where, what was expected and what was found. */
+/** Thrown for bytes that are not a valid encoding. The message gives the offset and the cause. */
 export class DecodeError extends Error {
   readonly offset: number;
   constructor(offset: number, message: string) {

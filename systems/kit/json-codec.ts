@@ -7,7 +7,9 @@ import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 import { utf8Length } from "./text.ts";
 
-/** `typeOf` reads the message's `type` field. decode throws on damage. */
+/**
+ * A codec that encodes messages as JSON and takes their type from the `type` field. `decode` throws on invalid input.
+ */
 export function jsonCodec<M extends { readonly type: string }>(): Codec<M> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder("utf-8", { fatal: true });

@@ -10,10 +10,7 @@ import { DecodeError } from "./decode-error.ts";
 const SHORT_TEXT = 32;
 const ASCII_DECODER = new TextDecoder();
 
-/**
- * Compares strings by code points, a prefix first, as their UTF-8 bytes compare: the order of names and keys in every
- * encoding and tie.
- */
+/** Compares strings by code point, which is the order of their UTF-8 bytes. Encodings and tie-breaks use this order. */
 export function compareText(a: string, b: string): number {
   if (a === b) return 0;
   const length = Math.min(a.length, b.length);

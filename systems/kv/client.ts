@@ -100,7 +100,7 @@ class Client implements KvClient {
 
   #begin(): Budget {
     if (this.#isBusy)
-      throw new RangeError("The client has an operation under way: use another client for another process.");
+      throw new RangeError("The client already has an operation in progress. Use one client per process.");
     this.#isBusy = true;
     const { operationTimeoutUs, attemptsMax } = this.#options.settings;
     return { deadlineUs: this.#host.clock.monotonicUs() + operationTimeoutUs, attemptsLeft: attemptsMax };

@@ -108,7 +108,9 @@ export function checkRaftOptions(options: RaftOptions): void {
       `Raft option clockDriftPpmMax is ${drift}: it has to be an integer from 0 and below ${MILLION}.`,
     );
   if (options.hasLeaseReads && !options.hasCheckQuorum)
-    throw new RangeError("Raft option hasLeaseReads needs hasCheckQuorum: without it voters promise a leader nothing.");
+    throw new RangeError(
+      "Raft option hasLeaseReads needs hasCheckQuorum: without it, followers may vote during the leader's lease.",
+    );
   if (options.electionTimeoutUsMax < options.electionTimeoutUsMin) {
     throw new RangeError(
       `Raft option electionTimeoutUsMax (${options.electionTimeoutUsMax}) is below electionTimeoutUsMin (${options.electionTimeoutUsMin}).`,

@@ -22,6 +22,7 @@ export const SCANNED_MAX = 8;
 /** What empty clocks hold in common: most of the deferred ones stay empty. Replaced by the first dot, never changed. */
 const NO_DOTS = Object.freeze<Dot[]>([]) as Dot[];
 
+/** A version vector: for each actor, the number of its updates that are known. */
 export class Clock {
   // Invariant: strictly ascending by actor, no counter is zero. Dots are never changed, so clocks and stores share
   // them.
@@ -42,7 +43,7 @@ export class Clock {
     return this.#dots.length;
   }
 
-  /** The counter of an actor; 0 when nothing of it is known. */
+  /** Returns the actor's counter, or 0 for an unknown actor. */
   get(actor: Actor): number {
     const dots = this.#dots;
     if (dots.length <= SCANNED_MAX) {
@@ -53,7 +54,7 @@ export class Clock {
     return i < dots.length && dots[i]!.actor === actor ? dots[i]!.counter : 0;
   }
 
-  /** The entries in the order of actors. Only to be read, and only until the clock changes. */
+  /** The entries, sorted by actor. Do not modify the array. It is valid only until the clock changes. */
   get entries(): readonly Dot[] {
     return this.#dots;
   }
@@ -62,12 +63,12 @@ export class Clock {
     return counter <= this.get(actor);
   }
 
-  /** Sets the counter of an actor to the larger of the two. */
+  /** Raises the actor's counter to `counter` if it is lower. */
   raise(actor: Actor, counter: number): void {
     if (counter > this.get(actor)) this.raiseTo({ actor, counter });
   }
 
-  /** `raise` with a dot, which is kept. */
+  /** Like `raise`, but stores the given dot object without copying it. */
   raiseTo(dot: Dot): void {
     if (dot.counter <= 0) return;
     const dots = this.#dots;
@@ -81,7 +82,7 @@ export class Clock {
     else if (dots[i]!.counter < dot.counter) dots[i] = dot;
   }
 
-  /** Forgets an actor. */
+  /** Removes the actor's entry. */
   delete(actor: Actor): void {
     const i = this.#find(actor);
     if (this.#dots[i]?.actor === actor) this.#dots.splice(i, 1);
@@ -92,7 +93,7 @@ export class Clock {
     for (const dot of other.#dots) this.raiseTo(dot);
   }
 
-  /** Keeps the entries for which `keeps` holds. */
+  /** Keeps only the entries for which `keeps` returns true. */
   retain(keeps: (actor: Actor, counter: number) => boolean): void {
     const dots = this.#dots;
     let kept = 0;
@@ -116,9 +117,8 @@ export class Clock {
   }
 
   /**
-   * The three-way rule for live dots: a dot stays when both hold it, or when one holds it and the other has never seen
-   * it. What one holds and the other has seen and dropped was removed. Each clock holds at most one dot of an actor,
-   * the newest.
+   * Merges live dots. A dot stays if both clocks hold it, or if one holds it and the other side has never seen it. Each
+   * clock holds only the newest dot of an actor.
    */
   joinLive(seen: DotContext, theirs: Clock, theirsSeen: DotContext): void {
     if (this.equals(theirs)) return;
@@ -148,7 +148,7 @@ export class Clock {
     return true;
   }
 
-  /** True when the condition holds for an entry. */
+  /** True if the predicate is true for any entry. */
   some(holds: (actor: Actor, counter: number) => boolean): boolean {
     for (const { actor, counter } of this.#dots) if (holds(actor, counter)) return true;
     return false;
@@ -175,7 +175,7 @@ export class Clock {
     return result;
   }
 
-  /** The dot that the next update of the actor gets; the clock does not change. */
+  /** Returns the dot for the actor's next update, without changing the clock. */
   next(actor: Actor): Dot {
     return { actor, counter: this.get(actor) + 1 };
   }

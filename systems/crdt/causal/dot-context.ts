@@ -10,6 +10,7 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock, type Dot, SCANNED_MAX } from "./clock.ts";
 
+/** A causal context: a set of dots that may have gaps, stored as intervals per actor. */
 export class DotContext {
   // Invariant: #actors ascends strictly; #ranges[i] is [low, high, low, high, …], each low <= high, and each low at
   // least two above the high before it (touching intervals are one).
@@ -28,7 +29,7 @@ export class DotContext {
     return i < ranges.length && ranges[i]! <= counter;
   }
 
-  /** True when all dots low to high are here. */
+  /** True if the context contains all of the actor's dots from `low` to `high`. */
   hasRange(actor: Actor, low: number, high: number): boolean {
     const ranges = this.#rangesOf(actor);
     if (ranges === null) return false;
@@ -36,7 +37,7 @@ export class DotContext {
     return i < ranges.length && ranges[i]! <= low;
   }
 
-  /** The parts of low to high that are here, as [low, high, low, high, …]. */
+  /** Returns the contained intervals between `low` and `high`, as [low, high, low, high, …]. */
   within(actor: Actor, low: number, high: number): number[] {
     const ranges = this.#rangesOf(actor);
     const parts: number[] = [];
@@ -47,7 +48,7 @@ export class DotContext {
     return parts;
   }
 
-  /** True when a dot is in both. Takes time by the intervals of `other`. */
+  /** True if the contexts share a dot. The cost is proportional to the number of intervals in `other`. */
   intersects(other: DotContext): boolean {
     for (let i = 0; i < other.#actors.length; i++) {
       const mine = this.#rangesOf(other.#actors[i]!);
@@ -61,34 +62,34 @@ export class DotContext {
     return false;
   }
 
-  /** The largest n such that the dots 1 to n of the actor are all here. */
+  /** Returns the largest n such that the context contains the actor's dots 1 to n. */
   contiguous(actor: Actor): number {
     const ranges = this.#rangesOf(actor);
     return ranges !== null && ranges[0] === 1 ? ranges[1]! : 0;
   }
 
-  /** The largest counter seen of the actor; 0 for none. */
+  /** Returns the actor's largest counter, or 0 if there is none. */
   max(actor: Actor): number {
     const ranges = this.#rangesOf(actor);
     return ranges === null ? 0 : ranges[ranges.length - 1]!;
   }
 
-  /** The smallest counter seen of the actor; Infinity for none. */
+  /** Returns the actor's smallest counter, or Infinity if there is none. */
   min(actor: Actor): number {
     return this.#rangesOf(actor)?.[0] ?? Infinity;
   }
 
-  /** The dot that the next update of the actor gets; the context does not change. */
+  /** Returns the dot for the actor's next update, without changing the context. */
   next(actor: Actor): Dot {
     return { actor, counter: this.max(actor) + 1 };
   }
 
-  /** Returns as `addRange` does. */
+  /** Adds one dot. Returns true if the actor's gapless prefix grew. */
   add(actor: Actor, counter: number): boolean {
     return this.addRange(actor, counter, counter);
   }
 
-  /** Adds the dots low to high, both included. Returns true when the gapless start of the actor has grown. */
+  /** Adds the dots from `low` to `high`, inclusive. Returns true if the actor's gapless prefix grew. */
   addRange(actor: Actor, low: number, high: number): boolean {
     const at = this.#find(actor);
     if (this.#actors[at] !== actor) {
@@ -121,7 +122,7 @@ export class DotContext {
     return ranges[0] === 1 && ranges[1]! > before;
   }
 
-  /** Returns true when the gapless start of some actor has grown. */
+  /** Adds all dots of `other`. Returns true if any actor's gapless prefix grew. */
   merge(other: DotContext): boolean {
     let hasGrown = false;
     for (let i = 0; i < other.#actors.length; i++) {
@@ -132,7 +133,7 @@ export class DotContext {
     return hasGrown;
   }
 
-  /** True when every dot of the clock is here. */
+  /** True if the context contains every dot of the clock. */
   covers(clock: Clock): boolean {
     for (const dot of clock.entries) {
       if (this.contiguous(dot.actor) < dot.counter) return false;
@@ -140,7 +141,7 @@ export class DotContext {
     return true;
   }
 
-  /** How many dots are here. */
+  /** Returns the number of dots. */
   count(): number {
     let total = 0;
     this.forEachRange((_actor, low, high) => {
@@ -149,7 +150,7 @@ export class DotContext {
     return total;
   }
 
-  /** The version vector inside: the gapless start of each actor. */
+  /** Returns the version vector formed by each actor's gapless prefix. */
   vector(): Clock {
     const clock = new Clock();
     this.forEachRange((actor, low, high) => {
@@ -175,7 +176,7 @@ export class DotContext {
     return result;
   }
 
-  /** For each actor: name, number of intervals, then each as distance from the one before and length - 1. */
+  /** Encodes each actor's name, its number of intervals, and each interval as the gap before it and its length - 1. */
   write(writer: ByteWriter): void {
     writer.uint(this.#actors.length);
     for (let i = 0; i < this.#actors.length; i++) {

@@ -19,30 +19,28 @@ export type DotStore<T, O> = {
   readonly name: string;
   readonly signature: readonly number[];
   create(): T;
-  /** Nothing live and nothing deferred that `seen` does not cover. */
+  /** True if the store has no live dot, and `seen` covers all of its deferred removes. */
   isEmpty(store: T, seen: DotContext): boolean;
-  /** Joins `other` into `store`; both contexts as they were before the join. Leaves `seen` alone. */
+  /** Merges `other` into `store`. Pass both contexts as they were before the merge. Does not modify `seen`. */
   join(store: T, seen: DotContext, other: T, otherSeen: DotContext): void;
   /** Drops everything live that the clock covers (reset-remove). */
   reset(store: T, clock: Clock): void;
-  /** The dot of an operation that adds something; null for a remove. */
+  /** Returns the dot of an operation that adds something, or null for a remove. */
   dotOf(op: O): Dot | null;
-  /**
-   * Applies; the caller adds the dot to `seen` afterwards. The adding half does nothing when the dot was seen before.
-   */
+  /** Applies an operation, but adds nothing if its dot is already in `seen`. The caller then adds the dot to `seen`. */
   apply(store: T, seen: DotContext, op: O): void;
-  /** The store half of a delta; its context is the dot of the operation. */
+  /** Returns the store of the operation's delta. The delta's context is the operation's dot. */
   deltaOf(op: O): T;
-  /** Visits the live dots; one of a nested value may come more than once. */
+  /** Visits the live dots. A dot of a nested value may be visited more than once. */
   forEachLive(store: T, visit: (actor: Actor, counter: number) => void): void;
-  /** Checks beyond those of the dot itself. */
+  /** Validates the parts of an operation other than its dot. */
   validateOp(store: T, seen: DotContext, op: O): Violation | null;
-  /** `seen` is the context of `store`: only dots it holds can contradict. */
+  /** Validates a merge. `seen` is the context of `store`; only dots in it can conflict. */
   validateJoin(store: T, seen: DotContext, other: T): Violation | null;
   /** Drops deferred parts that `seen` covers. */
   settle(store: T, seen: DotContext): void;
   write(writer: ByteWriter, store: T, seen: DotContext): void;
-  /** `seen` was read before: every live dot must be in it, every deferred clock must not be covered. */
+  /** Decodes a store. Its context `seen` must contain every live dot and must not cover any deferred clock. */
   read(reader: ByteReader, seen: DotContext): T;
   writeOp(writer: ByteWriter, op: O): void;
   readOp(reader: ByteReader): O;
@@ -50,7 +48,7 @@ export type DotStore<T, O> = {
 
 export type Causal<T> = { readonly seen: DotContext; readonly store: T };
 
-/** A store as a type of its own, with its own context. */
+/** Makes a standalone CRDT type from a dot store by giving it its own causal context. */
 export function causal<T, O>(store: DotStore<T, O>): CrdtType<Causal<T>, O> {
   return {
     name: store.name,
@@ -156,7 +154,7 @@ export function validateRemove(clock: Clock, seen: DotContext): Violation | null
     if (have < dot.counter && !seen.has(dot.actor, dot.counter)) {
       return violation(
         "missing-dots",
-        `the remove has seen "${dot.actor}" up to ${dot.counter}, this replica up to ${have}.`,
+        `the remove depends on updates of "${dot.actor}" up to ${dot.counter}, but this replica has them only up to ${have}.`,
       );
     }
   }

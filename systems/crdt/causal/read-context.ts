@@ -14,19 +14,22 @@ export type Subject = string | number | typeof WHOLE;
 
 export type ReadContext<V> = {
   readonly value: V;
-  /** What to remove when the value is removed: the updates that made it. */
+  /** The updates that produced the value, which a remove of it must cover. */
   readonly removes: Clock;
   /** Everything seen at the time of the read. */
   readonly seen: Clock;
   readonly subject: Subject;
 };
 
-/** The dot of an update by this actor that follows what was read. Only the actor's own, current replica may use it. */
+/** Returns the dot for this actor's next update after the read. Valid only on the actor's own, up-to-date replica. */
 export function deriveDot(context: ReadContext<unknown>, actor: Actor): Dot {
   return context.seen.next(actor);
 }
 
-/** The clock a remove of `subject` carries. Throws CrdtError "foreign-context" when the context was read elsewhere. */
+/**
+ * Returns the clock for a remove of `subject`. Throws CrdtError "foreign-context" if the context belongs to another
+ * subject.
+ */
 export function deriveRemove(context: ReadContext<unknown>, subject: Subject): Clock {
   if (context.subject === subject || context.subject === WHOLE) return context.removes.copy();
   const read = JSON.stringify(context.subject.toString());

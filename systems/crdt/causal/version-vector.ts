@@ -10,6 +10,7 @@ import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { DotContext } from "./dot-context.ts";
 import { type Violation, violation } from "../violation.ts";
 
+/** A version vector as a CRDT. A merge takes the pointwise maximum. */
 export const versionVector: CrdtType<Clock, Dot> = {
   name: "version-vector",
   signature: [TYPE_TAG.clock],
@@ -25,6 +26,7 @@ export const versionVector: CrdtType<Clock, Dot> = {
   readOp: readDot,
 };
 
+/** A set of dots as a CRDT. A merge takes the union. */
 export const causalContext: CrdtType<DotContext, Dot> = {
   name: "causal-context",
   signature: [TYPE_TAG.context],

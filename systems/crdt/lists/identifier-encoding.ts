@@ -54,7 +54,7 @@ export function readIdentifierList<C>(reader: ByteReader, kind: ContentKind<C>):
       reader.fail("the identifiers of a list are not ascending.");
     const last = flat.at(-1);
     if (last !== undefined && continuesIdentifiers(last as IdentifierRun<C>, run as IdentifierRun<C>))
-      reader.fail("two runs of a list are one.");
+      reader.fail("two adjacent runs of a list should be a single run.");
     claim(reader, list, live, run);
     total += run.length;
     ends.set(run.actor, run.counter + run.length - 1);

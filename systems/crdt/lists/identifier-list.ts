@@ -26,6 +26,7 @@ import { type Violation, violation } from "../violation.ts";
 /** 2^51: encodings hold differences of digits, which must stay below 2^52. */
 const DIGIT_MAX = 2_251_799_813_685_248;
 
+/** The state of a list ordered by identifier paths. */
 export class IdentifierList<C> {
   readonly kind: ContentKind<C>;
   readonly seen: DotContext = new DotContext();
@@ -71,7 +72,7 @@ export class IdentifierList<C> {
     return this.#actors;
   }
 
-  /** The number of an actor in the table; a new one when it was not known. */
+  /** Returns the actor's index in the actor table, adding the actor if it is new. */
   actorNumber(actor: Actor): number {
     let number = this.#numbers.get(actor);
     if (number === undefined) {
@@ -82,7 +83,7 @@ export class IdentifierList<C> {
     return number;
   }
 
-  /** Loading: adds a run at the end. The caller has checked the order and the dots. */
+  /** Appends a run while decoding. The caller must have checked the order and the dots. */
   load(run: IdentifierRun<C>): void {
     this.#tree.insertAfter(this.#tree.last(), run);
     this.#index.insert(run);
@@ -90,7 +91,7 @@ export class IdentifierList<C> {
 
   // ------------------------------------------------------------------ preparing operations
 
-  /** Prepares an insertion before the element at `position` (or at the end). The position is in range. */
+  /** Prepares an insert before the element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): IdentifierInsert<C> {
     this.#writer = this.actorNumber(actor);
     const count = this.kind.lengthOf(content);
@@ -106,7 +107,7 @@ export class IdentifierList<C> {
     return { kind: "insert", dot: this.seen.next(actor), prefix: levels, digit, content };
   }
 
-  /** The dots of the elements from `position` on. The range is within the list. */
+  /** Returns the dots of `count` elements starting at `position`. The range must be within the list. */
   rangesAt(position: number, count: number): DotRange[] {
     const ranges: DotRange[] = [];
     if (count === 0) return ranges;
@@ -287,7 +288,7 @@ export class IdentifierList<C> {
       const next = after === null ? this.#tree.first() : this.#tree.next(after);
       const fitting =
         next === null ? rest.length : countBelow(rest.length, (offset) => this.#compare(first, offset, next, 0) < 0);
-      if (fitting === 0) throw new Error("the library is wrong: two live elements have one identifier");
+      if (fitting === 0) throw new Error("internal error: two live elements have the same identifier");
       this.#place(after, this.#cut(rest, 0, fitting));
       rest = this.#cut(rest, fitting, rest.length);
     }

@@ -21,7 +21,7 @@ export type IdentifierRun<C> = {
 
 export type IdentifierInsert<C> = {
   readonly kind: "insert";
-  /** Of the first element; dots and digits of the others count up. */
+  /** The dot of the first element. Later elements have consecutive dots and digits. */
   readonly dot: { readonly actor: Actor; readonly counter: number };
   readonly prefix: readonly Level[];
   readonly digit: number;

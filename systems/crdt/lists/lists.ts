@@ -19,9 +19,9 @@ import type { ListInsert, OriginOp, OriginRule } from "./origin-run.ts";
 import type { ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 
-/** I: the operations that insert, O: all. */
+/** A list type. `I` is the type of its inserts, and `O` the type of all its operations. */
 export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
-  /** Prepares an insertion in front of `position`. Throws CrdtError "out-of-range". */
+  /** Prepares an insert before `position`. Throws CrdtError "out-of-range". */
   insert(state: S, actor: Actor, position: number, content: C): I;
   /** Prepares the deletion of `range.count` elements. Throws CrdtError "out-of-range". */
   delete(state: S, range: { readonly position: number; readonly count: number }): O;
@@ -41,7 +41,9 @@ export function rgaList<T>(codec: ValueCodec<T>): OriginListType<T[]> {
   return originList("rga", valuesContent(codec));
 }
 
+/** Text ordered by Fugue. Positions count UTF-16 code units. */
 export const fugueText: OriginListType<string> = originList("fugue", textContent);
+/** Text ordered by RGA. Positions count UTF-16 code units. */
 export const rgaText: OriginListType<string> = originList("rga", textContent);
 
 function originList<C>(rule: OriginRule, kind: ContentKind<C>): OriginListType<C> {
@@ -82,6 +84,7 @@ export function identifierList<T>(codec: ValueCodec<T>): IdentifierListType<T[]>
   return identifiers(valuesContent(codec));
 }
 
+/** Text ordered by identifier paths, without tombstones. Positions count UTF-16 code units. */
 export const identifierText: IdentifierListType<string> = identifiers(textContent);
 
 function identifiers<C>(kind: ContentKind<C>): IdentifierListType<C> {
@@ -158,6 +161,6 @@ export function checkRange(position: number, count: number, length: number): voi
   )
     return;
   throw new CrdtError(
-    violation("out-of-range", `there are no ${count} elements at position ${position} of ${length}.`),
+    violation("out-of-range", `cannot select ${count} elements at position ${position} in a list of length ${length}.`),
   );
 }

@@ -251,7 +251,7 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
   for (let i = 0; i < waiting.length; i++) {
     for (const [from, to, isLive] of parts[i]!) {
       const run = cut(waiting[i]!, from, to, isLive ? list.kind.slice(content, at, at + to - from) : null);
-      if (from === 0 && !list.loadPending(run)) reader.fail("a waiting run need not wait.");
+      if (from === 0 && !list.loadPending(run)) reader.fail("a pending run has no missing dependency.");
       else if (from > 0) list.loadPending(run);
       if (isLive) at += to - from;
     }
@@ -307,7 +307,7 @@ function readRuns(reader: ByteReader, actorCount: number, rule: OriginRule): Fla
     const right = (flags >> 2) & 3;
     let [leftActor, leftCounter] = left === EXPLICIT ? readOrigin(reader, actorCount) : [-1, 0];
     if (left === LEFT_BEFORE) {
-      if (before === undefined) reader.fail("the first run stands behind another.");
+      if (before === undefined) reader.fail("the first run refers to a preceding run.");
       [leftActor, leftCounter] = [before.actor, before.counter + before.length - 1];
     } else if (left === LEFT_OWN) [leftActor, leftCounter] = [actor, counter - 1];
     const [rightActor, rightCounter] = right === EXPLICIT ? readOrigin(reader, actorCount) : [-1, 0];
@@ -336,14 +336,14 @@ function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: read
     if (code === RIGHT_OWN) own.push(runs[i]!);
     if (code !== RIGHT_NEXT) continue;
     const next = runs[i + 1];
-    if (next === undefined) reader.fail("the last run stands before another.");
+    if (next === undefined) reader.fail("the last run refers to a following run.");
     runs[i]!.rightActor = next.actor;
     runs[i]!.rightCounter = next.counter;
   }
   own.sort((a, b) => a.counter - b.counter);
   for (const run of own) {
     const previous = byEnd[run.actor]?.get(run.counter - 1);
-    if (previous === undefined) reader.fail("a run shares the right neighbour of a run that is not there.");
+    if (previous === undefined) reader.fail("a run shares the right neighbour of a missing run.");
     run.rightActor = previous.rightActor;
     run.rightCounter = previous.rightCounter;
   }

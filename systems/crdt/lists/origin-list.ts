@@ -26,6 +26,7 @@ import { RunIndex } from "./run-index.ts";
 import { RunTree } from "./run-tree.ts";
 import { type Violation, violation } from "../violation.ts";
 
+/** The state of a Fugue or RGA list. */
 export class OriginList<C> {
   readonly rule: OriginRule;
   readonly kind: ContentKind<C>;
@@ -63,7 +64,7 @@ export class OriginList<C> {
     return this.kind.join(parts);
   }
 
-  /** How many runs the list holds: what its memory is proportional to. */
+  /** Returns the number of runs, to which the list's memory use is proportional. */
   runCount(): number {
     let count = 0;
     for (const _run of this.#tree) count += 1;
@@ -72,7 +73,7 @@ export class OriginList<C> {
 
   // ------------------------------------------------------------------ preparing operations
 
-  /** Prepares an insertion before the visible element at `position` (or at the end). The position is in range. */
+  /** Prepares an insert before the visible element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): ListInsert<C> {
     const left = position === 0 ? null : this.#tree.locate(position - 1);
     const dot = { actor, counter: this.#nextCounter(actor) };
@@ -93,7 +94,7 @@ export class OriginList<C> {
     };
   }
 
-  /** The dots of the visible elements from `position` on. The range is within the list. */
+  /** Returns the dots of `count` visible elements starting at `position`. The range must be within the list. */
   rangesAt(position: number, count: number): DotRange[] {
     const ranges: DotRange[] = [];
     if (count === 0) return ranges;
@@ -241,12 +242,12 @@ export class OriginList<C> {
     return [...this.#pending.values()].flat();
   }
 
-  /** The number of an actor in the table; a new one when it was not known. */
+  /** Returns the actor's index in the actor table, adding the actor if it is new. */
   actorNumber(actor: Actor): number {
     return this.#number(actor);
   }
 
-  /** Loading, in document order: adds a run at the end as it is. The caller checks what it loads with `checkLoaded`. */
+  /** Appends a run while decoding, in document order. The caller must validate the result with `checkLoaded`. */
   load(run: OriginRun<C>): void {
     this.#tree.insertAfter(this.#tree.last(), run);
     this.#index.insert(run);
@@ -254,12 +255,12 @@ export class OriginList<C> {
     this.#stampMax = Math.max(this.#stampMax, run.stamp + run.length - 1);
   }
 
-  /** False for a run that need not wait, or whose elements are here. */
+  /** Adds a pending run while decoding. Returns false if the run need not wait, or its elements are already present. */
   loadPending(run: OriginRun<C>): boolean {
     return run.counter > this.#counts[run.actor]! && !this.#isReady(run) && this.#addPending(run);
   }
 
-  /** After loading: null, or what is wrong with the runs. */
+  /** Validates the decoded runs. Returns null, or a description of the problem. */
   checkLoaded(): string | null {
     for (let actor = 0; actor < this.#actors.length; actor++) {
       let next = 1;
@@ -271,7 +272,7 @@ export class OriginList<C> {
     for (const run of this.#tree) {
       const left = run.leftActor < 0 ? null : this.#index.find(run.leftActor, run.leftCounter);
       const right = run.rightActor < 0 ? null : this.#index.find(run.rightActor, run.rightCounter);
-      if (left === undefined || right === undefined) return "a run stands next to an element that is not there";
+      if (left === undefined || right === undefined) return "a run refers to a missing neighbour";
       if (left !== null && (left === run || this.#tree.compare(left, run) >= 0))
         return "a run comes before its left neighbour";
       if (right !== null && (right === run || this.#tree.compare(run, right) >= 0))

@@ -2,7 +2,7 @@
 import type { Actor, Dot } from "../causal/clock.ts";
 import type { TreeNode } from "./run-tree.ts";
 
-/** Fugue remembers both neighbours; RGA the left one and a Lamport stamp. */
+/** Fugue stores both neighbours of an insert. RGA stores the left one and a Lamport timestamp. */
 export type OriginRule = "fugue" | "rga";
 
 /**
@@ -30,11 +30,11 @@ export type DotRange = { readonly actor: Actor; readonly counter: number; readon
 
 export type ListInsert<C> = {
   readonly kind: "insert";
-  /** Of the first element; the others count up. */
+  /** The dot of the first element. Later elements have consecutive dots. */
   readonly dot: Dot;
   /** The element left of the insertion; null at the start of the document. */
   readonly left: Dot | null;
-  /** The element right of it, deleted ones included; null at the end, and in RGA lists. */
+  /** The element to the right of the insert, even if deleted. Null at the end of the document, and in RGA lists. */
   readonly right: Dot | null;
   readonly stamp: number;
   readonly content: C;

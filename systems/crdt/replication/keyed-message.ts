@@ -121,7 +121,7 @@ function readBucket(reader: ByteReader): Bucket {
 
 function readObject(reader: ByteReader): ObjectRecord {
   const record = readRecord(reader);
-  if (record.kind !== "state") reader.fail("a record among objects is none.");
+  if (record.kind !== "state") reader.fail("a record in a list of objects is not an object.");
   return record;
 }
 

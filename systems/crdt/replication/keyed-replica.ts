@@ -38,13 +38,13 @@ import { encodeRecord } from "./record.ts";
 
 export type KeyedReplicaOptions<S, O> = {
   readonly type: CrdtType<S, O>;
-  /** Host names of the other replicas; the same port everywhere. */
+  /** Host names of the other replicas. All replicas use the same port. */
   readonly peers: readonly string[];
   readonly port: number;
   readonly roundUs: number;
-  /** Bytes for each peer and round; at least 1,000. A single larger object still goes, alone. */
+  /** Maximum bytes per peer and round; at least 1,000. A larger object is sent alone. */
   readonly roundBytesMax: number;
-  /** The journal is replaced by a snapshot when it is larger, and larger than the snapshot before. */
+  /** A snapshot replaces the journal when the journal exceeds both this size and that of the previous snapshot. */
   readonly journalBytesMax: number;
   /** How the operation of an update appears in observations. */
   readonly describe?: (op: O) => PlainData;
@@ -58,6 +58,7 @@ const ROUND_BYTES_MIN = 1000;
 /** One part in this many of the budget is left for comparing. */
 const COMPARING_SHARE = 4;
 
+/** A durable replica of many objects of one type, by key. It replicates whole objects. */
 export class KeyedReplica<S, O> {
   readonly actor: Actor;
   readonly #host: Host;
@@ -86,7 +87,7 @@ export class KeyedReplica<S, O> {
     for (const key of store.keys()) this.#observe("start", key);
   }
 
-  /** Loads the disk and joins the rounds. Throws RangeError for a budget below 1,000 bytes. */
+  /** Recovers from disk and starts replicating. Throws RangeError if `roundBytesMax` is below 1,000. */
   static async start<S, O>(given: ReplicaHost, options: KeyedReplicaOptions<S, O>): Promise<KeyedReplica<S, O>> {
     const host = given as Host;
     if (options.roundBytesMax < ROUND_BYTES_MIN)
@@ -96,7 +97,7 @@ export class KeyedReplica<S, O> {
     return replica;
   }
 
-  /** The state of an object, undefined where nobody has updated it. Only to be read. */
+  /** Returns the object's state, or undefined if this replica has no update for it. Do not modify the state. */
   get(key: string): S | undefined {
     return this.#store.get(key)?.state;
   }
@@ -106,17 +107,17 @@ export class KeyedReplica<S, O> {
     return this.#store.keys().sort(compareText);
   }
 
-  /** For each actor how many of its updates of the object are contained. */
+  /** Returns how many of each actor's updates the object contains. */
   seenOf(key: string): Clock {
     return this.#store.get(key)?.seen.copy() ?? new Clock();
   }
 
-  /** Equal for replicas that contain the same. */
+  /** A hash that is equal on replicas that contain the same updates. */
   get digest(): string {
     return this.#store.tree.digestOf(0, 0);
   }
 
-  /** How many objects were refused because they contradict what is here. */
+  /** The number of received objects that were rejected because they conflict with the local state. */
   get refusedCount(): number {
     return this.#refusedCount;
   }
@@ -129,9 +130,9 @@ export class KeyedReplica<S, O> {
   }
 
   /**
-   * Updates one object: `prepare` gives the operation on its state (an empty one where there is none), or null for
-   * none. Resolves to the update's name, which counts for this object, once it is durable here and at `copies` peers;
-   * to null when there was nothing to do. The state shows it at once. Rejects with CrdtError "out-of-range".
+   * Updates one object. `prepare` receives its state, which is empty for a new key, and returns an operation or null.
+   * The update is visible immediately. Resolves to its id, which is unique within this object, once it is durable
+   * locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError "out-of-range".
    */
   async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     const { type, describe } = this.#options;

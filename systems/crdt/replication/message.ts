@@ -131,7 +131,7 @@ export function readPart(reader: ByteReader): Part {
     total: reader.uint("a length"),
     bytes: reader.blob("a part"),
   };
-  if (part.offset + part.bytes.length > part.total) reader.fail("a part ends behind its transfer.");
+  if (part.offset + part.bytes.length > part.total) reader.fail("a part extends past the end of its transfer.");
   return part;
 }
 

@@ -23,59 +23,53 @@
 import type { Host, PlainData } from "../../../sim/host.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 
-/** For each actor how many of its updates; actors in code point order. An actor without updates is absent. */
+/** The number of updates per actor, with actors in code point order. Actors without updates are omitted. */
 export type UpdateCounts = { readonly [actor: Actor]: number };
 
 /**
- * Kind "crdt.replica": emitted when a replica starts and after every change of what it contains, has on disk, or has
- * trimmed.
+ * The observation "crdt.replica", emitted when a replica starts and whenever its contents, durable contents or trim
+ * point change.
  */
 export type ReplicaRecord = {
   readonly host: string;
   readonly incarnation: number;
-  /** Under which this boot makes its own updates. */
+  /** The actor name that this boot uses for its updates. */
   readonly actor: Actor;
   readonly mode: "deltas" | "operations" | "keyed";
-  /** "" for a replica of one object. */
+  /** The object's key, or "" for a replica of a single object. */
   readonly key: string;
-  /**
-   * Why it was emitted: the boot, an own update, something joined from a peer, something that became durable, a
-   * trimming.
-   */
+  /** The event that caused this record. */
   readonly cause: "start" | "update" | "merge" | "durable" | "trim";
   /** The updates that the state contains. */
   readonly seen: UpdateCounts;
-  /** Those of them that a power loss now would not take away. */
+  /** The subset of `seen` that would survive a power loss now. */
   readonly durable: UpdateCounts;
-  /**
-   * Names what has been trimmed away; equal texts, equally trimmed states. "" as long as nothing was, and in modes that
-   * do not trim.
-   */
+  /** Identifies the trim point: equally trimmed states have equal values. "" if nothing has been trimmed. */
   readonly trimmed: string;
-  /** 64 bits of the canonical encoding of the state, in hex: equal states have equal hashes. */
+  /** A 64-bit hash of the state's canonical encoding, in hex. */
   readonly stateHash: string;
 };
 
-/** Kind "crdt.update": the life of an own update, emitted by the replica that made it. */
+/** The observation "crdt.update", emitted by the replica that created an update as it passes each stage. */
 export type UpdateRecord = {
   readonly host: string;
   readonly incarnation: number;
   readonly actor: Actor;
-  /** "" for a replica of one object. */
+  /** The object's key, or "" for a replica of a single object. */
   readonly key: string;
   readonly sequence: number;
   /**
-   * "made": it shows in this replica's state, nothing else is promised. "durable": it is synced on this replica's disk.
-   * "copies": at least `copies` peers have acknowledged that they hold it durably; emitted each time the number grows.
+   * "made": the update is visible on this replica. "durable": it is synced to this replica's disk. "copies": at least
+   * `copies` peers have synced it; emitted each time that number grows.
    */
   readonly stage: "made" | "durable" | "copies";
   /** Peers that have acknowledged it, this replica not counted; 0 for "made" and "durable". */
   readonly copies: number;
-  /** With "made": what `options.describe` says of the operation, null without it. Null at the other stages. */
+  /** At the stage "made", the result of `options.describe` if that is set. Otherwise null. */
   readonly operation: PlainData;
 };
 
-/** What an update is called; `update` resolves to it. */
+/** Identifies an update. `update` resolves to it. */
 export type UpdateId = { readonly actor: Actor; readonly sequence: number };
 
 export const REPLICA_KIND = "crdt.replica";

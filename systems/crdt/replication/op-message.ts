@@ -82,7 +82,7 @@ function readEntries(reader: ByteReader): OperationRecord[] {
   const count = reader.count("the number of operations", 5);
   for (let i = 0; i < count; i++) {
     const record = readRecord(reader);
-    if (record.kind !== "operation") reader.fail("a record among operations is none.");
+    if (record.kind !== "operation") reader.fail("a record in a list of operations is not an operation.");
     entries.push(record);
   }
   return entries;

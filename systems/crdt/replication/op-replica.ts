@@ -9,16 +9,17 @@ import { type CommonOptions, Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 
 export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
-  /** How many operations are kept for peers that do not answer. */
+  /** Maximum operations buffered for unresponsive peers. */
   readonly operationCountMax: number;
-  /** How many operations may wait for others that came before them. */
+  /** Maximum operations held back until their dependencies arrive. */
   readonly holdBackCountMax: number;
 };
 
+/** A durable replica of one object that replicates operations in causal order. */
 export class OpReplica<S, O> extends Replica<S, O> {
   /** Cannot be called. TypeScript demands one signature that is compatible with `Replica.start`. */
   static override start(host: never, options: never): never;
-  /** Loads the disk and joins the rounds. */
+  /** Recovers from disk and starts replicating. */
   static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>>;
   static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>> {
     const { peers, operationCountMax: countMax, holdBackCountMax } = options;

@@ -41,7 +41,7 @@ export type CommonOptions<S, O> = ContentsOptions<S, O> & {
 };
 
 export type ReplicaOptions<S, O> = CommonOptions<S, O> & {
-  /** How many deltas are kept for peers that do not answer. */
+  /** Maximum deltas buffered for unresponsive peers. */
   readonly deltaCountMax: number;
 };
 
@@ -50,6 +50,7 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 /** Largest whole state that is taken from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
 
+/** A durable replica of one object that replicates deltas. */
 export class Replica<S, O> {
   readonly actor: Actor;
   readonly #host: Host;
@@ -88,7 +89,7 @@ export class Replica<S, O> {
     this.#contents.observe("start");
   }
 
-  /** Loads the disk and joins the rounds, in deltas mode. */
+  /** Recovers from disk and starts replicating by deltas. */
   static start<S, O>(host: ReplicaHost, options: ReplicaOptions<S, O>): Promise<Replica<S, O>> {
     const { peers, deltaCountMax } = options;
     return Replica.startIn(host, options, {
@@ -97,7 +98,7 @@ export class Replica<S, O> {
     });
   }
 
-  /** Loads the disk and joins the rounds, in any mode. */
+  /** Recovers from disk and starts replicating in the given mode. */
   static startIn<S, O>(host: ReplicaHost, options: CommonOptions<S, O>, kind: ModeKind<S, O>): Promise<Replica<S, O>> {
     return Replica.load(host as Host, options, (loaded) => new Replica(host as Host, options, kind, loaded));
   }
@@ -112,41 +113,44 @@ export class Replica<S, O> {
     return replica;
   }
 
-  /** Only to be read; changes through `update`. */
+  /** The current state. Change it only through `update`. */
   get state(): S {
     return this.#contents.state;
   }
 
-  /** For each actor how many of its updates the state contains. Only to be read. */
+  /** How many of each actor's updates the state contains. Do not modify the clock. */
   get seen(): Clock {
     return this.#contents.seen;
   }
 
-  /** The part of `seen` that is on the disk. Only to be read. */
+  /** The subset of `seen` that is synced to disk. Do not modify the clock. */
   get durable(): Clock {
     return this.#contents.durable;
   }
 
-  /** How many updates or states were refused because they contradict this state. */
+  /** The number of received updates or states that were rejected because they conflict with the local state. */
   get refusedCount(): number {
     return this.#contents.refusedCount;
   }
 
-  /** How many updates wait for an acknowledgement of some peer: own ones, and in operations mode foreign ones too. */
+  /**
+   * The number of updates that some peer has not acknowledged. In operations mode this includes other replicas'
+   * updates.
+   */
   get unacknowledgedCount(): number {
     return this.#mode.unacknowledgedCount;
   }
 
-  /** How many operations wait for what came before them; none in deltas mode. */
+  /** The number of operations waiting for their dependencies. Always 0 in deltas mode. */
   get heldBackCount(): number {
     return this.#mode.heldBackCount;
   }
 
   /**
-   * Makes an update: `prepare` gives the operation, or null for none. Resolves to its name once it is durable here and
-   * at `copies` peers; to null when there was nothing to do. The state shows it at once. Rejects with CrdtError
-   * "out-of-range", and in operations mode with "missing-dots" for what was made of a context that this replica does
-   * not contain.
+   * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
+   * durable locally and on `copies` peers, or to null if `prepare` returned null. Rejects with CrdtError
+   * "out-of-range", or in operations mode with "missing-dots" if the operation depends on updates that this replica
+   * lacks.
    */
   async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     const { type, state, seen, trimmer } = this.#contents;

@@ -15,11 +15,11 @@ import type { Peers } from "./peers.ts";
 import { Stability } from "./stability.ts";
 
 export type TrimmingOptions = {
-  /** Reports what it has to all peers every this many rounds. */
+  /** The number of rounds between this replica's trimming reports to its peers. */
   readonly everyRounds: number;
   /**
-   * After a boot that does not form the cluster, updates wait until this replica contains what this many peers report.
-   * Trimming is safe while no more replicas than this are harmed (wiped, or their disk gone back in time).
+   * After a restart, updates wait until this replica has caught up with this many peers. Trimming is safe as long as at
+   * most this many replicas have their disk wiped or rolled back.
    */
   readonly catchUpPeers: number;
 };

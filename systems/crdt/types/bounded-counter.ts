@@ -13,17 +13,24 @@ import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
 
 export type BoundedCounter = {
-  /** granted.get(a).get(b): rights that a has handed to b so far; for a = b, the increments of a. Written by a only. */
+  /**
+   * `granted.get(a).get(b)` is the total of rights that a has transferred to b; for a = b, a's increments. Only a
+   * writes it.
+   */
   readonly granted: Map<Actor, Clock>;
   /** Rights spent by each actor: its decrements. */
   readonly spent: Clock;
 };
 
-/** Carries running totals, so that duplicates and reordering do no harm. `to` equal to `actor` is an increment. */
+/**
+ * An operation carries running totals, so duplicates and reordering are safe. If `to` equals `actor`, it is an
+ * increment.
+ */
 export type BoundedCounterOp =
   | { readonly kind: "grant"; readonly actor: Actor; readonly to: Actor; readonly total: number }
   | { readonly kind: "spend"; readonly actor: Actor; readonly total: number };
 
+/** A counter that never falls below zero. An actor can decrement only by the rights that it holds. */
 export const boundedCounter: CrdtType<BoundedCounter, BoundedCounterOp> = {
   name: "bounded-counter",
   signature: [TYPE_TAG.boundedCounter],
@@ -90,7 +97,7 @@ export function boundedCounterValue(state: BoundedCounter): number {
   return value;
 }
 
-/** What the actor may still decrement or hand on, as far as this state knows. */
+/** Returns how much the actor may still decrement or transfer, according to this state. */
 export function rightsOf(state: BoundedCounter, actor: Actor): number {
   let rights = -state.spent.get(actor);
   for (const [from, grants] of state.granted) {
@@ -115,7 +122,7 @@ export function boundedCounterDecrement(state: BoundedCounter, actor: Actor, amo
   return { kind: "spend", actor, total: state.spent.get(actor) + amount };
 }
 
-/** Prepares a hand-over of rights to another actor. Throws CrdtError "insufficient-rights". */
+/** Prepares a transfer of rights to another actor. Throws CrdtError "insufficient-rights". */
 export function boundedCounterTransfer(
   state: BoundedCounter,
   parties: { readonly from: Actor; readonly to: Actor },
@@ -124,7 +131,7 @@ export function boundedCounterTransfer(
   demandRights(state, parties.from, amount);
   if (parties.from === parties.to) {
     throw new CrdtError(
-      violation("inconsistent", `"${parties.from}" cannot hand rights to itself: that is an increment.`),
+      violation("inconsistent", `"${parties.from}" cannot transfer rights to itself; use an increment.`),
     );
   }
   return grant(state, parties.from, parties.to, amount);

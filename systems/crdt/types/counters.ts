@@ -13,6 +13,7 @@ export type GCounterOp = { readonly actor: Actor; readonly total: number };
 export type PnCounter = { readonly increments: Clock; readonly decrements: Clock };
 export type PnCounterOp = { readonly actor: Actor; readonly sign: 1 | -1; readonly total: number };
 
+/** A grow-only counter. */
 export const gCounter: CrdtType<Clock, GCounterOp> = {
   name: "g-counter",
   signature: [TYPE_TAG.gCounter],
@@ -44,6 +45,7 @@ export function gCounterIncrement(state: Clock, actor: Actor, amount: number): G
   return { actor, total };
 }
 
+/** A counter that can be incremented and decremented. */
 export const pnCounter: CrdtType<PnCounter, PnCounterOp> = {
   name: "pn-counter",
   signature: [TYPE_TAG.pnCounter],

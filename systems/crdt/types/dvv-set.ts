@@ -23,12 +23,13 @@ export type DvvSet<T> = Map<Actor, Column<T>>;
 export type DvvSetOp<T> = { readonly dot: Dot; readonly context: Clock; readonly value: T };
 
 export type DvvSetType<T> = CrdtType<DvvSet<T>, DvvSetOp<T>> & {
-  /** A write by a client that has read `context`, taken by the server `actor`. */
+  /** Prepares a write on the server `actor`, for a client that has read `context`. */
   put(state: DvvSet<T>, actor: Actor, context: Clock, value: T): DvvSetOp<T>;
-  /** The live values, by server and then the newest first, with the clock that a write over them carries. */
+  /** Returns the live values, by server and then newest first, with the context for a write that replaces them. */
   read(state: DvvSet<T>): ReadContext<readonly T[]>;
 };
 
+/** A dotted version vector set: concurrent writes are kept until a write has read them. */
 export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
   return {
     name: `dvv-set(${codec.name})`,
@@ -60,7 +61,7 @@ export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
     readOp: (reader) => {
       const dot = readDot(reader);
       const context = Clock.read(reader);
-      if (context.get(dot.actor) >= dot.counter) reader.fail("a write has read itself.");
+      if (context.get(dot.actor) >= dot.counter) reader.fail("the context of a write contains its own dot.");
       return { dot, context, value: codec.read(reader) };
     },
     put: (state, actor, context, value) => {
@@ -110,7 +111,8 @@ function columnOf<T>(state: DvvSet<T>, actor: Actor): Column<T> {
 function validateOp<T>(codec: ValueCodec<T>, state: DvvSet<T>, op: DvvSetOp<T>): Violation | null {
   const unfit = validateValue(codec, op.value);
   if (unfit !== null) return unfit;
-  if (op.context.get(op.dot.actor) >= op.dot.counter) return violation("inconsistent", "the write has read itself.");
+  if (op.context.get(op.dot.actor) >= op.dot.counter)
+    return violation("inconsistent", "the context of the write contains its own dot.");
   const column = state.get(op.dot.actor);
   const known = column?.live[column.count - op.dot.counter];
   if (known !== undefined && codec.keyOf(known) !== codec.keyOf(op.value)) {

@@ -2,15 +2,17 @@
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { compareKeys, type ValueCodec, validateValue } from "../value-codec.ts";
 
-/** Undefined: never written. */
+/** `value` is undefined until the first write. */
 export type ExtremumRegister<T> = { value: T | undefined };
 export type ExtremumOp<T> = { readonly value: T };
 export type ExtremumRegisterType<T> = CrdtType<ExtremumRegister<T>, ExtremumOp<T>>;
 
+/** A register that keeps the largest value written. */
 export function maxRegister<T>(codec: ValueCodec<T>): ExtremumRegisterType<T> {
   return extremumRegister(codec, `max-register(${codec.name})`, TYPE_TAG.maxRegister, 1);
 }
 
+/** A register that keeps the smallest value written. */
 export function minRegister<T>(codec: ValueCodec<T>): ExtremumRegisterType<T> {
   return extremumRegister(codec, `min-register(${codec.name})`, TYPE_TAG.minRegister, -1);
 }

@@ -15,26 +15,27 @@ import type { ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
 
 export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonly value: T };
-/** Null: never written. */
+/** `current` is null until the first write. */
 export type LwwRegister<T> = { current: LwwOp<T> | null };
 
 export type LwwOptions<T> = {
   readonly codec: ValueCodec<T>;
   /** The local wall clock. */
   readonly nowUs: () => number;
-  /** How far ahead of the local clock a marker may be. */
+  /** How far a write's timestamp may be ahead of the local clock. */
   readonly aheadUsMax: number;
 };
 
 export type LwwRegisterType<T> = CrdtType<LwwRegister<T>, LwwOp<T>> & {
   /**
-   * Prepares a write. Throws CrdtError "clock-abuse" when the present value is too far in the future to be overwritten
-   * honestly.
+   * Prepares a write. Throws CrdtError "clock-abuse" if overwriting the current value needs a timestamp more than
+   * `aheadUsMax` ahead.
    */
   write(state: LwwRegister<T>, actor: Actor, value: T): LwwOp<T>;
   read(state: LwwRegister<T>): T | undefined;
 };
 
+/** A last-writer-wins register. The actor name breaks ties between equal timestamps. */
 export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
   const { codec } = options;
   const take = (state: LwwRegister<T>, op: LwwOp<T> | null): void => {
@@ -88,7 +89,7 @@ function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>
   if (aheadUs > options.aheadUsMax) {
     return violation(
       "clock-abuse",
-      `"${op.actor}" wrote ${aheadUs} us ahead of the local clock, allowed are ${options.aheadUsMax}.`,
+      `"${op.actor}" wrote ${aheadUs} us ahead of the local clock; the limit is ${options.aheadUsMax} us.`,
     );
   }
   const { current } = state;

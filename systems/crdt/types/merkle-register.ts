@@ -16,13 +16,13 @@ import { CrdtError, type Violation, violation } from "../violation.ts";
 
 /** A SHA-256 as 64 lower-case hex digits. */
 export type Hash = string;
-/** `children`: the hashes of what it replaces, ascending. */
+/** A write. `children` holds the hashes of the writes that it replaces, in ascending order. */
 export type MerkleOp<T> = { readonly children: readonly Hash[]; readonly value: T };
 /** `depth`: 1 without children, otherwise one more than the deepest child. */
 type MerkleNode<T> = MerkleOp<T> & { readonly depth: number };
 
 export type MerkleRegister<T> = {
-  /** Invariant: the children of every node are here. */
+  /** Invariant: contains the children of each of its nodes. */
   readonly nodes: Map<Hash, MerkleNode<T>>;
   readonly heads: Set<Hash>;
   readonly orphans: Map<Hash, MerkleOp<T>>;
@@ -33,14 +33,15 @@ export type MerkleRegister<T> = {
 export type MerkleRegisterType<T> = CrdtType<MerkleRegister<T>, MerkleOp<T>> & {
   hashOf(op: MerkleOp<T>): Hash;
   /**
-   * A write over the given nodes, by default over all heads. Throws CrdtError "unknown-member" for a hash that is not
-   * here.
+   * Prepares a write that replaces the given nodes, by default all heads. Throws CrdtError "unknown-member" for an
+   * unknown hash.
    */
   write(state: MerkleRegister<T>, value: T, children?: Iterable<Hash>): MerkleOp<T>;
   /** The current values by hash, ascending. */
   read(state: MerkleRegister<T>): readonly { readonly hash: Hash; readonly value: T }[];
 };
 
+/** A register whose writes form a hash graph. Its values are the writes that no other write replaces. */
 export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
   const hashOf = (op: MerkleOp<T>): Hash => {
     const writer = new ByteWriter();
@@ -195,7 +196,7 @@ function readOrphans<T>(
     insert(state, hash, op);
     previous = hash;
   }
-  if (state.orphans.size !== count) reader.fail("an orphan waits for nothing.");
+  if (state.orphans.size !== count) reader.fail("an orphan has no missing children.");
 }
 
 function writeOrphan<T>(codec: ValueCodec<T>, writer: ByteWriter, op: MerkleOp<T>): void {

@@ -21,7 +21,7 @@ import type { ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
 
 export type NodeId = string;
-/** Where the tree hangs, and where deleted nodes go. Neither can be moved. */
+/** The reserved nodes: the root, and the trash that holds deleted nodes. Neither can be moved. */
 export const TREE_ROOT: NodeId = "root";
 export const TREE_TRASH: NodeId = "trash";
 
@@ -37,9 +37,9 @@ type NodePlace<M> = { readonly parent: NodeId; readonly meta: M };
 type LogEntry<M> = { readonly op: MoveOp<M>; before: NodePlace<M> | null; hasEffect: boolean };
 
 export type MoveTree<M> = {
-  /** Invariant: ascending by (time, actor); `places` and `children` are what doing all of it in order gives. */
+  /** Invariant: sorted by (time, actor). `places` and `children` are the result of applying the log in order. */
   log: LogEntry<M>[];
-  /** Moves up to this time are not in the log, but done. 0: none is missing. */
+  /** Moves up to this time have been applied and removed from the log. 0 if the log is complete. */
   trimmedAt: number;
   readonly places: Map<NodeId, NodePlace<M>>;
   readonly children: Map<NodeId, Set<NodeId>>;
@@ -47,8 +47,8 @@ export type MoveTree<M> = {
 
 export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
   /**
-   * Prepares a creation or move. Throws CrdtError "inconsistent" when it would make a cycle here, or names a reserved
-   * node.
+   * Prepares a creation or move. Throws CrdtError "inconsistent" if it would create a cycle in this state, or move a
+   * reserved node.
    */
   move(
     state: MoveTree<M>,
@@ -62,10 +62,11 @@ export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
   metaOf(state: MoveTree<M>, node: NodeId): M | undefined;
   /** The children of a node in the order of their ids. */
   childrenOf(state: MoveTree<M>, node: NodeId): NodeId[];
-  /** Whether the node hangs from the root. */
+  /** True if the node is reachable from the root. */
   isPresent(state: MoveTree<M>, node: NodeId): boolean;
 };
 
+/** A tree with concurrent moves. Moves apply in timestamp order, and one that would create a cycle is skipped. */
 export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
   const create = (): MoveTree<M> => ({ log: [], trimmedAt: 0, places: new Map(), children: new Map() });
   const prepare: MoveTreeType<M>["move"] = (state, actor, { child, parent, meta }) => {
@@ -110,7 +111,7 @@ export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
       const count = reader.count("the number of moves", 5);
       for (let i = 0; i < count; i++) {
         const op = readMove(codec, reader, ops.at(-1)?.time ?? state.trimmedAt);
-        if (op.time <= state.trimmedAt) reader.fail("a move is older than the trimming.");
+        if (op.time <= state.trimmedAt) reader.fail("a move is older than the trim point.");
         if (i > 0 && compareMoves(ops[i - 1]!, op) >= 0) reader.fail("the moves are not in order.");
         ops.push(op);
       }
@@ -301,7 +302,7 @@ function readBase<M>(codec: ValueCodec<M>, reader: ByteReader, state: MoveTree<M
   for (let i = 0; i < count; i++) {
     const node = reader.name("a node");
     if (previous !== null && compareText(previous, node) >= 0) reader.fail("the nodes are not ascending.");
-    if (node === TREE_ROOT || node === TREE_TRASH) reader.fail(`"${node}" has no place.`);
+    if (node === TREE_ROOT || node === TREE_TRASH) reader.fail(`"${node}" has no parent.`);
     place(state, node, { parent: reader.name("the parent of a node"), meta: codec.read(reader) });
     previous = node;
   }

@@ -44,14 +44,14 @@ export type MapOp<K, O> =
 
 export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   readonly store: DotStore<MapStore<K, T>, MapOp<K, O>>;
-  /** Prepares an update: `prepare` makes the operation on the value (an empty one when the key is absent). */
+  /** Prepares an update. `prepare` returns the operation on the key's value, which is empty if the key is absent. */
   update(map: MapStore<K, T>, key: K, prepare: (value: T) => O): MapOp<K, O>;
   touch(seen: DotContext, actor: Actor, key: K): MapOp<K, O>;
-  /** Removes what this replica holds of the key; null when it is not present. */
+  /** Prepares a remove of the key as this replica has seen it. Returns null if the key is absent. */
   remove(map: MapStore<K, T>, key: K): MapOp<K, O> | null;
-  /** Removes what was read, of this key. Throws CrdtError "foreign-context". */
+  /** Prepares a remove of the key as it was read in `context`. Throws CrdtError "foreign-context". */
   removeAfter(context: ReadContext<unknown>, key: K): MapOp<K, O>;
-  /** The value, undefined when the key is not present. Only to be read. */
+  /** Returns the key's value, or undefined if it is absent. Do not modify the value. */
   get(map: MapStore<K, T>, key: K): T | undefined;
   /** The keys in order. */
   keys(map: MapStore<K, T>): K[];
@@ -59,6 +59,7 @@ export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   read(state: CrdtMap<K, T>): ReadContext<readonly K[]>;
 };
 
+/** A map of nested CRDTs. Removing a key resets only the updates that the remove has seen. */
 export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): MapType<K, T, O> {
   const store = mapStore(codec, nested);
   const present = (map: MapStore<K, T>, key: K): MapEntry<K, T> | undefined => {
@@ -325,7 +326,7 @@ function read<K, T, O>(
     const removed = deferred.get(id)?.clock;
     nested.forEachLive(value, (actor, counter) => {
       if (updates.get(actor) < counter)
-        reader.fail(`the live dot ${counter} of "${actor}" is of no update of its key.`);
+        reader.fail(`the live dot ${counter} of "${actor}" belongs to no update of its key.`);
       if (removed?.has(actor, counter) === true)
         reader.fail(`the live dot ${counter} of "${actor}" is under a deferred remove.`);
     });

@@ -42,21 +42,22 @@ export type OrSetOp<T> =
 
 export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
   readonly store: DotStore<OrSetStore<T>, OrSetOp<T>>;
-  /** Throws CrdtError "out-of-range". */
+  /** Prepares an add. Throws CrdtError "out-of-range". */
   add(seen: DotContext, actor: Actor, value: T): OrSetOp<T>;
-  /** Removes what this replica holds of the value; null when it is not present. */
+  /** Prepares a remove of the adds that this replica has seen. Returns null if the value is absent. */
   remove(store: OrSetStore<T>, value: T): OrSetOp<T> | null;
-  /** Removes what was read, of this value. Throws CrdtError "foreign-context". */
+  /** Prepares a remove of the adds that were read in `context`. Throws CrdtError "foreign-context". */
   removeAfter(context: ReadContext<unknown>, value: T): OrSetOp<T>;
   has(store: OrSetStore<T>, value: T): boolean;
   /** The members in the order of their keys. */
   values(store: OrSetStore<T>): T[];
   /** Whether the value is present, with the context to remove it. */
   readMember(state: OrSet<T>, value: T): ReadContext<boolean>;
-  /** All members, with a context that covers everything seen without a gap. */
+  /** Returns all members, with a context that covers each actor's gapless prefix. */
   read(state: OrSet<T>): ReadContext<readonly T[]>;
 };
 
+/** An observed-remove set: an add wins over a concurrent remove. */
 export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
   const store = orSetStore(codec);
   const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => entry.value);

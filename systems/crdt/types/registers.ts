@@ -15,15 +15,19 @@ import { booleanCodec, compareKeys, integerCodec, type ValueCodec } from "../val
 export type MvRegister<T> = Causal<MvStore<T>>;
 export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
   readonly store: DotStore<MvStore<T>, MvOp<T>>;
-  /** A write that supersedes everything this replica holds. Throws CrdtError "out-of-range". */
+  /** Prepares a write that supersedes all values on this replica. Throws CrdtError "out-of-range". */
   put(state: MvRegister<T>, actor: Actor, value: T): MvOp<T>;
-  /** A write that supersedes exactly what was read. Throws CrdtError "out-of-range", "foreign-context". */
+  /**
+   * Prepares a write that supersedes only the values that were read. Throws CrdtError "out-of-range" or
+   * "foreign-context".
+   */
   putAfter(state: MvRegister<T>, actor: Actor, context: ReadContext<unknown>, value: T): MvOp<T>;
-  /** The concurrent values, equal ones once, in the order of their keys. */
+  /** Returns the concurrent values without duplicates, sorted by their codec keys. */
   read(state: MvRegister<T>): ReadContext<readonly T[]>;
   valuesOf(store: MvStore<T>): readonly T[];
 };
 
+/** A multi-value register: concurrent writes are kept until a later write has seen them. */
 export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
   const store = mvStore(codec, { name: `mv-register(${codec.name})`, tag: TYPE_TAG.mvRegister });
   const valuesOf = (values: MvStore<T>): readonly T[] => {
@@ -52,8 +56,8 @@ export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
 }
 
 /**
- * A write over everything the store holds; for stores in a map, with the context of the map. The caller checks the
- * value.
+ * Prepares a write that supersedes all values in the store. For a store in a map, pass the map's context. The caller
+ * must validate the value.
  */
 export function putOver<T>(store: MvStore<T>, seen: DotContext, actor: Actor, value: T): MvOp<T> {
   return { dot: seen.next(actor), supersedes: clockOf(store), value };
@@ -98,9 +102,9 @@ export type CounterType = CrdtType<Counter, MvOp<number>> & {
 const counterStore = mvStore(integerCodec, { name: "counter", tag: TYPE_TAG.counter });
 
 /**
- * A counter whose removal from a map takes away exactly the changes that the remover saw, and no others (a counter of
- * totals cannot: Baquero, Almeida, Lerche 2016, "The problem with embedded CRDT counters and a solution"). The price:
- * every change since the last removal is kept. Outside of maps use the PN-counter.
+ * A counter for use in maps. Removing it cancels exactly the changes that the remove had seen, which a counter of
+ * totals cannot do (Baquero, Almeida and Lerche 2016, "The problem with embedded CRDT counters and a solution"). It
+ * keeps every change since the last remove, so use `pnCounter` outside maps.
  */
 export const counter: CounterType = {
   ...causal(counterStore),

@@ -18,6 +18,7 @@ export type GSetType<T> = CrdtType<GSet<T>, GSetOp<T>> & {
   values(state: GSet<T>): T[];
 };
 
+/** A grow-only set. */
 export function gSet<T>(codec: ValueCodec<T>): GSetType<T> {
   return {
     name: `g-set(${codec.name})`,
@@ -44,12 +45,13 @@ export type TwoPhaseSetOp<T> = { readonly kind: "add" | "remove"; readonly value
 export type TwoPhaseSetType<T> = CrdtType<TwoPhaseSet<T>, TwoPhaseSetOp<T>> & {
   has(state: TwoPhaseSet<T>, value: T): boolean;
   values(state: TwoPhaseSet<T>): T[];
-  /** Throws CrdtError "inconsistent" when the value was removed before: it can never return. */
+  /** Prepares an add. Throws CrdtError "inconsistent" if the value was ever removed. */
   add(state: TwoPhaseSet<T>, value: T): TwoPhaseSetOp<T>;
-  /** Throws CrdtError "unknown-member" when the value is not present. */
+  /** Prepares a remove. Throws CrdtError "unknown-member" if the value is absent. */
   remove(state: TwoPhaseSet<T>, value: T): TwoPhaseSetOp<T>;
 };
 
+/** A set in which a removed member can never be added again. */
 export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
   const apply = (state: TwoPhaseSet<T>, op: TwoPhaseSetOp<T>): void => {
     const key = codec.keyOf(op.value);
