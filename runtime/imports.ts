@@ -3,12 +3,13 @@
  *
  * Nothing is executed, so that a file can be hashed also when it no longer loads. Relative imports and those of a
  * package's own `imports` field are followed; a package in node_modules counts by its package.json, a linked one (a
- * workspace) by its code. An import that cannot be followed (an alias of tsconfig.json, a path that is computed) is
- * named: of it nobody can say whether it changed.
+ * workspace) by its code. An import that cannot be resolved, such as an alias of tsconfig.json, is reported by name
+ * and has no hash. An import of a variable is not seen.
  */
 import * as fs from "node:fs";
 import { builtinModules, createRequire } from "node:module";
 import * as path from "node:path";
+import { specifiersOf } from "./imports-lexer.ts";
 
 export type ImportClosure = {
   /** Absolute paths, the file itself first, then in the order of discovery. */
@@ -22,7 +23,6 @@ export type ImportClosure = {
 /** More than any project of one's own has; a link that leads into a whole disk ends here. */
 const FILES_MAX = 20_000;
 
-const STATIC = /\b(?:from|import|require)\s*\(?\s*(["'])((?:(?!\1)[^\\\n])+)\1/g;
 const CODE = /\.(?:[cm]?[jt]sx?|json)$/;
 const EXTENSIONS = ["", ".ts", ".tsx", ".mts", ".cts", ".js", ".mjs", ".cjs", ".json", "/index.ts", "/index.js"];
 /** TypeScript lets one import what the file will be once it is compiled. */
@@ -58,15 +58,7 @@ function specifiersIn(file: string): string[] {
   } catch {
     return [];
   }
-  return [...withoutComments(text).matchAll(STATIC)].map((match) => match[2]!);
-}
-
-/**
- * Comments often show an import that is none. Only those that begin a line: elsewhere the signs may be inside of a
- * string.
- */
-function withoutComments(text: string): string {
-  return text.replace(/^\s*\/\*[\s\S]*?\*\//gm, " ").replace(/^\s*\/\/.*$/gm, " ");
+  return specifiersOf(text, { mayHaveJsx: !/\.[cm]?ts$/.test(file) });
 }
 
 type ImportTarget =

@@ -1,0 +1,51 @@
+/** Finds the module specifiers in JavaScript or TypeScript source, which does not have to be valid. */
+import { createRequire } from "node:module";
+
+type Lexer = typeof import("js-tokens");
+type Token = { readonly type: string; readonly value: string; readonly closed?: boolean };
+
+const INSIGNIFICANT = new Set(["WhiteSpace", "LineTerminatorSequence", "SingleLineComment", "MultiLineComment"]);
+const LITERALS = new Set(["StringLiteral", "NoSubstitutionTemplate"]);
+const JSX_TAG_END = /<\/|\/>/;
+
+/** Each restart may read to the end of the file, so their number is limited. */
+const RESTARTS_MAX = 100;
+
+/** The specifiers of `import`, `export … from`, `import()` and `require()`, each once. Never throws for any text. */
+export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx: boolean }): string[] {
+  // JSX text derails the plain lexer, and `<T,>() => …` or an unclosed tag derails the JSX lexer, so both are asked.
+  const modes = mayHaveJsx && JSX_TAG_END.test(text) ? [true, false] : [false];
+  const found = new Set<string>();
+  for (const jsx of modes) {
+    let [beforeLast, last] = ["", ""];
+    for (const { type, value } of tokensOf(text, jsx)) {
+      if (INSIGNIFICANT.has(type)) continue;
+      const isStatic = type === "StringLiteral" && (last === "from" || last === "import");
+      const isCall = LITERALS.has(type) && last === "(" && (beforeLast === "import" || beforeLast === "require");
+      if ((isStatic || isCall) && /^.[^\\\n]+.$/.test(value)) found.add(value.slice(1, -1));
+      [beforeLast, last] = [last, value];
+    }
+  }
+  return [...found];
+}
+
+/** An unclosed comment, string or template would hide the imports after it: lexing restarts after its first character. */
+function* tokensOf(text: string, jsx: boolean): Generator<Token> {
+  // Loaded on first use, and synchronously: built-in scenarios never need it.
+  const lex = createRequire(import.meta.url)("js-tokens") as Lexer;
+  let offset = 0;
+  for (let restarts = 0; offset < text.length && restarts <= RESTARTS_MAX; restarts++) {
+    try {
+      for (const token of lex(text.slice(offset), { jsx }) as Iterable<Token>) {
+        if (token.closed === false && restarts < RESTARTS_MAX) break;
+        offset += token.value.length;
+        yield token;
+      }
+      offset += 1;
+    } catch (error) {
+      // A literal of many megabytes overflows the stack of the lexer's regular expression. Its line is skipped.
+      if (!(error instanceof RangeError)) throw error;
+      offset = text.indexOf("\n", offset) + 1 || text.length;
+    }
+  }
+}
