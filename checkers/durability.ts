@@ -82,7 +82,7 @@ function explainLoss(key: string, writes: readonly Write[], possible: readonly W
   const acked = possible.filter(({ operation }) => !operation.isPending);
   const source = writes.filter(({ value }) => isSameValue(value, final));
   const lines = [
-    `key ${show(key)} holds ${show(final)} at the end, which loses ${acked.length === 1 ? "an acknowledged write" : "acknowledged writes"}`,
+    `key ${show(key)} holds ${show(final)} at the end, so ${acked.length === 1 ? "an acknowledged write was" : "acknowledged writes were"} lost`,
     ...acked
       .slice(0, LOST_SHOWN_MAX)
       .map((write) => `${tell(write)} was acknowledged at entry ${write.operation.return}`),

@@ -1,4 +1,4 @@
-/** The terminal prints the first two lines of an invalid verdict, so the second must explain the first. */
+/** The terminal prints the first two lines of an invalid verdict, so these must explain the anomaly. */
 import { expect, it } from "vitest";
 import { checkHistory } from "./check.ts";
 import type { HistoryEvent, PlainJson } from "./history.ts";
@@ -32,19 +32,18 @@ it.each([
   expect(explain("counter", steps)[1]).toBe(expected);
 });
 
-it("a set explains a lost element, and keeps the first line from which signatures derive", () => {
+it("a set explains a lost element in one line", () => {
   expect(explain("set-full", [add(7), read()])).toEqual([
-    "7 was known by entry 1, and the read of entry 3, begun later, did not hold it: it is lost.",
-    "Lost element: add(7) was acknowledged at history entry 1, but the read that started at entry 2 did not return 7, and neither did any later read.",
+    "lost element: 7 was in the set (its add was acknowledged at entry 1), but the read that started at entry 2 did not return it, and neither did any later read.",
   ]);
 });
 
 it("a set distinguishes a stale read from a lost element", () => {
-  expect(explain("set-full", [add(7), read(), read(7)], { linearizable: true })[1]).toMatch(/^Stale read: add\(7\)/);
+  expect(explain("set-full", [add(7), read(), read(7)], { linearizable: true })[0]).toMatch(/^stale read: 7 was in/);
 });
 
-it("the explanation counts towards the limit of ten lines", () => {
-  const lines = explain("set-full", [...Array.from({ length: 10 }, (_, i) => add(i)), read()]);
+it("an explanation has at most ten lines", () => {
+  const lines = explain("set-full", [...Array.from({ length: 11 }, (_, i) => add(i)), read()]);
   expect(lines).toHaveLength(10);
   expect(lines.at(-1)).toBe("... and 2 more.");
 });

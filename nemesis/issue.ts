@@ -10,7 +10,7 @@ const SHOWN_MAX = 80;
 const EXPECTED: Readonly<Record<string, string>> = {
   int: "an integer",
   number: "an integer",
-  string: "a text",
+  string: "a string",
   array: "a list",
   object: "an object",
   boolean: "true or false",

@@ -272,7 +272,7 @@ test("a kind is refused in words that are true also for a scenario without fault
 test("documents of any depth and values that are no JSON are refused in one line each", () => {
   const deep = JSON.parse(`${"[".repeat(100_000)}${"]".repeat(100_000)}`) as unknown;
   expect(complaint({ format: deep, faults: [] })).toContain("found a list that cannot be shown");
-  expect(complaint([{ ...kill, hosts: deep }])).toContain("faults[0].hosts[0]: expected a text");
+  expect(complaint([{ ...kill, hosts: deep }])).toContain("faults[0].hosts[0]: expected a string");
   const circular: Record<string, unknown> = {};
   circular["self"] = circular;
   expect(complaint({ format: circular, faults: [] })).toContain("found an object that cannot be shown");

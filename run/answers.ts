@@ -55,7 +55,7 @@ function requireInteger(value: unknown, part: string, min: number, max: number):
 }
 
 function requireText(value: unknown, part: string): string {
-  return typeof value === "string" && value !== "" ? value : complain(part, "a text that is not empty", value);
+  return typeof value === "string" && value !== "" ? value : complain(part, "a non-empty string", value);
 }
 
 /**
@@ -73,7 +73,7 @@ export function requireJson(value: unknown, part: string, level = 0): PlainJson 
     case "object": {
       if (value === null) return null;
       if (level >= LEVELS_MAX)
-        throw new ScenarioError(part, `lies more than ${LEVELS_MAX} levels deep, or contains itself.`);
+        throw new ScenarioError(part, `is nested more than ${LEVELS_MAX} levels deep, or contains itself.`);
       if (Array.isArray(value))
         return requireList(value, part, "a list").map((item, i) => requireJson(item, `${part}[${i}]`, level + 1));
       const prototype: unknown = Object.getPrototypeOf(value);
@@ -87,7 +87,7 @@ export function requireJson(value: unknown, part: string, level = 0): PlainJson 
     }
     default:
   }
-  return complain(part, "JSON (null, true, false, finite numbers, texts, lists, plain objects)", value);
+  return complain(part, "JSON (null, true, false, finite numbers, strings, lists, plain objects)", value);
 }
 
 /** True for most values, whose place then needs no name. */
@@ -117,7 +117,7 @@ function requireOperation(value: unknown, part: string, processes: number): Plan
   const found = requireObject(value, part, "an operation, { process, afterUs, f, key, value }");
   requireFields(found, part, OPERATION_FIELDS);
   const key = found["key"];
-  if (key !== undefined && typeof key !== "string") complain(`${part}.key`, "a text", key);
+  if (key !== undefined && typeof key !== "string") complain(`${part}.key`, "a string", key);
   const process = requireInteger(found["process"], `${part}.process`, 0, processes - 1);
   const afterUs = requireInteger(found["afterUs"], `${part}.afterUs`, 0, AFTER_US_MAX);
   const f = requireText(found["f"], `${part}.f`);
@@ -145,7 +145,7 @@ export function requireOutcome(value: unknown, part: string): Outcome {
   if (type !== "fail" && type !== "info") return complain(`${part}.type`, '"ok", "fail" or "info"', type);
   requireFields(found, part, ["type", "error"]);
   const { error } = found;
-  return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a text", error) };
+  return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error) };
 }
 
 /** Names of hosts that exist. */
@@ -159,7 +159,7 @@ export function requireHosts(value: unknown, part: string, hosts: ReadonlySet<st
 
 /** What `watch` returned; the targets that the scenario declares must be there. */
 export function requireWatch(value: unknown, part: string, targets: readonly string[]): Watch {
-  const found = requireObject(value, part, "a record of targets, monitors, eventually, counts, witness and states");
+  const found = requireObject(value, part, "an object with targets, monitors, eventually, counts, witness and states");
   if (Object.getPrototypeOf(found) === Object.prototype)
     requireFields(found, part, [
       "targets",
@@ -173,38 +173,41 @@ export function requireWatch(value: unknown, part: string, targets: readonly str
     ]);
   const watch = value as Watch;
   const given =
-    watch.targets === undefined ? {} : requireObject(watch.targets, `${part}.targets`, "a record of functions");
+    watch.targets === undefined ? {} : requireObject(watch.targets, `${part}.targets`, "an object of functions");
   for (const name of new Set([...targets, ...Object.keys(given)]))
-    requireFunction(given[name], `${part}.targets.${name}`, "a function that gives host names");
+    requireFunction(given[name], `${part}.targets.${name}`, "a function that returns host names");
   requireList(watch.monitors ?? [], `${part}.monitors`, "a list").forEach((monitor, i) => {
     const at = `${part}.monitors[${i}]`;
     const { name, verdict } = requireObject(monitor, at, "a monitor, { name, verdict() }");
     requireText(name, `${at}.name`);
-    requireFunction(verdict, `${at}.verdict`, "a function that gives a verdict");
+    requireFunction(verdict, `${at}.verdict`, "a function that returns a verdict");
   });
   requireList(watch.eventually ?? [], `${part}.eventually`, "a list").forEach((claim, i) => {
     const at = `${part}.eventually[${i}]`;
-    const { name, withinUs, pending } = requireObject(claim, at, "a claim, { name, withinUs, pending() }") as Fields &
-      Partial<Eventually>;
+    const { name, withinUs, pending } = requireObject(
+      claim,
+      at,
+      "a liveness property, { name, withinUs, pending() }",
+    ) as Fields & Partial<Eventually>;
     requireText(name, `${at}.name`);
     requireInteger(withinUs, `${at}.withinUs`, 1, AFTER_US_MAX);
-    requireFunction(pending, `${at}.pending`, "a function that says what is still pending, or null");
+    requireFunction(pending, `${at}.pending`, "a function that returns what is still pending, or null");
   });
-  if (watch.counts !== undefined) requireFunction(watch.counts, `${part}.counts`, "a function that gives numbers");
+  if (watch.counts !== undefined) requireFunction(watch.counts, `${part}.counts`, "a function that returns numbers");
   if (watch.canRecover !== undefined) requireFunction(watch.canRecover, `${part}.canRecover`, "a function");
   if (watch.sometimes !== undefined) requireFunction(watch.sometimes, `${part}.sometimes`, "a function");
   if (watch.witness !== undefined) requireFunction(watch.witness, `${part}.witness`, "a function");
   for (const [kind, read] of Object.entries(
-    requireObject(watch.states ?? {}, `${part}.states`, "a record of functions"),
+    requireObject(watch.states ?? {}, `${part}.states`, "an object of functions"),
   ))
-    requireFunction(read, `${part}.states.${kind}`, "a function that gives traits");
+    requireFunction(read, `${part}.states.${kind}`, "a function that returns traits");
   return watch;
 }
 
 export function requireTraits(value: unknown, part: string): Traits {
-  for (const [name, trait] of Object.entries(requireObject(value, part, "a record of traits")))
+  for (const [name, trait] of Object.entries(requireObject(value, part, "an object of traits")))
     if (!["boolean", "number", "string"].includes(typeof trait))
-      complain(`${part}.${name}`, "a boolean, a number or a text", trait);
+      complain(`${part}.${name}`, "a boolean, a number or a string", trait);
   return value as Traits;
 }
 
@@ -213,17 +216,19 @@ export function requireBoolean(value: unknown, part: string): boolean {
 }
 
 export function requireBooleans(value: unknown, part: string): { readonly [name: string]: boolean } {
-  for (const [name, each] of Object.entries(requireObject(value, part, "a record of booleans")))
+  for (const [name, each] of Object.entries(requireObject(value, part, "an object of booleans")))
     requireBoolean(each, `${part}.${name}`);
   return value as { readonly [name: string]: boolean };
 }
 
 export function requirePending(value: unknown, part: string): string | null {
-  return value === null || typeof value === "string" ? value : complain(part, "a text, or null when it holds", value);
+  return value === null || typeof value === "string"
+    ? value
+    : complain(part, "a string, or null if the property holds", value);
 }
 
 export function requireCounts(value: unknown, part: string): { readonly [name: string]: number } {
-  for (const [name, count] of Object.entries(requireObject(value, part, "a record of numbers")))
+  for (const [name, count] of Object.entries(requireObject(value, part, "an object of numbers")))
     if (typeof count !== "number" || !Number.isFinite(count)) complain(`${part}.${name}`, "a number", count);
   return value as { readonly [name: string]: number };
 }
@@ -244,12 +249,12 @@ export function requireVerdict(value: unknown, part: string): Verdict {
 function requireEvidence(value: unknown, part: string): void {
   const found = requireObject(value, part, "evidence, { property, lines, proof }");
   requireText(found["property"], `${part}.property`);
-  requireList(found["lines"], `${part}.lines`, "a list of sentences").forEach((line, i) => {
-    if (typeof line !== "string") complain(`${part}.lines[${i}]`, "a sentence", line);
+  requireList(found["lines"], `${part}.lines`, "a list of strings").forEach((line, i) => {
+    if (typeof line !== "string") complain(`${part}.lines[${i}]`, "a string", line);
   });
   requireList(found["proof"], `${part}.proof`, "a list of operations").forEach((operation, i) => {
     const at = `${part}.proof[${i}]`;
-    const { f, process, callUs, returnUs } = requireObject(operation, at, "an operation of pairOperations(history)");
+    const { f, process, callUs, returnUs } = requireObject(operation, at, "an operation from pairOperations(history)");
     requireText(f, `${at}.f`);
     for (const [name, number] of Object.entries({ process, callUs, returnUs }))
       if (typeof number !== "number") complain(`${at}.${name}`, "a number", number);
@@ -263,7 +268,7 @@ export function requireGroups(
   part: string,
   nodes: readonly string[],
 ): { readonly [node: string]: readonly string[] } {
-  const found = requireObject(value, part, "a record of lists of group names, by node");
+  const found = requireObject(value, part, "an object that maps nodes to lists of group names");
   for (const [node, groups] of Object.entries(found)) {
     if (!nodes.includes(node)) complain(part, `names of nodes (${nodes.slice(0, 12).join(", ")})`, node);
     requireList(groups, `${part}.${node}`, "a list of group names").forEach((group, i) => {
@@ -279,11 +284,11 @@ export function requireOptions<T>(
   part: string,
   known: { readonly [name: string]: readonly string[] | null },
 ): T {
-  const found = requireObject(value, part, "a record of options");
+  const found = requireObject(value, part, "an object of options");
   requireFields(found, part, Object.keys(known));
   for (const [name, fields] of Object.entries(known)) {
     if (fields === null || found[name] === undefined) continue;
-    requireFields(requireObject(found[name], `${part}.${name}`, "a record of options"), `${part}.${name}`, fields);
+    requireFields(requireObject(found[name], `${part}.${name}`, "an object of options"), `${part}.${name}`, fields);
   }
   return value as T;
 }

@@ -24,7 +24,7 @@ export function asked<T>(part: string, ask: () => T): T {
 function requireNow<R>(answer: R, part: string): R {
   if (!isThenable(answer)) return answer;
   answer.then(undefined, () => {});
-  throw new ScenarioError(part, "expected an answer at once, found a promise.");
+  throw new ScenarioError(part, "expected a synchronous result, found a promise.");
 }
 
 /** A function that asks another one and checks its answer; `part` is how messages call it. */

@@ -241,7 +241,7 @@ export class Run {
     if (stop === "events-max") {
       this.#bounds.push({
         name: "bounded",
-        reason: `stopped after ${this.#limits.eventsMax} events, the limit of the scenario`,
+        reason: `stopped after ${this.#limits.eventsMax} events, the scenario's limit (eventsMax)`,
       });
     }
   }
@@ -287,7 +287,7 @@ export class Run {
       const late = pending.find(({ withinUs }) => sinceUs >= withinUs);
       if (late !== undefined && !this.#hasMonitors) return;
       if (late !== undefined) {
-        const what = `${late.withinUs / 1000} ms after healing it does not hold: ${late.reason}`;
+        const what = `${late.withinUs / 1000} ms after the faults ended, the property still does not hold: ${late.reason}`;
         this.#eventually = [violatedVerdict(late.name, 0, late.reason, [what])];
         this.#hasFailed = true;
         return;
@@ -343,7 +343,7 @@ export class Run {
       return;
     }
     const states = this.#context.nodes.map((node) => `${node} ${this.#control.stateOf(node)}`).join(", ");
-    const what = `${withinUs / 1000} ms after healing the run is stuck (${states}).`;
+    const what = `${withinUs / 1000} ms after the faults ended, client operations have still not completed (${states}).`;
     this.#liveness = invalidVerdict(name, operations.length, [what, ...this.#workload.waiting().slice(0, 6)]);
     this.#hasFailed = true;
   }

@@ -35,11 +35,11 @@ function judge({ history }: RunData, { write, read, keeps }: RemembersOptions): 
     const forgotten =
       keeps === "all" ? before.find(({ input }) => !shown.includes(input)) : lastLost(ofKey, before, seen, shown);
     if (forgotten === undefined) continue;
-    const line = `${JSON.stringify(forgotten.input)} was accepted by ${write}, and a later ${read} does not show it.`;
+    const line = `${JSON.stringify(forgotten.input)} was acknowledged by ${write}, but a later ${read} did not return it.`;
     return invalidVerdict("remembers", operations.length, [line], [forgotten, seen]);
   }
   if (judged > 0) return validVerdict("remembers", operations.length);
-  return unknownVerdict("remembers", operations.length, `no ${read} came after an accepted ${write}`);
+  return unknownVerdict("remembers", operations.length, `no ${read} came after an acknowledged ${write}`);
 }
 
 /** The newest acknowledged write, unless the read shows it or one that may have replaced it. */

@@ -34,7 +34,7 @@ const setting = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("choice"),
-    of: z.array(z.union([z.boolean(), z.string(), z.number()], "expected a text, a number, true or false")).min(1),
+    of: z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false")).min(1),
     ...about,
   }),
 ]);

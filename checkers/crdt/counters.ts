@@ -37,7 +37,7 @@ function judgeRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView)
   const isAlone = !updates.some((update) => update.id.actor !== actor && update.call.f !== "decrement");
   if (call.f === "transfer" && isAlone) return null;
   const rights = updates.reduce((sum, update) => sum + rightsOf(update, actor), 0);
-  return Number(call.value) > rights ? null : `held ${rights} rights`;
+  return Number(call.value) > rights ? null : `held the rights to decrement or transfer ${rights}`;
 }
 
 /** What an update adds to the rights of an actor. */

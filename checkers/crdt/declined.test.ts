@@ -37,7 +37,7 @@ test("a set may decline to remove what no add keeps there, and nothing else", ()
   expect(judge(orSetSpec, updates, "a1 b1", "remove x")).toBeNull();
   expect(judge(orSetSpec, updates, "a2 b1", "remove y")).toBeNull();
   expect(judge(orSetSpec, updates, "a2 b1", "remove x")).toBe(
-    "n1 found nothing to do in remove x, though it held an add of x that no remove had seen.",
+    "n1 made no update for remove x, though it held an add of x that no remove had seen.",
   );
   expect(judge(orSetSpec, updates, "a2 b1", "add x")).toContain("could add x");
   expect(judge(gSetSpec, updates.slice(0, 1), "a1", "add x")).toContain("could add x");
@@ -56,7 +56,9 @@ test("an operation replica may refuse a context only if it lacks some of it", ()
   const updates = [update("a1", "", "add x"), update("b1", "", "add x")];
   const error = "missing-dots";
   expect(judge(orSetSpec, updates, "b1", "remove x", { observed: "a1", error })).toBeNull();
-  expect(judge(orSetSpec, updates, "a1 b1", "remove x", { observed: "a1", error })).toContain("held all of it");
+  expect(judge(orSetSpec, updates, "a1 b1", "remove x", { observed: "a1", error })).toContain(
+    "held every update that the call depends on",
+  );
 });
 
 test("a 2P-set refuses to add what was removed", () => {
@@ -85,7 +87,7 @@ test("a tree refuses what would put a node below itself and removes of nodes tha
   expect(judge(moveTreeSpec, updates, "a2", "move x", { value: ["y", "v"], error })).toBeNull();
   expect(judge(moveTreeSpec, updates, "a2", "move x", { value: ["x", "v"], error })).toBeNull();
   expect(judge(moveTreeSpec, updates, "a1", "move x", { value: ["y", "v"], error })).toContain(
-    "neither at nor below x",
+    "without creating a cycle",
   );
   expect(judge(moveTreeSpec, updates, "a3", "remove z", { error: "unknown-member" })).toBeNull();
   expect(judge(moveTreeSpec, updates, "a3", "remove y", { error: "unknown-member" })).toContain("held y in its tree");
@@ -100,11 +102,15 @@ test("a bounded counter refuses who has too few rights", () => {
   ];
   const error = "insufficient-rights";
   expect(judge(spec, updates, "a2", "decrement", { value: 3, error })).toBeNull();
-  expect(judge(spec, updates, "a2", "decrement", { value: 2, error })).toContain("held 2 rights");
-  expect(judge(spec, updates, "a2 b1", "transfer", { value: 3, error, actor: "a" })).toContain("held 3 rights");
+  expect(judge(spec, updates, "a2", "decrement", { value: 2, error })).toContain(
+    "held the rights to decrement or transfer 2",
+  );
+  expect(judge(spec, updates, "a2 b1", "transfer", { value: 3, error, actor: "a" })).toContain(
+    "held the rights to decrement or transfer 3",
+  );
   expect(judge(spec, updates, "a1", "transfer", { value: 1, actor: "a" })).toBeNull();
   expect(judge(spec, updates, "a1", "increment", { value: 1, error })).toContain("could increment");
-  expect(judge(counterSpec("counter"), [], "", "decrement", { value: 1, error })).toContain("all make an update");
+  expect(judge(counterSpec("counter"), [], "", "decrement", { value: 1, error })).toContain("must make an update");
 });
 
 test("a list may decline a delete when nothing that it names is there", () => {

@@ -15,12 +15,12 @@ const MISSING = "missing-dots";
 export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec: CrdtSpec): string | null {
   const { saw, observed, error } = declined;
   if (error === MISSING && observed !== undefined)
-    return covers(saw, observed) ? tell(declined, "held all of it") : null;
+    return covers(saw, observed) ? tell(declined, "held every update that the call depends on") : null;
   const [held, spoken] = [index.within(saw), index.within(observed ?? saw)];
   if (held.unknown > 0 || spoken.unknown > 0 || !index.isClosed(saw)) return null;
   const wrong =
     spec.judgeDeclined === undefined
-      ? `has a type whose calls all make an update`
+      ? `has a type in which every call must make an update`
       : spec.judgeDeclined(declined, { updates: held.known, spoken: spoken.known });
   return wrong === null ? null : tell(declined, wrong);
 }
@@ -29,6 +29,6 @@ function tell({ replica, call, error }: DeclinedRecord, wrong: string): string {
   const what = [call.f, call.key, call.value === null ? null : JSON.stringify(call.value)].filter(
     (part) => part !== null,
   );
-  const how = error === null ? "found nothing to do in" : `refused (${error})`;
+  const how = error === null ? "made no update for" : `refused (${error})`;
   return `${replica} ${how} ${what.join(" ")}, though it ${wrong}.`;
 }

@@ -26,8 +26,8 @@ it("rejects copies that are on fewer disks than were promised; a harmed disk may
   monitor.copied("a", a1, 2, [disk("a1"), disk("b1")]);
   monitor.copied("a", a1, 1, [disk("")]);
   expect(sentencesOf(monitor)).toEqual([
-    "a acknowledged a/1 with 2 copies, and 1 other disk holds it durably.",
-    "a acknowledged a/1 with 1 copies, and 0 other disks hold it durably.",
+    "a acknowledged a/1 with 2 copies, but 1 other disk holds it durably.",
+    "a acknowledged a/1 with 1 copies, but 0 other disks hold it durably.",
   ]);
 });
 

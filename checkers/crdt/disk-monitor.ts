@@ -36,7 +36,7 @@ export class DiskMonitor {
     const count = others.filter((disk) => disk === null || holds(disk.holds, id)).length;
     if (count >= copies) return;
     const found = `${count} other ${count === 1 ? "disk holds" : "disks hold"} it durably`;
-    this.violations.push({ message: `${replica} acknowledged ${nameOf(id)} with ${copies} copies, and ${found}.` });
+    this.violations.push({ message: `${replica} acknowledged ${nameOf(id)} with ${copies} copies, but ${found}.` });
   }
 
   /** A replica has this state in memory. */

@@ -40,7 +40,7 @@ describe("durability of replicas", () => {
   it("rejects an end without what is durable on a disk", () => {
     const monitor = monitorWith(0);
     monitor.observe({ kind: "acknowledged", id: a1 });
-    expect(monitor.judgeEnd("c", held("b2"))).toContain("does not hold a/1 in the end, which was durable at a");
+    expect(monitor.judgeEnd("c", held("b2"))).toContain("does not hold a/1 at the end, though it was durable at a");
     expect(monitor.judgeEnd("c", held("a1 b2"))).toBeNull();
   });
 
@@ -48,7 +48,7 @@ describe("durability of replicas", () => {
     const monitor = monitorWith(1);
     monitor.observe({ kind: "acknowledged", id: a1 });
     monitor.observe({ kind: "boot", replica: "a", holds: held(""), isHarmed: true });
-    expect(monitor.judgeEnd("c", held("b2"))).toContain("acknowledged by a with 1 copies; harmed since: a");
+    expect(monitor.judgeEnd("c", held("b2"))).toContain("acknowledged by a with 1 copies; disks damaged since: a");
     monitor.observe({ kind: "boot", replica: "b", holds: held(""), isHarmed: true });
     expect(monitor.judgeEnd("c", held("b2"))).toBeNull();
   });
@@ -78,7 +78,7 @@ describe("replicas step by step", () => {
 
   it("rejects two states of the same contents, at whatever times, unless they have forgotten different history", () => {
     expect(watch(["a", 1, "x1", "", "s"], ["b", 1, "x1", "", "t"])).toEqual([
-      "a and b contain the same and have states s and t: x:1,1",
+      "a and b contain the same updates but have states s and t: x:1,1",
     ]);
     expect(watch(["a", 1, "x1", "", "s"], ["a", 1, "x2", "", "t"], ["b", 1, "x1", "", "s"])).toEqual([]);
     expect(watch(["a", 1, "x1", "", "s"], ["b", 1, "x1", "", "t", "7"])).toEqual([]);
@@ -86,12 +86,14 @@ describe("replicas step by step", () => {
 
   it("rejects contents that shrink within a boot, and forgives a boot", () => {
     expect(watch(["a", 1, "x2", "x1", "s"], ["a", 1, "x1", "x1", "t"])).toEqual(["a no longer contains x/2."]);
-    expect(watch(["a", 1, "x2", "x2", "s"], ["a", 1, "x2", "x1", "s"])).toEqual(["a no longer has durably x/2."]);
+    expect(watch(["a", 1, "x2", "x2", "s"], ["a", 1, "x2", "x1", "s"])).toEqual([
+      "a no longer has a durable copy of x/2.",
+    ]);
     expect(watch(["a", 1, "x2", "x1", "s"], ["a", 2, "x1", "x1", "t"])).toEqual([]);
   });
 
   it("rejects something durable that is not contained", () => {
-    expect(watch(["a", 1, "x1", "x2", "s"])).toEqual(["a has durably, and does not contain, x/2."]);
+    expect(watch(["a", 1, "x1", "x2", "s"])).toEqual(["a has a durable copy of an update that its state lacks: x/2."]);
   });
 });
 

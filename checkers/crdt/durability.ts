@@ -59,12 +59,13 @@ export class DurabilityMonitor {
   judgeEnd(replica: string, contents: Contents): string | null {
     for (const [owner, durable] of this.#durable) {
       const lost = firstMissing(contents, durable);
-      if (lost !== null) return `${replica} does not hold ${nameOf(lost)} in the end, which was durable at ${owner}.`;
+      if (lost !== null)
+        return `${replica} does not hold ${nameOf(lost)} at the end, though it was durable at ${owner}.`;
     }
     for (const { id, replica: owner, copies, harmed, isAcknowledged } of this.#promised.values()) {
       if (!isAcknowledged || harmed.size > copies || holds(contents, id)) continue;
       const promise = `was acknowledged by ${owner} with ${copies} copies`;
-      return `${replica} does not hold ${nameOf(id)} in the end, which ${promise}; harmed since: ${[...harmed].join() || "none"}.`;
+      return `${replica} does not hold ${nameOf(id)} at the end, though it ${promise}; disks damaged since: ${[...harmed].join() || "none"}.`;
     }
     return null;
   }

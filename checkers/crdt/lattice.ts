@@ -16,12 +16,12 @@ export function findBrokenLaw(lattice: Lattice, states: readonly Uint8Array[]): 
 
 function tryLaws({ join }: Lattice, states: readonly Uint8Array[]): string | null {
   for (const [i, a] of states.entries()) {
-    if (!isSame(join(a, a), a)) return `the join of state ${i} with itself is another state`;
+    if (!isSame(join(a, a), a)) return `the join of state ${i} with itself is a different state`;
     for (const [j, b] of states.entries()) {
       const joined = join(a, b);
       if (i < j && !isSame(joined, join(b, a)))
         return `states ${i} and ${j} join to different states in different orders`;
-      if (!isSame(join(joined, b), joined)) return `joining state ${j} to ${i} twice is not as joining it once`;
+      if (!isSame(join(joined, b), joined)) return `joining state ${j} to ${i} twice differs from joining it once`;
       for (const [k, c] of states.entries()) {
         if (!isSame(join(joined, c), join(a, join(b, c))))
           return `states ${i}, ${j} and ${k} join differently when grouped differently`;

@@ -88,10 +88,10 @@ function misplaced(update: UpdateRecord, { behind, before }: ListRequest, shown:
   const { left, right } = besideOf(update);
   const name = nameOf(update.id);
   if (behind !== undefined && shown.has(behind)) {
-    return left === behind ? null : `${name} was to stand behind ${behind}, and was put behind ${left}`;
+    return left === behind ? null : `${name} should have been inserted after ${behind}, but was inserted after ${left}`;
   }
   if (before === undefined || !shown.has(before) || right === before) return null;
-  return `${name} was to stand before ${before}, and was put before ${right}`;
+  return `${name} should have been inserted before ${before}, but was inserted before ${right}`;
 }
 
 function missed(update: UpdateRecord, { elements }: ListRequest, shown: ReadonlySet<number>): string | null {
@@ -194,7 +194,7 @@ function judgeOrder(history: ReplicaHistory, index: UpdateIndex): string | null 
   }
   const cycle = findCycle(after);
   if (cycle === null) return null;
-  return `elements stand in two orders, in reads or between the neighbours of an insert: ${cycle.join(" before ")}`;
+  return `reads and insert positions order the elements in a cycle: ${cycle.join(" before ")}`;
 }
 
 function findCycle(after: ReadonlyMap<number, ReadonlySet<number>>): number[] | null {

@@ -44,7 +44,7 @@ function mapSpec(name: string, nested: NestedValue): CrdtSpec {
         }
         const [first] = live;
         if (found === undefined)
-          return `has lost key ${key}: no delete held had seen update ${first!.id.actor}/${first!.id.counter}`; // there is one
+          return `has lost key ${key}: none of its deletes had seen update ${first!.id.actor}/${first!.id.counter}`; // there is one
         const expected = JSON.stringify(nested(updates, live));
         if (JSON.stringify(found) !== expected)
           return `shows ${JSON.stringify(found)} at key ${key}, expected ${expected}`;

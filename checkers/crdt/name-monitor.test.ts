@@ -11,7 +11,7 @@ it("rejects a name that is given twice, by another boot or by the same", () => {
   monitor.given("request c1/1", "boot 2 of c1");
   monitor.given("request c1/2", "boot 1 of c1");
   expect(sentencesOf(monitor)).toEqual([
-    "boot 2 of c1 named something new request c1/1, as boot 1 of c1 had before.",
-    "boot 1 of c1 named something new request c1/2, as boot 1 of c1 had before.",
+    "boot 2 of c1 reused the id of request c1/1, which boot 1 of c1 had already issued.",
+    "boot 1 of c1 reused the id of request c1/2, which boot 1 of c1 had already issued.",
   ]);
 });

@@ -12,6 +12,6 @@ export class NameMonitor {
   given(name: string, giver: string): void {
     const before = this.#givers.get(name);
     if (before === undefined) this.#givers.set(name, giver);
-    else this.violations.push({ message: `${giver} named something new ${name}, as ${before} had before.` });
+    else this.violations.push({ message: `${giver} reused the id of ${name}, which ${before} had already issued.` });
   }
 }

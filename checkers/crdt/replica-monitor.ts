@@ -34,16 +34,16 @@ export class ReplicaMonitor {
     this.#last.set(place, step);
     if (before !== undefined && before.incarnation === step.incarnation) {
       this.#demandAll(holds, before.holds, `${replica} no longer contains`);
-      this.#demandAll(durable, before.durable, `${replica} no longer has durably`);
+      this.#demandAll(durable, before.durable, `${replica} no longer has a durable copy of`);
     }
-    this.#demandAll(holds, durable, `${replica} has durably, and does not contain,`);
+    this.#demandAll(holds, durable, `${replica} has a durable copy of an update that its state lacks:`);
     const name = `${key} ${keyOfContents(holds)} | ${step.trimmed}`;
     const twin = this.#states.get(name);
     if (twin === undefined) this.#states.set(name, step);
     else if (twin.state !== step.state) {
       const states = `states ${twin.state} and ${step.state}`;
       this.violations.push({
-        message: `${twin.replica} and ${replica} contain the same and have ${states}: ${keyOfContents(holds)}`,
+        message: `${twin.replica} and ${replica} contain the same updates but have ${states}: ${keyOfContents(holds)}`,
       });
     }
   }

@@ -24,7 +24,7 @@ describe("strong eventual consistency", () => {
 
   it("rejects two replicas that hold the same and show different values", () => {
     const verdict = judge(gSetSpec, updates, [read("a", "a1 b1", ["x", "y"]), read("b", "b1 a1", ["y"])]);
-    expect(tell(verdict)).toBe('a at 0.000 ms and b at 0.000 ms held the same updates and showed ["x","y"] and ["y"].');
+    expect(tell(verdict)).toBe('a at 0.000 ms and b at 0.000 ms held the same updates but showed ["x","y"] and ["y"].');
   });
 
   it("rejects two replicas that hold and show the same in different states", () => {
@@ -237,12 +237,12 @@ describe("lists", () => {
     expect(tell(judge(fugue, updates, [read("a", "a1 b1", [])]))).toContain("has lost 2");
     expect(tell(judge(fugue, updates, [read("a", "a1 b1", [1, 2])]))).toContain("shows 1, which was deleted");
     expect(tell(judge(fugue, updates, [read("a", "a1 b1", [2, 7])]))).toContain("shows 7, which no operation inserted");
-    expect(tell(judge(fugue, updates, [read("a", "a1", [1, 2, 1])]))).toMatch(/twice|two orders/);
+    expect(tell(judge(fugue, updates, [read("a", "a1", [1, 2, 1])]))).toMatch(/twice|in a cycle/);
   });
 
   it("rejects an element outside the neighbours that it was inserted between", () => {
     const updates = [brackets, typed("b1", "a1", [3], 1, 2)];
-    expect(tell(judge(fugue, updates, [read("a", "a1 b1", [1, 2, 3])]))).toContain("two orders");
+    expect(tell(judge(fugue, updates, [read("a", "a1 b1", [1, 2, 3])]))).toContain("in a cycle");
   });
 
   it("rejects two orders, also when they meet only in elements that are gone", () => {
@@ -255,7 +255,7 @@ describe("lists", () => {
     ];
     const early = read("a", "a1 b1 c1 d1", [1, 3, 5, 4, 2]);
     expect(tell(judge(fugue, updates, [early, read("b", "a1 b1 c1 d2", [1, 5, 4, 2])]))).toBe("valid");
-    expect(tell(judge(fugue, updates, [read("b", "a1 b1 c1 d2", [1, 4, 5, 2])]))).toContain("two orders");
+    expect(tell(judge(fugue, updates, [read("b", "a1 b1 c1 d2", [1, 4, 5, 2])]))).toContain("in a cycle");
   });
 
   it("rejects runs that mix, typed forwards, in one insert or backwards", () => {
@@ -435,11 +435,15 @@ describe("places in a list that clients name by elements", () => {
     const behind = (left: number, right: number | null): ReturnType<typeof update> =>
       update("b1", "a1", "insert", { elements: [9], place: 0, behind: 2 }, { left, right });
     expect(judgePlaced(behind(2, 3), [1, 2, 9, 3])).toBe("valid");
-    expect(judgePlaced(behind(3, null), [1, 2, 3, 9])).toContain("was to stand behind 2, and was put behind 3");
+    expect(judgePlaced(behind(3, null), [1, 2, 3, 9])).toContain(
+      "should have been inserted after 2, but was inserted after 3",
+    );
     const inFront = (left: number | null, right: number): ReturnType<typeof update> =>
       update("b1", "a1", "insert", { elements: [9], place: 0, before: 2 }, { left, right });
     expect(judgePlaced(inFront(1, 2), [1, 9, 2, 3])).toBe("valid");
-    expect(judgePlaced(inFront(null, 1), [9, 1, 2, 3])).toContain("was to stand before 2, and was put before 1");
+    expect(judgePlaced(inFront(null, 1), [9, 1, 2, 3])).toContain(
+      "should have been inserted before 2, but was inserted before 1",
+    );
   });
 
   it("rejects a delete that takes other elements than those named, or leaves the first of them", () => {

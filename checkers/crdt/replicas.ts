@@ -76,7 +76,7 @@ function findDifference(reads: readonly ReadRecord[]): string[] | null {
 function differ(first: ReadRecord, second: ReadRecord, what: string): string[] {
   const at = ({ replica, timeUs }: ReadRecord): string => `${replica} at ${(timeUs / 1000).toFixed(3)} ms`;
   const held = keyOfContents(first.holds);
-  return [`${at(first)} and ${at(second)} held the same updates and ${what}.`, `They held ${held}`];
+  return [`${at(first)} and ${at(second)} held the same updates but ${what}.`, `They held ${held}`];
 }
 
 function cut(text: string): string {

@@ -72,7 +72,7 @@ function liveAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[
 function tellAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[]): string {
   const live = liveAdds(adds, removes);
   const { actor, counter } = (live[0] ?? adds[0])!.id; // what is lost was added
-  return `no remove held had seen the add ${actor}/${counter}`;
+  return `none of its removes had seen the add ${actor}/${counter}`;
 }
 
 /** Writes that stay side by side until a write has seen them; `show` makes of them what is read. */

@@ -35,7 +35,7 @@ export const moveTreeSpec: CrdtSpec = {
     const node = call.key ?? "";
     if (call.f === "remove") return hangsBelow(parentOf, node, ROOT) ? `held ${node} in its tree` : null;
     const parent = (call.value as readonly string[])[0] ?? "";
-    return hangsBelow(parentOf, parent, node) ? null : `held ${parent} neither at nor below ${node}`;
+    return hangsBelow(parentOf, parent, node) ? null : `could move ${node} under ${parent} without creating a cycle`;
   },
 };
 

@@ -19,7 +19,7 @@ export class AlarmModel {
   judge({ kind, request, refused }: EtcdAppliedRecord): string | null {
     if (kind === "alarm") return this.#change(request as Fields);
     const alarm = this.#alarmAgainst(kind, request);
-    if (alarm !== null) return refused === null ? `was done under the alarm ${alarm}` : null;
+    if (alarm !== null) return refused === null ? `was applied while the alarm ${alarm} was active` : null;
     return refused === REFUSALS.NOSPACE || refused === REFUSALS.CORRUPT
       ? `was refused without cause: ${refused}`
       : null;

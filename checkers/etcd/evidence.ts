@@ -201,5 +201,5 @@ export function isSameRecord(one: KeyValue, other: KeyValue): boolean {
 
 /** For a violation: which operation, and when. */
 export function nameOf({ process, f, returnUs }: Operation): string {
-  return `process ${process}, ${f}, answered at ${(returnUs / 1000).toFixed(1)} ms`;
+  return `process ${process}, ${f}, completed at ${(returnUs / 1000).toFixed(1)} ms`;
 }

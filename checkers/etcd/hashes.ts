@@ -13,7 +13,7 @@ export function judgeHashes({ hashes }: Evidence): readonly Violation[] {
       const first = known.get(place);
       if (first === undefined) known.set(place, hash ?? 0);
       else if (first !== (hash ?? 0)) {
-        const message = `member ${server} has other records than another at ${place} (${nameOf(operation)})`;
+        const message = `member ${server} has a different hash than another member at ${place} (${nameOf(operation)})`;
         violations.push({ property: "equal members", message, proof: [operation] });
       }
     }

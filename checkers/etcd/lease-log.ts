@@ -43,7 +43,7 @@ export class LeaseLog {
           Math.max(timeUs, operation.returnUs) + seconds * SECOND_US < promisedUntilUs(renewal, driftPpmMax);
         const short = allowances.slice(inForce).find(isShort);
         if (short === undefined) continue;
-        const message = `the log lets it end before its promised time (${nameOf(operation)})`;
+        const message = `the log allows the lease to expire before its promised time to live has passed (${nameOf(operation)})`;
         return [{ property: anomalyOf(short, renewal), message, proof: [operation] }];
       }
     }

@@ -33,7 +33,9 @@ function goneAfter(
 
 test("accepts that a key goes once its lease has had its time since the last renewal, and rejects it before", () => {
   expect(goneAfter(SECOND_US)).toEqual([]);
-  expect(goneAfter(SECOND_US / 2)).toEqual([expect.stringContaining("k0 went with lease 7 at revision 3, too early")]);
+  expect(goneAfter(SECOND_US / 2)).toEqual([
+    expect.stringContaining("k0 was deleted with lease 7 at revision 3, before"),
+  ]);
 });
 
 test("accepts that a key goes early with a lease that a client has ended", () => {

@@ -31,7 +31,7 @@ export function judgeLeases(evidence: Evidence, options: LeaseOptions): readonly
       if (lease === null || options.revoked.has(lease) || options.mayBeDeleted(change.kv.key)) continue;
       const early = renewalAfter(lease, revision, evidence, options.driftPpmMax);
       if (early === null) continue;
-      const message = `${change.kv.key} went with lease ${lease} at revision ${revision}, too early after a renewal`;
+      const message = `${change.kv.key} was deleted with lease ${lease} at revision ${revision}, before its renewed time to live had passed`;
       violations.push({
         property: "lease",
         message: `${message} (${nameOf(early.operation)})`,

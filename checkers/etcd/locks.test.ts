@@ -51,7 +51,7 @@ test("rejects a lock for a key that is gone, as its lease ended while it waited"
   story.changes.set(5, [goneOf("l/7", 5)]);
   story.nowUs += SECOND_US;
   story.answered(1, "lock/lock", { name: "l", lease: "8" }, 5, { key: "l/8" });
-  expect(judge(story)).toEqual(["l/8 was given the lock when it was not there, or not the oldest"]);
+  expect(judge(story)).toEqual(["l/8 acquired the lock, though that key did not exist or was not the oldest waiter"]);
 });
 
 test("rejects two holders while the lease of the first is alive", () => {
@@ -68,5 +68,5 @@ test("rejects the winner of an election whose key is gone", () => {
   story.changes.set(4, [goneOf("l/8", 4)]);
   story.nowUs += SECOND_US;
   story.answered(1, "election/campaign", { name: "l", lease: "8" }, 3, { leader: { key: "l/8" } });
-  expect(judge(story)).toEqual(["l/8 was given the lock when it was not there, or not the oldest"]);
+  expect(judge(story)).toEqual(["l/8 acquired the lock, though that key did not exist or was not the oldest waiter"]);
 });

@@ -57,7 +57,7 @@ function judgeGrant({ answer, name, key }: Holding, { log, answers }: Evidence):
     if (at >= revision && isOldest(key, standing)) return [];
   }
   if (last < revision || isOldest(key, standing)) return [];
-  const message = `${key} was given the lock when it was not there, or not the oldest (${nameOf(operation)})`;
+  const message = `${key} acquired the lock, though that key did not exist or was not the oldest waiter (${nameOf(operation)})`;
   return [{ property: "lock", message, proof: [operation] }];
 }
 

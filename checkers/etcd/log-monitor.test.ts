@@ -33,7 +33,7 @@ test("knows what each entry of the log has changed", () => {
 
 test("rejects a store whose revision is not what the log leads to", () => {
   expect(follow(PUT, ["lease_revoke", { ID: "7" }, 2]).violations).toMatchObject([
-    { message: "n1 is at revision 2 after entry 2 (lease_revoke), which leads to 3." },
+    { message: "n1 is at revision 2 after entry 2 (lease_revoke), but the log implies revision 3." },
   ]);
 });
 
@@ -42,7 +42,7 @@ test("rejects what an alarm should have refused, a refusal without an alarm, and
   const refused: Entry = ["put", { key: "a" }, 1, "etcdserver: mvcc: database space exceeded"];
   const found = (...entries: readonly Entry[]): string => follow(...entries).violations[0]?.message ?? "";
   expect(found(alarm("ACTIVATE"), refused, ["delete_range", { key: "c" }, 1], alarm("DEACTIVATE"), PUT)).toBe("");
-  expect(found(alarm("ACTIVATE"), PUT)).toContain("was done under the alarm NOSPACE");
+  expect(found(alarm("ACTIVATE"), PUT)).toContain("was applied while the alarm NOSPACE was active");
   expect(found(refused)).toContain("was refused without cause");
   expect(found(alarm("ACTIVATE", "CORRUPT"))).toContain("member 1 is corrupt");
 });
@@ -71,5 +71,7 @@ test("rejects a command that is done in a session whose lease has ended", () => 
   const put = { host: "n1", kind: "put", request: { key: "a" }, refused: null, compacted: -1, hash: null };
   monitor.applied({ ...put, index: 2, revision: 2, session: "8/1" });
   monitor.applied({ ...put, index: 3, revision: 3, session: "7/1" });
-  expect(monitor.violations).toMatchObject([{ message: "Entry 3 (put at n1) was done in a session that has ended." }]);
+  expect(monitor.violations).toMatchObject([
+    { message: "Entry 3 (put at n1) was applied in a session that had ended." },
+  ]);
 });

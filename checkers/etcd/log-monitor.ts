@@ -57,7 +57,7 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     const changes = refused === null && !isRepeated ? this.#changesOf(record) : [];
     if (changes.length > 0) this.log.add(this.log.last + 1, changes);
     if (revision === this.log.last || this.violations.length > 0) return;
-    const message = `${host} is at revision ${revision} after entry ${index} (${kind}), which leads to ${this.log.last}.`;
+    const message = `${host} is at revision ${revision} after entry ${index} (${kind}), but the log implies revision ${this.log.last}.`;
     this.violations.push({ message, host, evidence: { index } });
   }
 
@@ -65,7 +65,7 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
   #judgeSession({ kind, request, refused, session = "" }: EtcdAppliedRecord): string | null {
     if (refused !== null) return null;
     const [lease = ""] = session.split("/");
-    if (this.#ended.has(lease)) return "was done in a session that has ended";
+    if (this.#ended.has(lease)) return "was applied in a session that had ended";
     if (kind === "lease_revoke") this.#ended.add(textOf((request as Fields)["ID"]));
     if (kind === "lease_grant") this.#ended.delete(textOf((request as Fields)["ID"]));
     return null;

@@ -6,9 +6,9 @@ const voter = { ID: "6", name: "n1", isLearner: false };
 
 test.each([
   [true, [[added], [], [added], [voter], []], []],
-  [false, [[added], []], ["member 6 is gone, and nobody has removed it"]],
-  [false, [[voter], [added]], ["member 6 was a voter, and is a learner again"]],
-  [true, [[voter], [], [voter]], ["member 6 was removed, and is back"]],
+  [false, [[added], []], ["member 6 is missing, though no client removed it"]],
+  [false, [[voter], [added]], ["member 6 was a voter, but is a learner again"]],
+  [true, [[voter], [], [voter]], ["member 6 was removed, but is listed again"]],
 ])("a removal asked for: %s; lists %j", (isRemoved, answers, objections) => {
   const lists = new MemberLists();
   if (isRemoved) lists.removing("6");

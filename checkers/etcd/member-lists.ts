@@ -23,11 +23,11 @@ export class MemberLists {
     this.#last = members;
     for (const { ID, name, isLearner } of last) {
       const now = members.find((member) => member.ID === ID);
-      if (now === undefined && !this.#mayGo.has(ID)) return `member ${ID} is gone, and nobody has removed it`;
+      if (now === undefined && !this.#mayGo.has(ID)) return `member ${ID} is missing, though no client removed it`;
       if (now === undefined && name !== "") this.#gone.add(ID);
-      if (now?.isLearner === true && !isLearner) return `member ${ID} was a voter, and is a learner again`;
+      if (now?.isLearner === true && !isLearner) return `member ${ID} was a voter, but is a learner again`;
     }
     const back = members.find(({ ID }) => this.#gone.has(ID));
-    return back === undefined ? null : `member ${back.ID} was removed, and is back`;
+    return back === undefined ? null : `member ${back.ID} was removed, but is listed again`;
   }
 }

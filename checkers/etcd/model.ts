@@ -66,7 +66,7 @@ class Execution {
     const before = this.#get(key);
     const [keepsValue, keepsLease] = [request["ignore_value"] === true, request["ignore_lease"] === true];
     if ((keepsValue || keepsLease) && before === null)
-      this.refused = `${key} is not there, so nothing of it can be kept`;
+      this.refused = `${key} does not exist, so its value or lease cannot be kept`;
     const kv: KeyValue = {
       key,
       value: keepsValue ? (before?.value ?? "") : textOf(request["value"]),
@@ -106,7 +106,7 @@ class Execution {
       .map((key) => this.#get(key))
       .filter((kv) => kv !== null)
       .sort((a, b) => a.create_revision - b.create_revision);
-    if (first === undefined) this.refused = "nobody takes part in the election";
+    if (first === undefined) this.refused = "the election has no candidate";
     return first === undefined ? {} : { kv: withoutZeros(first) };
   }
 

@@ -8,5 +8,5 @@ test("members may use the same numbers, but none may use one twice", () => {
       { member, context: 5 },
       { host: `n${member}`, incarnation, timeUs: 0, isQuarantined: false },
     );
-  expect(monitor.violations).toEqual([{ host: "n1", message: "n1 forwards a second command as 1/5." }]);
+  expect(monitor.violations).toEqual([{ host: "n1", message: "n1 forwarded a second command with the id 1/5." }]);
 });

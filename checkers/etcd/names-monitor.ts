@@ -8,7 +8,7 @@ export class EtcdNamesMonitor implements Monitor<EtcdRecords> {
     "etcd.forwarded": ({ member, context }, { host }) => {
       const name = `${member}/${context}`;
       if (this.#names.has(name))
-        this.violations.push({ message: `${host} forwards a second command as ${name}.`, host });
+        this.violations.push({ message: `${host} forwarded a second command with the id ${name}.`, host });
       this.#names.add(name);
     },
   };

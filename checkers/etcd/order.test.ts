@@ -29,7 +29,7 @@ test("rejects a read that does not see what was answered before", () => {
   const old = { kvs: [{ key: "k0", value: "b", create_revision: 2, mod_revision: 3, version: 2 }], count: 1 };
   story.answered(2, "kv/range", { key: "k0" }, 3, old);
   story.watched(3, 1);
-  expect(messagesOf(story)).toEqual(["revision 3 is too old: revision 5 had been answered before"]);
+  expect(messagesOf(story)).toEqual(["revision 3 is stale: revision 5 had already been returned"]);
 });
 
 test("accepts an old answer to a read that may be old, and rejects it when it was never true", () => {
@@ -55,14 +55,14 @@ test("rejects a write that was answered, and whose revision belongs to another o
     },
   ]);
   story.watched(3, 1);
-  expect(messagesOf(story)).toEqual(["revision 6 is not what it has changed"]);
+  expect(messagesOf(story)).toEqual(["the changes at revision 6 differ from those that the request should have made"]);
 });
 
 test("rejects two writes in one revision, though no watch has seen it", () => {
   const story = shortStory();
   story.answered(2, "kv/put", { key: "k2", value: "x" }, 6);
   story.answered(3, "kv/put", { key: "k2", value: "y" }, 6);
-  expect(messagesOf(story)).toEqual(["revision 6 is too old: revision 6 had been answered before"]);
+  expect(messagesOf(story)).toEqual(["revision 6 is stale: revision 6 had already been returned"]);
 });
 
 test("rejects a transaction that took the wrong branch", () => {
@@ -70,7 +70,7 @@ test("rejects a transaction that took the wrong branch", () => {
   // k0 is not there, so its revision is 0.
   story.answered(2, "kv/txn", txn(0, "d"), 5, { responses: [{ response_range: {} }] });
   story.watched(3, 1);
-  expect(messagesOf(story)).toMatchObject([expect.stringContaining("at revision 5 the answer is")]);
+  expect(messagesOf(story)).toMatchObject([expect.stringContaining("at revision 5 the response should be")]);
 });
 
 test("accepts transactions within transactions, whose comparisons see the store as it was before", () => {
@@ -86,14 +86,16 @@ test("accepts transactions within transactions, whose comparisons see the store 
   // Transactions that compare and do nothing are as new as any answer.
   story.answered(1, "kv/txn", { compare: [{ target: "MOD", key: "k2", mod_revision: 0 }] }, 5, { succeeded: true });
   story.watched(3, 1);
-  expect(messagesOf(story)).toEqual(["revision 5 is too old: revision 6 had been answered before"]);
+  expect(messagesOf(story)).toEqual(["revision 5 is stale: revision 6 had already been returned"]);
 });
 
 test("rejects a put that keeps the value of a key that is not there", () => {
   const story = shortStory();
   story.answered(2, "kv/put", { key: "k2", ignore_value: true }, 6);
   story.watched(3, 1);
-  expect(messagesOf(story)).toEqual([expect.stringContaining("it should have been refused: k2 is not there")]);
+  expect(messagesOf(story)).toEqual([
+    expect.stringContaining("the request should have been refused: k2 does not exist"),
+  ]);
 });
 
 test("rejects a write that has failed and is there, and one that is there twice", () => {
@@ -103,7 +105,7 @@ test("rejects a write that has failed and is there, and one that is there twice"
   for (const value of ["a", "b", "b"]) story.does(1, "kv/put", { key: "k0", value });
   story.watched(3, 1);
   expect(messagesOf(story)).toEqual([
-    "k0 = a was written at revision 2, though it had failed",
+    "k0 = a was written at revision 2, though the write was reported as failed",
     "k0 = b was written twice, at revisions 3 and 4",
   ]);
 });

@@ -52,17 +52,17 @@ function judgeAnswer(answer: Answered, { log }: Evidence): readonly Violation[] 
   const view = log.viewAt(isChange ? revision - 1 : past > 0 ? past : revision);
   const expected: Executed = execute(method, asked, view, revision);
   if (expected.refused !== null) {
-    const message = `at revision ${revision} it should have been refused: ${expected.refused} (${nameOf(operation)})`;
+    const message = `at revision ${revision} the request should have been refused: ${expected.refused} (${nameOf(operation)})`;
     return [{ property: "linearizable", message, proof: [operation] }];
   }
   if (!isAnswer(expected.answer, answered)) {
     const found = canonicalText(withoutHeaders(answered));
-    const message = `at revision ${revision} the answer is ${canonicalText(expected.answer)}, not ${found}`;
+    const message = `at revision ${revision} the response should be ${canonicalText(expected.answer)}, but was ${found}`;
     return [{ property: "linearizable", message: `${message} (${nameOf(operation)})`, proof: [operation] }];
   }
   const made = isChange ? log.changesAt(revision) : null;
   if (made === null || isSameChanges(made, expected.changes)) return [];
-  const message = `revision ${revision} is not what it has changed (${nameOf(operation)})`;
+  const message = `the changes at revision ${revision} differ from those that the request should have made (${nameOf(operation)})`;
   return [{ property: "linearizable", message, proof: [operation] }];
 }
 
@@ -84,8 +84,8 @@ function judgeRealTime({ answers, watches }: Evidence): readonly Violation[] {
     if (!isCall) {
       if (newest === null || answer.revision > newest.revision) newest = answer;
     } else if (newest !== null && answer.revision < newest.revision + (hasChanged(answer) ? 1 : 0)) {
-      const after = `revision ${newest.revision} had been answered before (${nameOf(newest.operation)})`;
-      const message = `revision ${answer.revision} is too old: ${after}`;
+      const after = `revision ${newest.revision} had already been returned (${nameOf(newest.operation)})`;
+      const message = `revision ${answer.revision} is stale: ${after}`;
       violations.push({ property: "linearizable", message, proof: [newest.operation, answer.operation] });
     }
   }
@@ -143,7 +143,9 @@ function judgeWrites({ log, failed, kept }: Evidence): readonly Violation[] {
       else if (before !== undefined)
         violations.push(violationOf(`${place} was written twice, at revisions ${before} and ${revision}`));
       if (refused.has(place))
-        violations.push(violationOf(`${place} was written at revision ${revision}, though it had failed`));
+        violations.push(
+          violationOf(`${place} was written at revision ${revision}, though the write was reported as failed`),
+        );
       written.set(place, revision);
     }
   }

@@ -26,7 +26,9 @@ test("accepts replicas that come to the same store at different times, and what 
 });
 
 test("rejects a replica with another revision, outcome or hash at the same entry", () => {
-  expect(judge(put("n1", 1), put("n2", 1, { revision: 3 }))).toEqual(["n2 has revision 3 after entry 1, n1 had 2."]);
+  expect(judge(put("n1", 1), put("n2", 1, { revision: 3 }))).toEqual([
+    "n2 has revision 3 after entry 1, but n1 had 2.",
+  ]);
   expect(judge(put("n1", 1), put("n2", 1, { refused: "too late" }))).toHaveLength(1);
   expect(judge(put("n1", 10, { hash: 5 }), put("n2", 10, { hash: 6 }))).toHaveLength(1);
 });

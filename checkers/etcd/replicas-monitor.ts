@@ -37,7 +37,7 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
     }
     for (const field of FIELDS) {
       if (first[field] === record[field]) continue;
-      const message = `${host} has ${field} ${record[field]} after entry ${index}, ${first.host} had ${first[field]}.`;
+      const message = `${host} has ${field} ${record[field]} after entry ${index}, but ${first.host} had ${first[field]}.`;
       this.violations.push({ message, host, evidence: { index } });
       return;
     }
@@ -48,7 +48,7 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
     this.#images.set(checksum, first);
     if (state === first) return;
     this.violations.push({
-      message: `A snapshot stands for two stores: at ${host} for ${state}; before for ${first}.`,
+      message: `One snapshot corresponds to two different store states: ${state} at ${host}, and earlier ${first}.`,
       host,
     });
   }

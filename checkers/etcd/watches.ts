@@ -25,11 +25,12 @@ function judgeOrder({ operation, from, responses }: Watched): readonly Violation
     const [first] = events;
     if (first === undefined) continue;
     const begins = first.kv.mod_revision;
-    if (begins === last && last >= from) add("atomic", `revision ${begins} came in two responses`);
-    else if (begins <= last) add("ordered", `revision ${begins} came after revision ${last}`);
+    if (begins === last && last >= from) add("atomic", `revision ${begins} was split across two watch responses`);
+    else if (begins <= last) add("ordered", `revision ${begins} was delivered after revision ${last}`);
     let newest = begins;
     for (const { kv } of events) {
-      if (kv.mod_revision < newest) add("ordered", `revision ${kv.mod_revision} came after revision ${newest}`);
+      if (kv.mod_revision < newest)
+        add("ordered", `revision ${kv.mod_revision} was delivered after revision ${newest}`);
       newest = Math.max(newest, kv.mod_revision);
     }
     last = Math.max(last, newest);
@@ -37,7 +38,7 @@ function judgeOrder({ operation, from, responses }: Watched): readonly Violation
   const names = responses.flat().map(({ type, kv }) => `${type} of ${kv.key} at revision ${kv.mod_revision}`);
   const lastPlaces = new Map(names.map((name, i) => [name, i]));
   const repeated = names.find((name, i) => lastPlaces.get(name) !== i);
-  if (repeated !== undefined) add("unique", `${repeated} came twice`);
+  if (repeated !== undefined) add("unique", `${repeated} was delivered twice`);
   return violations;
 }
 
@@ -52,8 +53,8 @@ function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violat
     const changes = all.filter(isWanted);
     if (found === undefined && changes.length === 0) continue;
     if (found !== undefined && isSameChanges(found, changes)) continue;
-    const what = found === undefined ? "never came" : "has other changes than it should";
-    const by = progress >= revision && found === undefined ? ", though the member said that it had" : "";
+    const what = found === undefined ? "was never delivered" : "was delivered with the wrong changes";
+    const by = progress >= revision && found === undefined ? ", though a progress notification covered it" : "";
     const property = by === "" ? "reliable" : "bookmarkable";
     return [{ property, message: `revision ${revision} ${what}${by} (${nameOf(operation)})`, proof: [operation] }];
   }

@@ -20,12 +20,12 @@ test("the log confirms right answers, watched or not", () => {
 test("the log refutes an answer that no watch could judge", () => {
   const story = shortStory();
   story.answered(2, "kv/range", { key: "k1" }, 5, {});
-  expect(objections(story)).toEqual([expect.stringContaining("at revision 5 the answer is")]);
+  expect(objections(story)).toEqual([expect.stringContaining("at revision 5 the response should be")]);
 });
 
 test("a revision on which all clients agree has to be in the log", () => {
   const story = shortStory();
   story.watched(3, 1);
   story.changes.delete(5);
-  expect(objections(story)).toEqual(["watches were sent other changes for revision 5 than the log has made"]);
+  expect(objections(story)).toEqual(["the changes that watches received for revision 5 differ from those in the log"]);
 });

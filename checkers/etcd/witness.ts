@@ -11,7 +11,7 @@ import type { Violation } from "./violation.ts";
 export function judgeWitness(evidence: Evidence, byClients: OrderVerdict, applied: RevisionLog): readonly Violation[] {
   for (const [revision, sent] of evidence.log.entries) {
     if (isSameChanges(sent, applied.changesAt(revision) ?? [])) continue;
-    const message = `watches were sent other changes for revision ${revision} than the log has made`;
+    const message = `the changes that watches received for revision ${revision} differ from those in the log`;
     return [{ property: "witness", message, proof: [] }];
   }
   return byClients.skipped === 0 ? [] : judgeOrder({ ...evidence, log: applied }).violations;

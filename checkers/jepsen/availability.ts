@@ -87,7 +87,7 @@ function checkAvailability(calls: readonly Call[], limits: Limits): Verdict {
   const whole = shareOf(calls);
   if (whole.ok * 1000 < limits.okPermilleMin * whole.all) {
     violations.push({
-      sentence: `${whole.ok} of ${whole.all} operations succeeded; ${limits.okPermilleMin} of 1000 are demanded.`,
+      sentence: `${whole.ok} of ${whole.all} operations succeeded; ${limits.okPermilleMin} per 1000 are required.`,
       calls: [],
     });
   }
@@ -98,7 +98,7 @@ function checkAvailability(calls: readonly Call[], limits: Limits): Verdict {
     const isTooLong =
       recoveryUs === null ? endUs - window.endUs > limits.recoveryUsMax : recoveryUs > limits.recoveryUsMax;
     if (isTooLong) {
-      const took = recoveryUs === null ? "nothing succeeded any more" : `the first success took ${recoveryUs} us`;
+      const took = recoveryUs === null ? "no operation succeeded" : `the first success took ${recoveryUs} us`;
       violations.push({
         sentence: `after ${window.name} ended at ${window.endUs} us, ${took}; ${limits.recoveryUsMax} us are allowed.`,
         calls: [],

@@ -113,6 +113,7 @@ function problemWith(
   const debts = balances
     .filter(([, balance]) => (balance ?? 0) < 0)
     .map(([account, balance]) => `${account}: ${balance}`);
-  if (!allowsDebt && debts.length > 0) return { type: "negative-value", text: `shows debts: ${debts.join(", ")}` };
+  if (!allowsDebt && debts.length > 0)
+    return { type: "negative-value", text: `shows negative balances: ${debts.join(", ")}` };
   return undefined;
 }

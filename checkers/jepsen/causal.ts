@@ -153,7 +153,7 @@ function checkSequential(calls: readonly Call[]): Verdict {
     const first = list.findIndex((part) => part !== null);
     const hole = first < 0 ? -1 : list.indexOf(null, first);
     if (hole < 0) continue;
-    const sentence = `${nameCall(read)} saw ${show(list[first])}, but not the part written ${hole - first} before it.`;
+    const sentence = `${nameCall(read)} saw ${show(list[first])}, but not the key that was written ${hole - first} steps earlier.`;
     violations.push({ sentence, calls: [read] });
   }
   const unknown = reads.length === 0 ? "no read completed" : undefined;

@@ -56,7 +56,7 @@ function checkConvergence(calls: readonly Call[], { healUs, readsMin, isUnordere
     if (reads.length < readsMin) unknown = `key ${key} has ${reads.length} final reads, but reads-min is ${readsMin}`;
     const other = reads.find((read) => stateOf(read, isUnordered) !== stateOf(reads[0]!, isUnordered));
     if (other === undefined) continue;
-    const sentence = `after the heal and the last write, ${nameCall(reads[0]!)} saw key ${key} as ${textOf(valueOfCall(reads[0]!))} and ${nameCall(other)} as ${textOf(valueOfCall(other))}.`;
+    const sentence = `after the faults ended and the last write completed, ${nameCall(reads[0]!)} saw key ${key} as ${textOf(valueOfCall(reads[0]!))} and ${nameCall(other)} as ${textOf(valueOfCall(other))}.`;
     violations.push({ sentence, calls: [reads[0]!, other] });
   }
   const details: PlainJson = { keys: finals.size };

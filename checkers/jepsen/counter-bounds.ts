@@ -44,7 +44,7 @@ function checkBounds(calls: readonly Call[], init: number): Verdict {
         const high = before.done + tried.up - before.up;
         const value = numberIn(call, valueOfCall(call));
         if (value >= low && value <= high) continue;
-        const sentence = `${nameCall(call)} returned ${value}, outside of ${low} to ${high}, which is all that the adds around it allow.`;
+        const sentence = `${nameCall(call)} returned ${value}, but the completed and attempted adds allow only ${low} to ${high}.`;
         violations.push({ sentence, calls: [call] });
       }
     } else if (call.invoke.f === "add" || call.invoke.f === "inc") {

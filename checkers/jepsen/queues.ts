@@ -86,7 +86,7 @@ function checkTotal(calls: readonly Call[], isExactlyOnce: boolean): Verdict {
     if (missing <= 0) continue;
     lost += missing;
     violations.push({
-      sentence: `${text} was enqueued and acknowledged, and never came out: it is lost.`,
+      sentence: `${text} was enqueued and acknowledged, but never dequeued: it is lost.`,
       calls: puts,
     });
   }
@@ -94,10 +94,11 @@ function checkTotal(calls: readonly Call[], isExactlyOnce: boolean): Verdict {
   let recovered = 0;
   for (const [text, outs] of taken) {
     const tries = attempts.get(text) ?? 0;
-    if (tries === 0) violations.push({ sentence: `${text} came out, though no operation enqueued it.`, calls: outs });
+    if (tries === 0)
+      violations.push({ sentence: `${text} was dequeued, though no operation enqueued it.`, calls: outs });
     else if (outs.length > tries) {
       duplicated += outs.length - tries;
-      const sentence = `${text} came out ${outs.length} times, and was enqueued ${tries} times.`;
+      const sentence = `${text} was dequeued ${outs.length} times, but enqueued ${tries} times.`;
       if (isExactlyOnce) violations.push({ sentence, calls: outs });
     }
     if (tries > 0) recovered += Math.max(0, Math.min(outs.length, tries) - (acknowledged.get(text)?.length ?? 0));

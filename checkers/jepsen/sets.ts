@@ -102,17 +102,15 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
   for (const element of elements.values()) {
     if (isLost(element)) {
       lost.push(element.value);
-      const sentence = `${textOf(element.value)} was known by entry ${knownAt(element)}, and ${nameCall(element.lastAbsent!)}, begun later, did not hold it: it is lost.`;
-      const explanation = `Lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
-      violations.push({ sentence, explanation, calls: [element.add, element.lastAbsent!] });
+      const sentence = `lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
+      violations.push({ sentence, calls: [element.add, element.lastAbsent!] });
     } else if (element.lastPresent !== undefined) {
       stable += 1;
       if (element.staleRead === undefined) continue;
       stale.push(element.value);
       if (!isLinearizable) continue;
-      const sentence = `${textOf(element.value)} was known by entry ${knownAt(element)}, but ${nameCall(element.staleRead)}, begun later, did not hold it.`;
-      const explanation = `Stale read: ${describeMiss(element, element.staleRead)}.`;
-      violations.push({ sentence, explanation, calls: [element.add, element.staleRead] });
+      const sentence = `stale read: ${describeMiss(element, element.staleRead)}.`;
+      violations.push({ sentence, calls: [element.add, element.staleRead] });
     }
   }
   const neverRead = elements.size - stable - lost.length;
@@ -121,11 +119,11 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
   return conclude({ checker: "set-full", property: "a growing set", calls, violations, unknown, details });
 }
 
-/** Why the read had to return the element. */
+/** Why the read had to return the element. The source is in parentheses, which failure signatures omit. */
 function describeMiss(element: Element, read: Call): string {
-  const value = textOf(element.value);
-  const fact = element.known === element.add ? `add(${value}) was acknowledged` : `a read returned ${value}`;
-  return `${fact} at history entry ${knownAt(element)}, but the read that started at entry ${read.invoke.index} did not return ${value}`;
+  const source = element.known === element.add ? "its add was acknowledged" : "a read returned it";
+  const fact = `${textOf(element.value)} was in the set (${source} at entry ${knownAt(element)})`;
+  return `${fact}, but the read that started at entry ${read.invoke.index} did not return it`;
 }
 
 function knownAt(element: Element): number {
@@ -140,7 +138,7 @@ function noteKnown(elements: ReadonlyMap<string, Element>, read: Call, violation
     if (element === undefined || element.add.invoke.index > read.completion!.index) {
       if (!elements.has(text)) continue; // never tried: elements of another key, or set up before the history
       violations.push({
-        sentence: `${text} was read by ${nameCall(read)} before anybody tried to add it.`,
+        sentence: `${text} was returned by ${nameCall(read)} before any add of it was invoked.`,
         calls: [read],
       });
       continue;

@@ -27,7 +27,10 @@ function checkStats(calls: readonly Call[]): Verdict {
   for (const [f, { ok, fail, info }] of Object.entries(counts)) {
     if (ok > 0) continue;
     const tried = calls.filter((call) => call.invoke.f === f).slice(0, 3);
-    violations.push({ sentence: `${f} never succeeded: ${fail} failed, ${info} are unknown.`, calls: tried });
+    violations.push({
+      sentence: `${f} never succeeded: ${fail} failed, ${info} have an unknown outcome.`,
+      calls: tried,
+    });
   }
   return conclude({ checker: "stats", property: "each function succeeds", calls, violations, details: counts });
 }

@@ -94,8 +94,6 @@ export function operationOfCall(call: Call): Operation {
 
 export type Violation = {
   readonly sentence: string;
-  /** Printed after the sentence if this is the first violation. It is not part of the failure's signature. */
-  readonly explanation?: string;
   /** Calls that prove it. */
   readonly calls: readonly Call[];
 };
@@ -120,11 +118,8 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     for (const violation of violations.slice(0, LINES_MAX)) {
       for (const call of violation.calls) if (proof.size < PROOF_MAX) proof.set(call.id, operationOfCall(call));
     }
-    const { explanation } = violations[0]!;
-    const capacity = explanation === undefined ? LINES_MAX : LINES_MAX - 1;
-    const shown = violations.length > capacity ? capacity - 1 : capacity;
+    const shown = violations.length > LINES_MAX ? LINES_MAX - 1 : LINES_MAX;
     const lines = violations.slice(0, shown).map((violation) => violation.sentence);
-    if (explanation !== undefined) lines.splice(1, 0, explanation);
     if (violations.length > shown) lines.push(`... and ${violations.length - shown} more.`);
     const inOrder = [...proof.values()].sort((left, right) => left.id - right.id);
     return { kind: "invalid", checker, operations, evidence: { property, lines, proof: inOrder, details } };

@@ -55,7 +55,7 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
     if (found === expected || this.violations.length >= VIOLATIONS_MAX) return;
     const asked = command.kind === "register" ? "register" : `write ${command.session}.${command.sequence}`;
     const right = expected ?? "an entry that no replica had applied";
-    const message = `${host} answered entry ${index} (${asked}) with ${found}; by the log up to there it is ${right}.`;
+    const message = `${host} applied entry ${index} (${asked}) with the result ${found}; according to the log, it is ${right}.`;
     this.violations.push({ message });
   }
 
@@ -110,5 +110,5 @@ function textOf(result: KvResultRecord): string {
   if (result.status === "registered") return `session ${result.session}`;
   if (result.status !== "applied") return result.status;
   const applied = result.isSwapped ? "applied" : "applied, but not swapped";
-  return result.isRepeated ? `${applied}, a repetition` : applied;
+  return result.isRepeated ? `${applied} as a duplicate` : applied;
 }

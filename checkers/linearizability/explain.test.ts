@@ -72,7 +72,7 @@ describe("the evidence of an invalid history", () => {
     const verdict = checkLinearizability(operations, casRegisterModel());
     expect(verdict.kind === "invalid" && verdict.evidence.lines).toMatchInlineSnapshot(`
       [
-        "no order explains read() -> 3 (operation 2, process 2), which returned at entry 6",
+        "no valid order of the operations allows read() -> 3 (operation 2, process 2), which returned at entry 6",
         "the possible states before this operation are 1, 2, 7; its result is impossible in all of them",
         "cas(1 to 2) -> ok (operation 1, process 1) fits 1 of 3 possible states, but no order that includes it explains the failing operation",
         "read() -> 3 (operation 2, process 2) fits no possible state",

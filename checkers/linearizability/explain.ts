@@ -40,7 +40,7 @@ export function explainImpossible<S>(
   const candidates = judgeCandidates(problem, result, window, states, model);
   const isImpossible = candidates.some(({ id, legalIn }) => id === failing.id && legalIn === 0);
   const lines = [
-    `no order explains ${model.describe(failing)} (${name(failing)}), which returned at entry ${failing.return}`,
+    `no valid order of the operations allows ${model.describe(failing)} (${name(failing)}), which returned at entry ${failing.return}`,
     describeStates(states, result, model, isImpossible),
     ...candidates.slice(0, WINDOW_SHOWN_MAX).map((candidate) => candidate.line),
   ];

@@ -102,7 +102,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     else if (this.#runners.get(peer)?.isPaused === false) {
       this.falseSuspicions += 1;
       if (timeUs < this.#quietUs || this.violations.length >= VIOLATIONS_MAX) return;
-      const message = `${host} took ${peer} for dead (${reason}), which runs, in a time without faults`;
+      const message = `${host} declared ${peer} dead (${reason}), though it was running and no fault was active`;
       this.violations.push({ host, timeUs, message });
     }
   }
@@ -127,7 +127,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     const boundUs = oneWayUsMax + activeViewMax * probeUsMax + expiryUsMax + slackUs;
     const heldUs = timeUs - fromUs;
     if (heldUs <= boundUs || this.violations.length >= VIOLATIONS_MAX) return;
-    const message = `${observer} had ${peer} for a neighbour for ${heldUs} us after it crashed, at most ${boundUs} us`;
+    const message = `${observer} kept ${peer} as a neighbour for ${heldUs} us after it crashed; the limit is ${boundUs} us`;
     this.violations.push({ host: observer, timeUs, message });
   }
 }

@@ -70,7 +70,7 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
     this.#violate(
       timeUs,
       host,
-      `${host} tells incarnation ${version} of itself after ${before}, though its disk was kept`,
+      `${host} announced its incarnation as ${version} after ${before}, though its disk was intact`,
     );
   }
 
@@ -81,7 +81,7 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
       this.#violate(
         timeUs,
         host,
-        `${host} took answer ${sequence} of ${peer} for evidence after answer ${held.sequence}`,
+        `${host} accepted stale response ${sequence} from ${peer} as a sign of life after response ${held.sequence}`,
       );
     held.sequence = Math.max(sequence, held.sequence);
   }
@@ -93,14 +93,18 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
     const order = before === null ? 1 : version - before.version || RANK[condition] - RANK[before.condition];
     if (order < 0 || (order === 0 && kind === "heard")) {
       const found = `${condition} in ${version} after ${before!.condition} in ${before!.version}`; // null is in order
-      this.#violate(timeUs, host, `${host} accepted news of ${peer} that is not newer: ${found}`);
+      this.#violate(
+        timeUs,
+        host,
+        `${host} accepted a status of ${peer} that is not newer than the one it had: ${found}`,
+      );
     }
     const told = this.#told.get(peer);
     if (told !== undefined && version > told)
       this.#violate(
         timeUs,
         host,
-        `${host} holds incarnation ${version} of ${peer}, which never told one above ${told}`,
+        `${host} holds incarnation ${version} of ${peer}, which never announced one above ${told}`,
       );
     if (kind === "concluded") this.#checkConclusion(timeUs, record, held);
     if (condition === "alive") held.accusedUs = null;
@@ -111,8 +115,8 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
   #checkConclusion(timeUs: number, { host, peer, atUs, version }: News, { news, accusedUs }: Held): void {
     const forUs = accusedUs === null || news?.version !== version ? 0 : atUs - accusedUs;
     if (forUs >= this.#suspectUs) return;
-    const what = `${host} concluded that ${peer} is dead after an accusation of ${forUs} us in incarnation ${version}`;
-    this.#violate(timeUs, host, `${what}, a suspect has ${this.#suspectUs} us to refute`);
+    const what = `${host} declared ${peer} dead after suspecting it for ${forUs} us in incarnation ${version}`;
+    this.#violate(timeUs, host, `${what}, but suspects have ${this.#suspectUs} us to refute`);
   }
 
   #heldOf({ host, incarnation, peer }: DetectorRecord): Held {

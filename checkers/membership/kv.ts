@@ -76,7 +76,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const before = boot.held.get(key)?.clock ?? this.#promised.get(host)?.get(key);
     if (before !== undefined && !covers(clock, before)) {
       const found = `${told(clock)} after ${told(before)}`;
-      this.#violate(timeUs, host, `${host} went back on key ${JSON.stringify(key)}: ${found}`);
+      this.#violate(timeUs, host, `${host} reverted to an older version of key ${JSON.stringify(key)}: ${found}`);
     }
     boot.held.set(key, { clock, hash });
     this.taken(record);
@@ -85,7 +85,11 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const other = this.#hashes.get(name);
     if (other === undefined) this.#hashes.set(name, { hash, host });
     else if (other.hash !== hash) {
-      this.#violate(timeUs, host, `${host} and ${other.host} hold different values under one clock of key ${name}`);
+      this.#violate(
+        timeUs,
+        host,
+        `${host} and ${other.host} hold different values with the same vector clock for key ${name}`,
+      );
     }
   }
 
@@ -101,8 +105,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     for (const { key, clock } of entries) {
       const taken = known.taken.get(key);
       if (taken !== undefined && covers(taken, clock)) continue;
-      const found = `${told(clock)}, and it has ${told(taken)}`;
-      this.#violate(timeUs, host, `${host} takes ${peer} to have key ${JSON.stringify(key)} at ${found}`);
+      const found = `${told(clock)}, but that peer has ${told(taken)}`;
+      this.#violate(timeUs, host, `${host} believes that ${peer} has key ${JSON.stringify(key)} at ${found}`);
     }
   }
 
@@ -126,11 +130,15 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const { host, key, clock, expected, invokedUs } = ack;
     const name = `${JSON.stringify(key)} ${told(clock)}`;
     if (this.#acknowledged.has(name))
-      this.#violate(timeUs, host, `${host} answered two operations with one result: ${name}`);
+      this.#violate(timeUs, host, `${host} returned the same version for two operations: ${name}`);
     this.#acknowledged.add(name);
     if (expected !== undefined && !isNext(expected, clock)) {
       const found = `${told(clock)} after ${told(expected)}`;
-      this.#violate(timeUs, host, `${host} changed key ${JSON.stringify(key)} not as it was read: ${found}`);
+      this.#violate(
+        timeUs,
+        host,
+        `${host} updated key ${JSON.stringify(key)} from a version other than the one that was read: ${found}`,
+      );
     }
     if ((this.#forgivenUs.get(host) ?? -1) >= invokedUs) return;
     if (this.#holds(host, key, clock)) return;

@@ -129,7 +129,7 @@ test("what an observer trimmed comes back as a newer record, or once nobody can 
   };
   expect(judge(5, 2)).toEqual([]);
   expect(judge(12, 1)).toEqual([]);
-  expect(judge(11, 1)).toEqual(["n1 took an old record of n2 back: (1, 1), 9 us after it trimmed (1, 1)"]);
+  expect(judge(11, 1)).toEqual(["n1 restored an outdated record of n2: (1, 1), 9 us after it trimmed (1, 1)"]);
 });
 
 // Routes
@@ -140,7 +140,7 @@ test("nodes that reach exactly each other pass; every other picture is told", ()
     monitor.observe(timeUs, { host, incarnation: 1, reachable });
   observe(1, "n1", "n1", "n2", "n3");
   observe(2, "n2", "n1", "n2", "n3");
-  expect(monitor.fault(["n1", "n2"])).toBe("n1 reaches n3, which does not run");
+  expect(monitor.fault(["n1", "n2"])).toBe("n1 reaches n3, which is not running");
   expect(monitor.fault(["n1", "n2", "n3"])).toBe("n3 does not reach n1, n2, n3");
   monitor.down(10, "n3");
   observe(15, "n1", "n1", "n2");
@@ -191,7 +191,7 @@ test.each<readonly [string, (monitor: KvMonitor) => void, string]>([
       monitor.observe(1, held("n1", { a: 2, b: 1 }));
       monitor.observe(2, held("n1", { a: 2 }, 2, "k", 2));
     },
-    'n1 went back on key "k": {a: 2} after {a: 2, b: 1}',
+    'n1 reverted to an older version of key "k": {a: 2} after {a: 2, b: 1}',
   ],
   [
     "two values under one clock",
@@ -199,7 +199,7 @@ test.each<readonly [string, (monitor: KvMonitor) => void, string]>([
       monitor.observe(1, held("n1", { a: 1, b: 2 }, 1));
       monitor.observe(2, held("n2", { b: 2, a: 1 }, 2));
     },
-    'n2 and n1 hold different values under one clock of key "k" {a: 1, b: 2}',
+    'n2 and n1 hold different values with the same vector clock for key "k" {a: 1, b: 2}',
   ],
   [
     "an acknowledgement of what is not durable",
@@ -215,7 +215,7 @@ test.each<readonly [string, (monitor: KvMonitor) => void, string]>([
       monitor.observe(1, held("n1", { a: 1 }));
       monitor.acknowledge(2, { host: "n1", key: "k", clock: { a: 1 }, expected: { b: 1 }, invokedUs: 0 });
     },
-    'n1 changed key "k" not as it was read: {a: 1} after {b: 1}',
+    'n1 updated key "k" from a version other than the one that was read: {a: 1} after {b: 1}',
   ],
   [
     "an operation on more than was read",
@@ -223,7 +223,7 @@ test.each<readonly [string, (monitor: KvMonitor) => void, string]>([
       monitor.observe(1, held("n1", { a: 2 }));
       monitor.acknowledge(2, { host: "n1", key: "k", clock: { a: 2 }, expected: {}, invokedUs: 0 });
     },
-    'n1 changed key "k" not as it was read: {a: 2} after {}',
+    'n1 updated key "k" from a version other than the one that was read: {a: 2} after {}',
   ],
   [
     "a key that a boot did not find again",
@@ -251,7 +251,7 @@ test("what a node takes a peer to have, the peer has in memory, in the boot that
   known(1, { a: 3 });
   expect(monitor.violations).toEqual([]);
   known(2, { a: 3 });
-  expect(messages(monitor)).toEqual(['n1 takes n2 to have key "k" at {a: 3}, and it has {a: 2}']);
+  expect(messages(monitor)).toEqual(['n1 believes that n2 has key "k" at {a: 3}, but that peer has {a: 2}']);
 });
 
 test("a node whose disk was lost may come back with nothing, and may have lost what it acknowledged before", () => {
@@ -271,7 +271,7 @@ test("two operations that are answered with one result are one too many", () => 
   monitor.observe(1, held("n1", { a: 1 }));
   monitor.acknowledge(2, { host: "n1", key: "k", clock: { a: 1 }, invokedUs: 0 });
   monitor.acknowledge(3, { host: "n1", key: "k", clock: { a: 1 }, invokedUs: 0 });
-  expect(messages(monitor)).toEqual(['n1 answered two operations with one result: "k" {a: 1}']);
+  expect(messages(monitor)).toEqual(['n1 returned the same version for two operations: "k" {a: 1}']);
 });
 
 test("a harmed disk promises nothing until a later boot has written it again; then it does again", () => {
@@ -308,10 +308,10 @@ test.each<readonly [string, readonly MulticastRecord[], RegExp]>([
   [
     "a third copy",
     [sent("n1", "m"), delivered("n2", "m"), delivered("n2", "m"), delivered("n2", "m")],
-    /3 times, at most 2/,
+    /3 times; the limit is 2/,
   ],
   ["what nobody sent", [delivered("n2", "m")], /which no process sent/],
-  ["the origin's own message", [sent("n1", "m"), delivered("n1", "m")], /handed its own message/],
+  ["the origin's own message", [sent("n1", "m"), delivered("n1", "m")], /received its own message/],
   ["an id used twice", [sent("n1", "m"), sent("n1", "m")], /an id that n1 has used/],
 ])("rejects %s", (_name, records, expected) => {
   const monitor = new MulticastMonitor(OPTIONS);
@@ -371,25 +371,37 @@ test.each<readonly [string, readonly Fact[], RegExp]>([
   [
     "alive in the incarnation that is accused",
     [heard("suspect", 1), heard("alive", 1)],
-    /not newer: alive in 1 after s/,
+    /not newer than the one it had: alive in 1 after s/,
   ],
   ["news that is known", [heard("suspect", 1), heard("suspect", 1)], /not newer/],
-  ["a lower incarnation", [heard("alive", 3), heard("dead", 2)], /not newer: dead in 2 after alive in 3/],
-  ["an incarnation that the peer never told", [own(1, { host: "n2" }), heard("alive", 2)], /never told one above 1/],
-  ["a death without an accusation", [heard("alive", 1), concluded(1, 500)], /after an accusation of 0 us/],
+  [
+    "a lower incarnation",
+    [heard("alive", 3), heard("dead", 2)],
+    /not newer than the one it had: dead in 2 after alive in 3/,
+  ],
+  [
+    "an incarnation that the peer never told",
+    [own(1, { host: "n2" }), heard("alive", 2)],
+    /never announced one above 1/,
+  ],
+  ["a death without an accusation", [heard("alive", 1), concluded(1, 500)], /after suspecting it for 0 us/],
   [
     "a death before the time is up",
     [heard("suspect", 1, { atUs: 5 }), concluded(1, 104)],
-    /accusation of 99 us in inc/,
+    /suspecting it for 99 us in inc/,
   ],
   [
     "a death by the time of an accusation that was refuted",
     [heard("suspect", 1, { atUs: 5 }), heard("suspect", 2, { atUs: 90 }), concluded(2, 106)],
-    /accusation of 16 us in incarnation 2/,
+    /suspecting it for 16 us in incarnation 2/,
   ],
-  ["an own incarnation that another boot told", [own(2), own(2, { incarnation: 2 })], /tells incarnation 2 of itself/],
-  ["an answer to an earlier probe", [answered(4), answered(3)], /answer 3 of n2 for evidence after answer 4/],
-  ["an answer that came twice", [answered(4), answered(4)], /answer 4 of n2 for evidence/],
+  ["an own incarnation that another boot told", [own(2), own(2, { incarnation: 2 })], /announced its incarnation as 2/],
+  [
+    "an answer to an earlier probe",
+    [answered(4), answered(3)],
+    /response 3 from n2 as a sign of life after response 4/,
+  ],
+  ["an answer that came twice", [answered(4), answered(4)], /stale response 4 from n2/],
 ])("a detector that goes by %s is rejected", (_name, facts, expected) => {
   expect(judgeFacts(...facts)).toEqual([expect.stringMatching(expected)]);
 });

@@ -51,10 +51,10 @@ export class MulticastMonitor implements Monitor<MembershipRecords> {
       return;
     }
     if (sent === undefined) {
-      this.#violate(timeUs, host, `${host} was handed ${id}, which no process sent`);
+      this.#violate(timeUs, host, `${host} received ${id}, which no process sent`);
       return;
     }
-    if (sent.origin === host) this.#violate(timeUs, host, `${host} was handed its own message ${id}`);
+    if (sent.origin === host) this.#violate(timeUs, host, `${host} received its own message ${id}`);
     sent.receivers.add(host);
     this.#count(timeUs, record);
   }
@@ -84,7 +84,7 @@ export class MulticastMonitor implements Monitor<MembershipRecords> {
     copies.set(id, count);
     const { replication } = this.#options;
     if (count > replication)
-      this.#violate(timeUs, host, `${host} was handed ${id} ${count} times, at most ${replication}`);
+      this.#violate(timeUs, host, `${host} received ${id} ${count} times; the limit is ${replication}`);
   }
 
   #violate(timeUs: number, host: string, message: string): void {

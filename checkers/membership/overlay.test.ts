@@ -26,8 +26,8 @@ test("views that are disjoint, bounded and without the node itself pass", () => 
 });
 
 test.each([
-  [view("n1", ["n2", "n3", "n4"]), "n1 has 3 active nodes, at most 2"],
-  [view("n1", [], ["n2", "n3", "n4", "n5"]), "n1 has 4 passive nodes, at most 3"],
+  [view("n1", ["n2", "n3", "n4"]), "n1 has 3 active nodes; the limit is 2"],
+  [view("n1", [], ["n2", "n3", "n4", "n5"]), "n1 has 4 passive nodes; the limit is 3"],
   [view("n1", ["n1"]), "n1 is in its own view"],
   [view("n1", [], ["n1"]), "n1 is in its own view"],
   [view("n1", ["n2", "n2"]), "n1 has a node twice in one view"],
@@ -46,8 +46,8 @@ test("a symmetric overlay in one piece passes", () => {
 });
 
 test.each([
-  [[view("n1", ["n2"]), view("n2", [])], "n1 has n2 for a neighbour, but not the other way round"],
-  [[view("n1", ["n2"])], "n1 has n2 for a neighbour, which does not run"],
+  [[view("n1", ["n2"]), view("n2", [])], "n1 has neighbour n2, but the link is one-way"],
+  [[view("n1", ["n2"])], "n1 has neighbour n2, which is not running"],
   [
     [view("n1", ["n2"]), view("n2", ["n1"]), view("n3", ["n4"]), view("n4", ["n3"])],
     "n1 reaches 2 of 4 nodes, not n3, n4",
@@ -86,12 +86,12 @@ test("rejects a link that one end holds for longer than a message travels", () =
     monitor.observe(20, view("n1", []));
     monitor.observe(121, view("n2", []));
   });
-  expect(violations).toEqual(["n2 held n1 for a neighbour for 101 us while n1 did not, at most 100 us"]);
+  expect(violations).toEqual(["n2 kept its one-way link to n1 for 101 us; the limit is 100 us"]);
 });
 
 test("rejects a link that is half to the end", () => {
   expect(halfLinks((monitor) => monitor.observe(20, view("n3", ["n1"])))).toEqual([
-    "n3 held n1 for a neighbour for 980 us while n1 did not, at most 100 us",
+    "n3 kept its one-way link to n1 for 980 us; the limit is 100 us",
   ]);
 });
 
@@ -110,7 +110,7 @@ test("rejects a neighbour that forgot its links at a reboot and is held for long
     monitor.observe(500, view("n1", []));
     monitor.observe(700, view("n2", []));
   });
-  expect(violations).toEqual(["n2 held n1 for a neighbour for 200 us while n1 did not, at most 100 us"]);
+  expect(violations).toEqual(["n2 kept its one-way link to n1 for 200 us; the limit is 100 us"]);
 });
 
 const BOUND: DetectionBound = {
@@ -156,7 +156,7 @@ test.each<[string, (monitor: DetectionMonitor) => void, number]>([
     use(m);
   });
   expect(monitor.violations.map(({ message }) => message)).toEqual([
-    `n1 had n2 for a neighbour for ${heldUs} us after it crashed, at most ${BOUND_US} us`,
+    `n1 kept n2 as a neighbour for ${heldUs} us after it crashed; the limit is ${BOUND_US} us`,
   ]);
 });
 
@@ -190,6 +190,10 @@ test("rejects a node that is taken for dead in a time without faults", () => {
     m.observeDown(1_001, down("n2", "n1", "disconnect"));
   });
   expect(monitor.violations).toEqual([
-    { host: "n2", timeUs: 1_000, message: "n2 took n1 for dead (suspect), which runs, in a time without faults" },
+    {
+      host: "n2",
+      timeUs: 1_000,
+      message: "n2 declared n1 dead (suspect), though it was running and no fault was active",
+    },
   ]);
 });

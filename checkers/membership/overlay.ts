@@ -19,9 +19,9 @@ export function overlayFault(nodes: readonly OverlayNode[]): string | null {
   const views = new Map(nodes.map(({ host, active }) => [host, new Set(active)]));
   for (const { host, active } of nodes) {
     const gone = active.find((peer) => !views.has(peer));
-    if (gone !== undefined) return `${host} has ${gone} for a neighbour, which does not run`;
+    if (gone !== undefined) return `${host} has neighbour ${gone}, which is not running`;
     const half = active.find((peer) => !views.get(peer)!.has(host)); // all of them have views
-    if (half !== undefined) return `${host} has ${half} for a neighbour, but not the other way round`;
+    if (half !== undefined) return `${host} has neighbour ${half}, but the link is one-way`;
   }
   return connectionFault(nodes);
 }
@@ -139,7 +139,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     const lastedUs = untilUs - sinceUs;
     const { lastsUsMax } = this.#options;
     if (sinceUs < this.#quietUs || lastedUs <= lastsUsMax || this.violations.length >= VIOLATIONS_MAX) return;
-    const message = `${from} held ${to} for a neighbour for ${lastedUs} us while ${to} did not, at most ${lastsUsMax} us`;
+    const message = `${from} kept its one-way link to ${to} for ${lastedUs} us; the limit is ${lastsUsMax} us`;
     this.violations.push({ host: from, timeUs: untilUs, message });
   }
 }

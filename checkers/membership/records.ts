@@ -63,7 +63,7 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
     const awayUs = record.atUs - (trimmed?.atUs ?? 0);
     if (trimmed !== undefined && awayUs < this.#trimAfterUs && !isNewer(record, trimmed)) {
       const found = `${told(record)}, ${awayUs} us after it trimmed ${told(trimmed)}`;
-      this.#violate(timeUs, host, `${host} took an old record of ${about} back: ${found}`);
+      this.#violate(timeUs, host, `${host} restored an outdated record of ${about}: ${found}`);
     }
     observer.trimmed.delete(about);
     const before = observer.versions.get(about);
@@ -81,7 +81,7 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
     this.#own.set(host, { incarnation, epoch });
     if (before === undefined || before.incarnation === incarnation || epoch > before.epoch) return;
     const found = `epoch ${epoch} in boot ${incarnation}, epoch ${before.epoch} in boot ${before.incarnation}`;
-    this.#violate(timeUs, host, `${host} booted without a higher epoch, though its disk was kept: ${found}`);
+    this.#violate(timeUs, host, `${host} booted without a higher epoch, though its disk was intact: ${found}`);
   }
 
   #violate(timeUs: number, host: string, message: string): void {

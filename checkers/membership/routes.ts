@@ -58,7 +58,7 @@ export class ReachMonitor implements Monitor<MembershipRecords> {
       const missing = running.filter((peer) => !reach.has(peer));
       if (missing.length > 0) return `${host} does not reach ${list(missing)}`;
       const dead = [...reach].filter((peer) => !expected.has(peer));
-      if (dead.length > 0) return `${host} reaches ${list(dead)}, which does not run`;
+      if (dead.length > 0) return `${host} reaches ${list(dead)}, which is not running`;
     }
     return null;
   }

@@ -15,8 +15,9 @@ export const VIOLATIONS_MAX = 50;
 /** Describes a defect in a node's views, or returns null. */
 export function viewFault({ host, active, passive }: ViewRecord, limits: ViewLimits): string | null {
   const { activeViewMax, passiveViewMax } = limits;
-  if (active.length > activeViewMax) return `${host} has ${active.length} active nodes, at most ${activeViewMax}`;
-  if (passive.length > passiveViewMax) return `${host} has ${passive.length} passive nodes, at most ${passiveViewMax}`;
+  if (active.length > activeViewMax) return `${host} has ${active.length} active nodes; the limit is ${activeViewMax}`;
+  if (passive.length > passiveViewMax)
+    return `${host} has ${passive.length} passive nodes; the limit is ${passiveViewMax}`;
   const isActive = new Set(active);
   const isPassive = new Set(passive);
   if (isActive.has(host) || isPassive.has(host)) return `${host} is in its own view`;

@@ -36,8 +36,8 @@ export class RaftCountsMonitor implements Monitor<RaftRecords> {
     const most = this.#saidIn(term, COUNTED.indexOf(name)).get(other * IDS + node);
     if (most !== undefined && upTo <= most) return;
     const what = upTo === 0 ? name : `${name} ${upTo}`;
-    const found = most === undefined ? "nothing of the kind" : `${most} at most`;
-    const message = `${host} did ${what} of node ${other} in term ${term}; that node had said ${found} to it in this term.`;
+    const found = most === undefined ? "no such message" : `at most ${most}`;
+    const message = `${host} counted a response from node ${other} in step ${what} of term ${term}, but that node had sent it ${found} in that term.`;
     this.violations.push({ message });
   }
 

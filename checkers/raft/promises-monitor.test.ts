@@ -19,10 +19,10 @@ function monitorOf(steps: readonly Step[], handedOver: readonly number[] = []): 
 
 test.each([
   ["grant-vote", "voted"],
-  ["timeout", "stood"],
-  ["polled-timeout", "stood"],
+  ["timeout", "campaigned"],
+  ["polled-timeout", "campaigned"],
 ])("rejects a %s until the promise has ended, which counts from when the heartbeat was heard", (name, what) => {
-  const message = `n2 ${what} in term 2, 99 us after a heartbeat of term 1 that it has answered; it had promised 100 us.`;
+  const message = `n2 ${what} in term 2, 99 us after acknowledging a heartbeat of term 1; it had promised to wait 100 us.`;
   expect(monitorOf([...ANSWERED, [1_099, 2, 2, name]]).violations).toEqual([{ message, host: "n2", timeUs: 1_099 }]);
   const kept = monitorOf([...ANSWERED, [1_100, 2, 2, name]]);
   expect([kept.violations, kept.judged()]).toEqual([[], 1]);

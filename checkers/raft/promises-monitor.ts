@@ -53,9 +53,9 @@ export class RaftPromisesMonitor implements Monitor<RaftRecords> {
     this.#judged += 1;
     const keptUs = timeUs - promise.fromUs;
     if (keptUs >= this.#promiseUs) return;
-    const what = name === "grant-vote" ? "voted" : "stood";
-    const heartbeat = `a heartbeat of term ${promise.term} that it has answered`;
-    const message = `${host} ${what} in term ${term}, ${keptUs} us after ${heartbeat}; it had promised ${this.#promiseUs} us.`;
+    const what = name === "grant-vote" ? "voted" : "campaigned";
+    const heartbeat = `acknowledging a heartbeat of term ${promise.term}`;
+    const message = `${host} ${what} in term ${term}, ${keptUs} us after ${heartbeat}; it had promised to wait ${this.#promiseUs} us.`;
     this.violations.push({ message, host, timeUs });
   }
 }

@@ -43,7 +43,7 @@ export function findValueViolation({ processes, initial, values, writerCounts }:
   if (cycle === undefined) return undefined;
   const order = [...cycle, cycle[0]!].map(({ from }) => values[from]!);
   return {
-    sentence: `the processes saw values that are written once in an order that is a cycle: ${show(order)}`,
+    sentence: `the processes saw values, each written only once, in contradictory orders: ${show(order)}`,
     accesses: [...new Set(cycle.flatMap(({ first, second }) => [first, second]))],
   };
 }

@@ -102,16 +102,16 @@ export function proofOf(...items: readonly (Item | undefined)[]): (Operation | u
 }
 
 function takenTwice(first: Operation, second: Operation): SpecialResult {
-  const line = `${show(first.output)} came out twice: ${nameOf(first)}, and ${nameOf(second)}; it went in once`;
+  const line = `${show(first.output)} was inserted once but removed twice: by ${nameOf(first)}, and by ${nameOf(second)}`;
   return contradiction([line], [first, second]);
 }
 
 function neverPut(take: Operation): SpecialResult {
-  return contradiction([`${nameOf(take)} took ${show(take.output)}, which never went in`], [take]);
+  return contradiction([`${nameOf(take)} removed ${show(take.output)}, which was never inserted`], [take]);
 }
 
 function takenBefore(put: Operation, take: Operation): SpecialResult {
-  const line = `${nameOf(take)} had ${show(take.output)} at entry ${take.return}, before ${nameOf(put)} put it in (entry ${put.call})`;
+  const line = `${nameOf(take)} returned ${show(take.output)} at entry ${take.return}, before ${nameOf(put)} inserted it (entry ${put.call})`;
   return contradiction([line], [put, take]);
 }
 
@@ -163,7 +163,7 @@ export function notEmpty(empty: Operation, span: Span): SpecialResult {
   }
   return contradiction(
     [
-      `${nameOf(empty)} found nothing, though something was in from entry ${empty.call} to ${empty.return}`,
+      `${nameOf(empty)} found the container empty, though it was never empty from entry ${empty.call} to ${empty.return}`,
       ...cover.slice(0, 6).map(stay),
     ],
     [empty, ...proofOf(...cover)],

@@ -96,7 +96,7 @@ function broken(previous: Operation | undefined, step: Operation, value: number)
         ? `but ${nameOf(previous)} raised the counter from ${value - deltaOf(previous)} to ${value}: the two increments overlap, as in a lost update`
         : `but no increment produced ${before}; the closest lower value is ${value} (${nameOf(previous)})`;
   return contradiction(
-    [`${nameOf(step)} added ${deltaOf(step)} and left ${valueAfter(step)}, so it found ${before}`, why],
+    [`the increments do not add up: ${nameOf(step)} raised the counter from ${before} to ${valueAfter(step)}`, why],
     [previous, step],
   );
 }

@@ -209,7 +209,7 @@ function noBottom(span: Span, end: End): SpecialResult {
   const first = span.items.reduce((best, item) => (item.putReturn < best.putReturn ? item : best));
   const last = span.items.reduce((best, item) => (item.takeCall > best.takeCall ? item : best));
   const lines = [
-    `${span.items.length} values went in at the ${end} and came out there or stayed, last in, first out`,
+    `${span.items.length} values were pushed at the ${end} and not popped at the other end, but they violate last-in, first-out order`,
     `from entry ${span.start} to ${span.end} at least one of them was present, so the innermost one stayed throughout`,
     `that value must have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}, but no value was`,
     stay(first),

@@ -67,7 +67,10 @@ function heldAlready(first: Operation, second: Operation): SpecialResult {
 }
 
 function notHeld(release: Operation): SpecialResult {
-  return contradiction([`${nameOf(release)} released what process ${release.process} did not hold`], [release]);
+  return contradiction(
+    [`${nameOf(release)} released a lock or permit that process ${release.process} did not hold`],
+    [release],
+  );
 }
 
 function tooMany(holds: readonly Hold[], permits: number): SpecialResult {
@@ -76,7 +79,9 @@ function tooMany(holds: readonly Hold[], permits: number): SpecialResult {
     return `process ${hold.acquire.process} held the lock from entry ${hold.acquire.return} (${nameOf(hold.acquire)}) ${until}`;
   });
   const what =
-    permits === 1 ? "two processes held one lock at a time" : `${holds.length} held ${permits} permits at a time`;
+    permits === 1
+      ? "two processes held the lock at the same time"
+      : `${holds.length} permits were held at the same time, but only ${permits} exist`;
   return contradiction(
     [what, ...lines.slice(0, 8)],
     holds.flatMap((hold) => [hold.acquire, hold.release]),

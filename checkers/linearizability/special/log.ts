@@ -99,7 +99,10 @@ function placeOffsets(appends: readonly Operation[], positions: (Operation | und
     }
     const at = append.output;
     if (!Number.isSafeInteger(at) || at < 0 || at >= appends.length) {
-      return contradiction([`${nameOf(append)} got offset ${at} of ${appends.length} appends in all`], [append]);
+      return contradiction(
+        [`${nameOf(append)} got offset ${at}, but there are only ${appends.length} appends`],
+        [append],
+      );
     }
     const known = placed.get(append) ?? at;
     const other = positions[at];

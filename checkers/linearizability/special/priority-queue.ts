@@ -149,10 +149,10 @@ function hindered(item: Item | undefined, take: Operation, rising: readonly Item
   const around = rising.filter(
     (other) => Number(other.value) < limit && other.putReturn < take.return && other.takeCall > from,
   );
-  const what = item === undefined ? "found nothing" : `took ${show(item.value)}`;
+  const what = item === undefined ? "found the queue empty" : `removed ${show(item.value)}`;
   return contradiction(
     [
-      `${nameOf(take)} ${what} between entries ${from} and ${take.return}, while something smaller was always in`,
+      `${nameOf(take)} ${what} between entries ${from} and ${take.return}, though the queue always held a value that should have been removed first`,
       ...around.slice(0, 6).map(stay),
     ],
     [item?.put, take, ...proofOf(...around.slice(0, 20))],

@@ -66,7 +66,7 @@ export function inversion(first: Item, second: Item): SpecialResult {
       : `but the dequeue of ${a} started only at entry ${first.takeCall}`;
   return contradiction(
     [
-      `${a} went in before ${b}, but ${b} came out before ${a}`,
+      `${a} was enqueued before ${b}, but ${b} was dequeued before ${a}`,
       `the enqueue of ${a} completed at entry ${first.putReturn}, before that of ${b} started at entry ${second.putCall}`,
       `${b} was dequeued by entry ${second.takeReturn}, ${came}`,
       stay(first),

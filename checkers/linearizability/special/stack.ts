@@ -7,7 +7,7 @@
  * 2. Every other value certainly stays in from the return of its push to the call of its pop. At a moment that no such
  *   stay covers the stack can be empty: of the values around that moment, each pop can move before it or each push
  *   after it. So every span of stays is a history of its own.
- * 3. Within a span the stack is never empty, so one value lies at the bottom all the time. Its push was called before
+ * 3. Within a span the stack was never empty, but no single value can have stayed at its bottom. Its push was called before
  *   any push of the span returned, and its pop returned after every pop was called. Any value like that will do: pushed
  *   first and popped last it disturbs nobody. Delete all of them, and go on with what is left. A span without one is a
  *   violation. O(n log n) for each level of nesting. Pops that never returned: pending-takes.ts. A pop that finds
@@ -106,8 +106,8 @@ function noBottom(span: Span): SpecialResult {
   const first = span.items.reduce((best, item) => (item.putReturn < best.putReturn ? item : best));
   const last = span.items.reduce((best, item) => (item.takeCall > best.takeCall ? item : best));
   const lines = [
-    `from entry ${span.start} to ${span.end} the stack is never empty, so one value lies at the bottom all the time`,
-    `that value must have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}`,
+    `from entry ${span.start} to ${span.end} the stack was never empty, but no single value can have stayed at its bottom`,
+    `such a value must have been pushed by entry ${span.start}, before ${show(first.value)}, and popped after entry ${span.end}`,
     `none of the ${span.items.length} values in that interval meets both conditions`,
     stay(first),
     stay(last),
