@@ -2,13 +2,11 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { showValue } from "../nemesis/issue.ts";
+import { type Frame, frameAt } from "../runtime/caller.ts";
 import { layerOf } from "../runtime/layers.ts";
 
 /** Where the tool is: what lies outside is the user's. */
 const TOOL = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const FRAME = /(?:\(|^at (?:async )?)([^()]+):(\d+):(\d+)\)?$/;
-
-type Frame = { readonly file: string; readonly line: string; readonly column: string };
 
 /** "TypeError: x is not a function (register.scenario.ts:12:9)" */
 export function describeThrown(error: unknown): string {
@@ -89,12 +87,5 @@ function isOfContent({ file }: Frame): boolean {
 }
 
 function framesOf(error: Error): Frame[] {
-  return (error.stack ?? "").split("\n").flatMap((text) => {
-    const match = /^\s+at /.test(text) ? FRAME.exec(text.trim()) : null;
-    if (match === null) return [];
-    const [, at, line, column] = match;
-    const bare = at!.replace(/\?.*$/, "");
-    const file = bare.startsWith("file:") ? fileURLToPath(bare) : bare;
-    return path.isAbsolute(file) ? [{ file, line: line!, column: column! }] : [];
-  });
+  return (error.stack ?? "").split("\n").flatMap((text) => frameAt(text) ?? []);
 }

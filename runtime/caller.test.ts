@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { callerIn, loadedIn } from "./caller.ts";
+import { frameAt, callerIn, loadedIn } from "./caller.ts";
 
 const isOwn = (file: string): boolean => file.endsWith("/scenario.js");
 
@@ -28,4 +28,15 @@ test.each(Object.entries(LOADERS))(
 
 test("a stack without files has none", () => {
   expect(loadedIn("Error: where\n    at new Promise (<anonymous>)", isOwn)).toBeNull();
+});
+
+test.each([
+  ["    at make (/app (copy)/s.ts:3:7)", "/app (copy)/s.ts"],
+  ["    at /app (copy)/s.ts:3:7", "/app (copy)/s.ts"],
+  ["    at async file:///a%20(1)/s.mjs?v=2:3:7", "/a (1)/s.mjs"],
+  ["    at Object.<anonymous> (C:\\Program Files (x86)\\s.js:3:7)", "C:\\Program Files (x86)\\s.js"],
+  ["    at run (node:internal/modules/run_main:3:7)", undefined],
+  ["    at eval (eval at make (/app/s.js:1:1), <anonymous>:3:7)", undefined],
+])("the frame %j names the file %j", (text, file) => {
+  expect(frameAt(text)).toEqual(file === undefined ? null : { file, line: "3", column: "7" });
 });

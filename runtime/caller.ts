@@ -1,12 +1,23 @@
 /** Which file a call came from. */
 import { fileURLToPath } from "node:url";
 
-const FRAME = /\(?((?:file:\/\/|\/|[A-Za-z]:[\\/])[^()]*):\d+:\d+\)?$/;
+/** "at name (PLACE)" or "at PLACE". The path itself may hold parentheses, as in "Program Files (x86)". */
+const FRAME = /^\s*at (?:async )?(?:(?!eval ).*? \()??((?:file:\/\/|\/|[A-Za-z]:[\\/]).*):(\d+):(\d+)\)?$/;
+
+export type Frame = { readonly file: string; readonly line: string; readonly column: string };
+
+/** The place that a line of a stack names; null for a line that is no frame, or a frame without a file. */
+export function frameAt(text: string): Frame | null {
+  const [, place, line, column] = FRAME.exec(text) ?? [];
+  if (place === undefined) return null;
+  const bare = place.replace(/\?.*$/, "");
+  return { file: bare.startsWith("file:") ? fileURLToPath(bare) : bare, line: line!, column: column! };
+}
 
 /** The first file of a stack that is not one of `own`; null where the stack names none. */
 export function callerIn(stack: string, isOwn: (file: string) => boolean): string | null {
   for (const line of stack.split("\n").slice(1)) {
-    const file = fileAt(line);
+    const file = frameAt(line)?.file ?? null;
     if (file !== null && !isOwn(file)) return file;
   }
   return null;
@@ -19,17 +30,11 @@ export function callerIn(stack: string, isOwn: (file: string) => boolean): strin
 export function loadedIn(stack: string, isOwn: (file: string) => boolean): string | null {
   let loaded: string | null = null;
   for (const line of stack.split("\n").slice(1)) {
-    const file = fileAt(line);
+    const file = frameAt(line)?.file ?? null;
     if (file !== null && isOwn(file)) continue;
     // Node's loader, that of a test runner, or a file that waits for its imports.
     if (loaded !== null && /^\s+at async |\(?node:|[\\/]node_modules[\\/]/.test(line)) break;
     loaded = file ?? loaded;
   }
   return loaded;
-}
-
-function fileAt(line: string): string | null {
-  const place = FRAME.exec(line)?.[1]?.replace(/\?.*$/, "");
-  if (place === undefined) return null;
-  return place.startsWith("file:") ? fileURLToPath(place) : place;
 }
