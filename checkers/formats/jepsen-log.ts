@@ -31,6 +31,9 @@ const OPERATION = new RegExp(
 /** A line that speaks of an operation although it cannot be read. */
 const SPEAKS = /\bjepsen\.util:?\s.*\s:(invoke|ok|fail|info)\b/;
 
+/** A line of history.txt that cannot be read: a process, then a keyword or a type without its colon. */
+const DAMAGED = /^\s*\d+\s+(:\S|(invoke|ok|fail|info)\b)|^\s*\S*\s*:?(invoke|ok|fail|info)\s+:\S/i;
+
 /** True for the beginning of a file that is such a log. */
 export function isJepsenLog(head: string): boolean {
   if (/^INFO\s+jepsen\.util - /m.test(head) || SPEAKS.test(head)) return true;
@@ -75,9 +78,9 @@ export function* readJepsenLog(chunks: Iterable<string>): Generator<HistoryEvent
 type Read = HistoryEvent | "nemesis" | "other";
 
 function readLine(text: string, index: number, line: number, processes: ProcessNames): Read {
-  const fields = OPERATION.exec(text.trimEnd());
+  const fields = OPERATION.exec(text.trim());
   if (fields === null) {
-    if (!SPEAKS.test(text)) return "other";
+    if (!SPEAKS.test(text) && !DAMAGED.test(text)) return "other";
     throw new HistoryError(line, "process, type, function and argument", show(text));
   }
   const [, who, type, f, rest = "nil"] = fields as unknown as [string, string, string, string, string?];
