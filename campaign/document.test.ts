@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { parseJson, readTextFile } from "./document.ts";
+import { demandUniqueKeys, parseJson, readTextFile } from "./document.ts";
 import { findJsonProblem } from "./json-syntax.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-document-"));
@@ -60,5 +60,12 @@ test("a problem is found exactly where JSON.parse throws", () => {
       else expect(() => JSON.parse(text)).toThrow(SyntaxError);
     }),
     { seed: 1, numRuns: 3000 },
+  );
+});
+
+test("a key that one object has twice is refused, and the same key in different objects is not", () => {
+  expect(() => demandUniqueKeys('{"a": [{"a": 1}, {"a": 2}], "b": {"b": 1}}', "plan.json")).not.toThrow();
+  expect(() => demandUniqueKeys('{"a": {"b": 1},\n"\\u0061": []}', "plan.json")).toThrow(
+    'plan.json: line 2: the key "a" is repeated',
   );
 });

@@ -40,6 +40,12 @@ export function parseJson(text: string, where: string, next: string = ""): unkno
   throw new UsageError(`${where} is not valid JSON: ${place}${cause} ${next}`.trimEnd());
 }
 
+/** For a valid document that people write, such as a plan. Throws UsageError if an object has a key twice. */
+export function demandUniqueKeys(text: string, file: string): void {
+  const problem = findJsonProblem(text, LEVELS_MAX, true);
+  if (problem !== null) throw new UsageError(`${file}: line ${problem.line}: ${problem.cause}`);
+}
+
 /** The nesting depth of lists and objects, counted up to `max` + 1. */
 function levelsOf(value: unknown, max: number): number {
   const isNested = (each: unknown): each is object => typeof each === "object" && each !== null;

@@ -11,10 +11,15 @@ const STRING_PART = /[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y;
 const WORD = /[\w.+-]+|./suy;
 const CUT_OFF = "the text ends in the middle of the document. Is the file cut off?";
 
-/** The first problem, or null for valid JSON whose lists and objects are nested at most `levelsMax` deep. */
-export function findJsonProblem(text: string, levelsMax: number): JsonProblem | null {
+/**
+ * The first problem, or null for valid JSON whose lists and objects are nested at most `levelsMax` deep. With
+ * `refusesRepeatedKeys`, a key that an object has twice is a problem too: JSON.parse would drop its first value.
+ */
+export function findJsonProblem(text: string, levelsMax: number, refusesRepeatedKeys = false): JsonProblem | null {
   const problem = (at: number, cause: string): JsonProblem => ({ line: text.slice(0, at).split("\n").length, cause });
   const closers: string[] = [];
+  /** The keys of the open object at each depth. */
+  const keys: Set<string>[] = [];
   let expected: Expected = "a value";
   for (let at = endOf(SPACE, text, 0), previous = ""; ; at = endOf(SPACE, text, at)) {
     const character = text[at];
@@ -32,11 +37,17 @@ export function findJsonProblem(text: string, levelsMax: number): JsonProblem | 
     else if ((character === "[" || character === "{") && wantsValue) {
       if (closers.push(character === "[" ? "]" : "}") > levelsMax)
         return problem(at, `lists and objects are nested more than ${levelsMax} levels deep.`);
+      keys[closers.length] = new Set();
       expected = character === "[" ? "a value or ]" : "a key or }";
     } else if (character === '"' && (wantsValue || expected.startsWith("a key"))) {
       for (let next = endOf(STRING_PART, text, end); next > end; next = endOf(STRING_PART, text, end)) end = next;
       if (text[end] !== '"') return problem(end, stringCause(text, end));
       end++;
+      if (refusesRepeatedKeys && !wantsValue) {
+        const key = JSON.parse(text.slice(at, end)) as string;
+        if (keys[closers.length]!.has(key)) return problem(at, `the key ${quoted(key)} is repeated; remove one.`);
+        keys[closers.length]!.add(key);
+      }
       expected = wantsValue ? "a comma or a closing bracket" : "a colon";
     } else if (wantsValue && (end = endOf(SCALAR, text, at)) > at) expected = "a comma or a closing bracket";
     else return problem(at, tokenCause(text, at, expected, previous));

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { type Cataloged, selectScenarios } from "../campaign/catalog.ts";
-import { parseJson, readTextFile } from "../campaign/document.ts";
+import { demandUniqueKeys, parseJson, readTextFile } from "../campaign/document.ts";
 import { isGuidedRun } from "../campaign/search/strategy.ts";
 import { PlanError } from "../nemesis/index.ts";
 import { execute } from "../run/execute.ts";
@@ -39,7 +39,10 @@ const PLAN_BYTES_MAX = 16 * MIB;
 
 /** The plan that a flag names. Throws UsageError. */
 export function readJson(file: string): unknown {
-  return parseJson(readTextFile(file, PLAN_BYTES_MAX), file);
+  const text = readTextFile(file, PLAN_BYTES_MAX);
+  const plan = parseJson(text, file);
+  demandUniqueKeys(text, file);
+  return plan;
 }
 
 export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunInput {

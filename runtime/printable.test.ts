@@ -33,6 +33,7 @@ test.each([
   ["at postgres://app:s3cret@db:5432/x.", "at postgres://app:***@db:5432/x."],
   ["redis://:p@ss:w0rd@cache", "redis://:***@cache"],
   ["redis://cache/9?db=1&password=s3cret&x=2", "redis://cache/9?db=1&password=***&x=2"],
+  ["postgres://u:ab/s3cret@h/db", "postgres://u:***@h/db"],
   ["cut at amqp://app:s3c…", "cut at amqp://app:***…"],
   ['{"a":"http://h:80","b":"me@example.com"}', '{"a":"http://h:80","b":"me@example.com"}'],
   ["http://h:8080/@scope http://h:80… http://[::1]:80...", "http://h:8080/@scope http://h:80… http://[::1]:80..."],

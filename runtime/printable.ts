@@ -12,6 +12,8 @@ const SERVICE_MESSAGE = /(##\w{0,16})\[/g;
 /** Up to the last "@" of the authority, as URL parsers read it, or up to the ellipsis of a line that was cut. */
 const URL_PASSWORD =
   /(:\/\/[^\s"\\/:[]{0,256}:)(?:[^\s"\\/]{1,1024}(?=@)|(?!\d+(?:…|\.\.\.))[^\s"\\/]{1,1024}?(?=…|\.\.\.))/g;
+/** A password with an unencoded "/", as base64 makes them. Digits before the "/" are a port. */
+const SLASHED_PASSWORD = /(:\/\/[^\s"\\/:[@]{0,256}:)(?!\d*\/)[^\s"\\@]{1,1024}(?=@)/g;
 const QUERY_PASSWORD = /([?&](?:\w{0,16}password|passwd|pwd)=)[^\s"'\\&#]+/gi;
 
 /** For a terminal or a CI log: no control characters, no workflow commands, no passwords of URLs. */
@@ -31,7 +33,7 @@ export function escapeControls(text: string): string {
 }
 
 export function maskPasswords(text: string): string {
-  return text.replace(URL_PASSWORD, "$1***").replace(QUERY_PASSWORD, "$1***");
+  return text.replace(SLASHED_PASSWORD, "$1***").replace(URL_PASSWORD, "$1***").replace(QUERY_PASSWORD, "$1***");
 }
 
 /**
