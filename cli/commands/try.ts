@@ -1,6 +1,6 @@
 /**
- * `seedbed try`: what a service does under every fault, before anybody has written a scenario. Finds out what it answers,
- * writes the scenario that a person would go on with, runs a campaign of it and explains the first failure.
+ * `seedbed try`: tests a service that has no scenario yet. Probes the service, generates a scenario and a client, runs a
+ * campaign and explains the first failure.
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
@@ -14,7 +14,8 @@ import { quoted, UsageError } from "../../runtime/errors.ts";
 import { pairs, wholeNumber } from "../arguments.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
-import { type Asked, clientText, scenarioText, withDefaultTimeout } from "../try/files.ts";
+import { isUnedited } from "../try/earlier-files.ts";
+import { type Asked, clientText, scenarioText } from "../try/files.ts";
 import { foundLines, likeliest, memoryLines, operationsOf, remembersOf } from "../try/found.ts";
 import { lookAt } from "../try/look.ts";
 import { campaignWithShrinking } from "./campaign.ts";
@@ -43,7 +44,7 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const { scenario, retention } = writeScenario(args, terminal);
   const { workers, base, color, seeds = SEEDS } = args;
-  terminal.err("striking with partitions, crashes, and faults of disks and clocks …\n");
+  terminal.err("injecting network, process, disk and clock faults …\n");
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
   const more = { seed: [], set: [], maxFailures: FAILURES_MAX, shrink: true, monitors: true, all: false };
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
@@ -51,7 +52,7 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(shrunk, args, terminal);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
-  terminal.out(`\ngo on: edit ${scenario}, then\n  ${go}\n`);
+  terminal.out(`\nnext: add your own checks to ${scenario}, then run\n  ${go}\n`);
   return exitCode;
 }
 
@@ -64,9 +65,9 @@ function writeScenario(args: TryArguments, terminal: Terminal): Prepared {
   const replicas = args.replicas === undefined ? 1 : wholeNumber("--replicas", args.replicas, 1);
   if (replicas > REPLICAS_MAX) throw new UsageError(`--replicas: at most ${REPLICAS_MAX}, found ${replicas}.`);
   if (args.durable && client !== null)
-    throw new UsageError("--durable judges requests that `try` has found itself: it cannot be given with --client.");
+    throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
   const env = pairs("--env", args.env);
-  terminal.err(`looking at ${args.service} without faults …\n`);
+  terminal.err(`probing ${args.service} without faults …\n`);
   const looked = lookAt({ entry, env, replicas, client });
   const { port, spoken } = likeliest(looked);
   if (client === null) for (const line of foundLines(port, spoken)) terminal.out(`${line}\n`);
@@ -94,15 +95,13 @@ function writeScenario(args: TryArguments, terminal: Terminal): Prepared {
 function requireWs(entry: string): void {
   const folders = createRequire(entry).resolve.paths("ws") ?? [];
   if (!folders.some((folder) => fs.existsSync(path.join(folder, "ws"))))
-    throw new UsageError(
-      "The client that try writes for WebSocket needs ws, which is not installed: npm install --save-dev ws",
-    );
+    throw new UsageError("The generated WebSocket client needs the ws package: npm install --save-dev ws");
 }
 
 function fileOf(text: string): string {
   const file = path.resolve(text);
   if (fs.existsSync(file) && fs.statSync(file).isFile()) return file;
-  throw new UsageError(`There is no file ${quoted(text)}. Give the file that \`node FILE\` would start.`);
+  throw new UsageError(`There is no file ${quoted(text)}. Pass the entry file that you would run with node.`);
 }
 
 /** The name of a scenario: lower-case words joined by "-". */
@@ -118,14 +117,13 @@ function relative(folder: string, file: string): string {
 
 /** Returns the paths, relative to the working folder. What is there already may have been changed by a person. */
 function write(texts: { readonly [file: string]: string }): readonly string[] {
-  const isSame = (file: string): boolean =>
-    [texts[file], withDefaultTimeout(texts[file]!)].includes(fs.readFileSync(file, "utf8").replaceAll("\r\n", "\n"));
+  const isSame = (file: string): boolean => isUnedited(fs.readFileSync(file, "utf8"), texts[file]!);
   const names = Object.keys(texts).map((file) => path.relative(process.cwd(), file));
   const changed = names.filter((file) => fs.existsSync(file) && !isSame(path.resolve(file)));
   if (changed.length > 0) {
-    const run = `seedbed campaign ${names[0]}`;
-    const found = `${changed.join(" and ")} ${changed.length === 1 ? "is" : "are"} there already, with another text`;
-    throw new UsageError(`${found}, and try overwrites nothing. Go on with \`${run}\`, or remove what is there.`);
+    const run = `npx seedbed campaign ${shellPath(names[0]!)}`;
+    const found = `${changed.join(" and ")} already ${changed.length === 1 ? "exists" : "exist"} with different content`;
+    throw new UsageError(`${found}, and try never overwrites files. Run \`${run}\`, or delete the generated files.`);
   }
   for (const [file, text] of Object.entries(texts)) if (!fs.existsSync(file)) writeWhole(file, text);
   return names;
@@ -154,9 +152,10 @@ async function explainFirst(shrunk: readonly ShrunkFailure[], args: TryArguments
   terminal.err("explaining the first failure …\n");
   terminal.out("\n");
   await explainCommand({ target, workers: args.workers, json: false, color: args.color });
-  terminal.out(`see it: ${terminal.command(`show ${shellPath(target)}`)}\n`);
+  terminal.out(`replay: ${terminal.command(`replay ${shellPath(target)}`)}\n`);
+  terminal.out(`view:   ${terminal.command(`show ${shellPath(target)}`)}\n`);
   for (const { file, signature } of others) {
     const command = terminal.command(`explain ${shellPath(path.relative(process.cwd(), file))}`);
-    terminal.out(`\nanother one: ${signature}\n  ${command}\n`);
+    terminal.out(`\nanother failure: ${signature}\n  ${command}\n`);
   }
 }

@@ -21,22 +21,22 @@ export function foundLines(port: number, spoken: Spoken | null): readonly string
     `port ${port}: HTTP`,
     ...spoken.requests.map((known) => {
       const { method, path, status, keeps } = known;
-      const left = isUsable(known) ? "" : "  left out: no body was found that it accepts";
-      const kept = keeps === null ? "" : `  shown by GET ${path}`;
-      return `  ${`${method} ${path}`.padEnd(width)}  ${status ?? "no answer"}${kept}${left}`;
+      const left = isUsable(known) ? "" : "  skipped: the service rejected every request body";
+      const kept = keeps === null ? "" : `  read back by GET ${path}`;
+      return `  ${`${method} ${path}`.padEnd(width)}  ${status ?? "no response"}${kept}${left}`;
     }),
   ];
 }
 
 export function memoryLines(retention: readonly Retention[]): readonly string[] {
-  if (retention.length === 0) return ["memory: not measured; that takes a GET which try has found"];
+  if (retention.length === 0) return ["memory: not measured, because try discovered no working GET route"];
   const lines = retention.flatMap(({ path, bytes, crash }) => {
     if (crash !== null)
-      return [`memory: not measured for GET ${path}: the service crashed without any fault, of ${crash}`];
+      return [`memory: not measured for GET ${path}: the service crashed without any fault (${crash})`];
     if (bytes === null) return [`memory: not measured for GET ${path}: it failed, wrote files or was slow`];
-    return bytes === 0 ? [] : [`memory may leak: each GET ${path} keeps about ${bytes} bytes for 400 s or more`];
+    return bytes === 0 ? [] : [`memory may leak: each GET ${path} retains about ${bytes} bytes for 400 s or more`];
   });
-  return lines.length > 0 ? lines : ["memory: no GET keeps any"];
+  return lines.length > 0 ? lines : ["memory: no leak found in GET routes"];
 }
 
 /** Throws UsageError when there is nothing to ask for. */
@@ -44,7 +44,7 @@ export function operationsOf(spoken: Spoken | null, service: string): readonly A
   if (spoken?.speaks !== "http") return [{ f: "connect" }];
   const usable = spoken.requests.filter(isUsable);
   if (usable.length > 0) return usable.map(({ method, path }) => ({ f: `${method} ${path}` }));
-  throw new UsageError(`${service} has no request that succeeds without faults. Give a client with --client FILE.`);
+  throw new UsageError(`No request to ${service} succeeded, even without faults. Pass a client with --client FILE.`);
 }
 
 /** Throws UsageError when nothing that is written can be read again. */
@@ -52,9 +52,7 @@ export function remembersOf(spoken: Spoken | null, service: string): Remembers {
   const requests = spoken?.speaks === "http" ? spoken.requests : [];
   const found = requests.find(({ keeps }) => keeps !== null);
   if (found === undefined)
-    throw new UsageError(
-      `--durable: ${service} has no path where a GET shows what was written there, so nothing can be judged.`,
-    );
+    throw new UsageError(`--durable has nothing to check: no path of ${service} returns written data in a later GET.`);
   const { method, path, keeps } = found;
   return { write: `${method} ${path}`, read: `GET ${path}`, keeps: keeps! };
 }

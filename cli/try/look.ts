@@ -19,23 +19,23 @@ export function lookAt(request: LookRequest): Looked {
   );
   if ((error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT")
     throw new UsageError(
-      `${name} did not give the thread back within ${LOOK_MS_MAX / 1000} s, without any fault: it loops without an end.`,
+      `${name} blocked the event loop for ${LOOK_MS_MAX / 1000} s without any fault. Check it for an infinite loop.`,
     );
   if (status === EXIT.usage) throw new UsageError(stderr);
-  if (status !== 0) throw new Error(`Looking at ${name} ended with ${status}: ${stderr}`);
+  if (status !== 0) throw new Error(`Probing ${name} failed with exit code ${status}: ${stderr}`);
   const looked = JSON.parse(stdout) as Looked;
   if (looked.trouble === null && looked.ports.length > 0) return looked;
   throw new UsageError(whyNot(name, looked));
 }
 
 function whyNot(name: string, { trouble, printed, missing }: Looked): string {
-  const lines = [trouble ?? `${name} listens to no port, so there is nothing that a client could ask.`];
+  const lines = [trouble ?? `${name} does not listen on any TCP port, so a client cannot connect to it.`];
   if (printed.length > 0) lines.push("It printed:", ...printed.map((line) => `  ${line}`));
   if (missing.length > 0)
     lines.push(
-      `It wanted ${missing.join(", ")}, where nothing listens. Only the service itself runs here; docs/guests.md`,
-      "shows how a scenario gives the other program a host of its own.",
+      `It could not connect to ${missing.join(", ")}. try runs only the service, without its dependencies.`,
+      "docs/guests-redis.md shows a scenario that runs a database on a second host.",
     );
-  else lines.push("Settings that it needs are given with --env NAME=value.");
+  else lines.push("If it needs environment variables, pass them with --env NAME=value.");
   return lines.join("\n");
 }

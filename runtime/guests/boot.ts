@@ -5,26 +5,27 @@ import { withOwnLines } from "./bundle/lines.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
 
+/** Options of `guest`, `guestClient` and `postgres`. */
 export type GuestOptions = {
-  /** Environment variables. NODE_ENV is "production" unless given; nothing of the real environment is seen. */
+  /** Environment variables. NODE_ENV is "production" by default. The real environment is not inherited. */
   readonly env?: { readonly [name: string]: string };
-  /** What stands behind the name of the program in process.argv. */
+  /** Command-line arguments, which follow the program's name in `process.argv`. */
   readonly argv?: readonly string[];
-  /** Where relative names of files begin. Default: "/app". */
+  /** The working directory. Default: "/app". */
   readonly cwd?: string;
-  /** Names that resolve to a host besides the names of the hosts: { "db.internal": "n2" }. */
+  /** Additional DNS names, such as `{ "db.internal": "n2" }`. Host names always resolve. */
   readonly dns?: { readonly [name: string]: string };
   /**
-   * Files and folders of the project that the program reads, such as "./public"; relative to its own folder. It sees
-   * them as they are on the real disk and cannot change them. Those of its packages are always there.
+   * Project files and directories that the program may read, such as "./public", relative to the entry file. They are
+   * read-only. The files of its packages are always readable.
    */
   readonly files?: readonly string[];
   /**
-   * A program that ends by itself at any time fails the run (the property "guest-runs"). Default: only its first boot
-   * must not end as soon as it has started; later it may, since a supervisor boots it again.
+   * If true, the run fails the property "guest-runs" whenever the program exits by itself. By default it fails only if
+   * the first boot exits immediately; after any other exit, the supervisor restarts the program.
    */
   readonly mustRun?: boolean;
-  /** What the program learns of its machine. */
+  /** The values that `node:os`, `process` and `navigator` report. */
   readonly machine?: MachineOptions;
 };
 
@@ -94,7 +95,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
       if (printed > PRINTED_MAX)
         process.stderr.write(
-          `\nseedbed: more than ${PRINTED_MAX} bytes of output in one boot: the rest is not kept.\n`,
+          `\nseedbed: more than ${PRINTED_MAX} bytes of output in one boot: the rest is discarded.\n`,
         );
     },
     errno,

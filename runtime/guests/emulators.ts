@@ -1,9 +1,9 @@
-/** Programs for `guest` that stand in for servers that are not written in JavaScript. */
+/** Programs for `guest` that emulate servers that are not written in JavaScript. */
 
 /** Compiled files lie next to each other as the sources do. */
 const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
 
-/** A Redis server; its flags are those of `redis-server`: `guest(redisServer, { argv: ["--appendonly", "yes"] })`. */
+/** A Redis emulator with the flags of `redis-server`: `guest(redisServer, { argv: ["--appendonly", "yes"] })`. */
 export const redisServer: URL = new URL(`../emulators/redis/server.${extension}`, import.meta.url);
 
 /** Run by `postgres`, which prepares its first database. */

@@ -23,6 +23,6 @@ function callerOf(entry: string): string {
   const caller = callerIn(new Error("where").stack ?? "", isOwn);
   if (caller !== null) return caller;
   throw new UsageError(
-    `guest(${quoted(entry)}): the file that calls is not known, so give the path as new URL(${quoted(entry)}, import.meta.url).`,
+    `guest(${quoted(entry)}): cannot determine the calling file. Pass the path as new URL(${quoted(entry)}, import.meta.url).`,
   );
 }

@@ -8,7 +8,7 @@ export class GuestExit extends Error {
   }
 }
 
-/** A guest asked for something that has no simulated form. */
+/** Thrown when a guest uses a Node feature that cannot be simulated. The message suggests an alternative. */
 export class GuestError extends Error {
   readonly code = "ERR_SEEDBED_GUEST";
   constructor(what: string, instead: string) {

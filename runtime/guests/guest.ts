@@ -9,8 +9,8 @@ import { requireOptions } from "./options.ts";
 import { bootGuest } from "./realm.ts";
 
 /**
- * A program that runs the file `entry` as `node ENTRY` would, with its packages, on the simulated host that boots it. A
- * relative path belongs to the file that calls. Throws UsageError when there is no such file, or it cannot be bundled.
+ * Returns a `Program` that runs the file `entry` and its packages on a simulated host, as `node ENTRY` would. A relative
+ * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be bundled.
  */
 export function guest(entry: string | URL, options: GuestOptions = {}): Program {
   requireOptions(options);
@@ -22,8 +22,8 @@ export function guest(entry: string | URL, options: GuestOptions = {}): Program 
 type Invoke = (operation: unknown) => Promise<never>;
 
 /**
- * The `client` of a scenario, from a file that exports `invoke(operation)` and may use any package. Each client host
- * boots it anew.
+ * Returns the `client` of a scenario. The file `entry` must export `invoke(operation)` and may use any package. Each
+ * boot of a client host loads a fresh copy.
  */
 export function guestClient(
   entry: string | URL,

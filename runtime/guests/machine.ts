@@ -3,15 +3,15 @@ import { format } from "node:util";
 import { addressOf } from "./addresses.ts";
 import type { Internal } from "./internals.ts";
 
-/** Figures that the program reads. They limit nothing: a host has one thread, and its memory is not counted. */
+/** The machine as the program sees it. These are not limits: a host has one thread, and its memory is not metered. */
 export type MachineOptions = {
   /** Default: 1. */
   readonly cpus?: number;
   /** Default: 4 GiB. */
   readonly memoryBytes?: number;
-  /** Default: the name of the host. It resolves on this host; others need it in their `dns`. */
+  /** Default: the name of the host. It resolves on this host only; add it to `dns` on other hosts. */
   readonly hostname?: string;
-  /** The same at every boot, as in a container. Default: 1001 at the first boot, 1002 at the second. */
+  /** A fixed process ID, as in a container. Default: 1001 for the first boot, 1002 for the second, and so on. */
   readonly pid?: number;
 };
 

@@ -14,17 +14,17 @@ const RANGES = [
 export function requireOptions(options: GuestOptions): void {
   const { machine = {}, env = {} } = options;
   requireKnown(options, OPTIONS, "A guest");
-  requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "The machine of a guest");
+  requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "A guest's machine");
   for (const [name, min, max] of RANGES) {
     const value = machine[name] ?? min;
     if (!Number.isInteger(value) || value < min || value > max)
-      throw new UsageError(`machine.${name} must be an integer from ${min} to ${max}, and is ${quoted(value)}.`);
+      throw new UsageError(`machine.${name} must be an integer from ${min} to ${max}, found ${quoted(value)}.`);
   }
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
-    throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", and is ${quoted(hostname)}.`);
+    throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);
   if (!/^(?:Etc\/)?(?:UTC|GMT)$/.test(env["TZ"] ?? "UTC"))
-    throw new UsageError(`TZ=${env["TZ"]} would have no effect: all hosts share one time zone, UTC. Leave it out.`);
+    throw new UsageError(`TZ=${env["TZ"]} would have no effect: all hosts use UTC. Remove it from env.`);
 }
 
 function requireKnown(given: object, known: readonly string[], owner: string): void {

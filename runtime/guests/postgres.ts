@@ -15,7 +15,7 @@ import { GUEST_ROOT } from "./bundle/places.ts";
 import { postgresServer } from "./emulators.ts";
 import { guest } from "./guest.ts";
 
-/** A Postgres server; `argv` has its flags (docs/guests.md). Throws UsageError without a supported PGlite. */
+/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError without a supported PGlite. */
 export function postgres(options: GuestOptions = {}): Program {
   return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
 }
@@ -33,7 +33,7 @@ function prepareImage(): string {
     const env = { ...process.env, SEEDBED_PGLITE: pathToFileURL(pglite.entry).href };
     const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8", env });
     if (!fs.existsSync(image))
-      throw new UsageError(`PGlite could not make a database in ${image}: ${stderr.slice(-500)}`);
+      throw new UsageError(`PGlite could not create a database in ${image}: ${stderr.slice(-500)}`);
   }
   return path.posix.join(GUEST_ROOT, path.relative(root, image));
 }

@@ -54,7 +54,7 @@ test("the program reads the figures that the scenario gives its machine", async 
 test.each([
   [{ args: [] }, 'A guest has no option "args"'],
   [{ machine: { locale: "de" } }, 'has no option "locale"'],
-  [{ machine: { cpus: 0 } }, "machine.cpus must be an integer from 1 to 1024, and is 0."],
+  [{ machine: { cpus: 0 } }, "machine.cpus must be an integer from 1 to 1024, found 0."],
   [{ machine: { hostname: "" } }, "machine.hostname must be"],
   [{ env: { TZ: "Asia/Tokyo" } }, "TZ=Asia/Tokyo would have no effect"],
 ])("the options %j are refused", (options, message) => {

@@ -35,7 +35,7 @@ test("output beyond a limit is cut once, and the program goes on", async () => {
   const { printed, trouble } = await troubleOf("print");
   expect(trouble).toBeUndefined();
   expect(printed.length).toBeLessThan(1_001_000);
-  expect(printed).toContain("more than 1000000 bytes of output in one boot: the rest is not kept.");
+  expect(printed).toContain("more than 1000000 bytes of output in one boot: the rest is discarded.");
   expect(printed).not.toContain("more\nmore");
 });
 

@@ -18,9 +18,10 @@ const GONE_WITHIN_US = 400_000_000;
 const IDLE_CLOSED_US = 80_000_000;
 
 /**
- * For the `watch` of a scenario: `watch: comesToRest`. After healing, within 10 s, the hosts together handle at most 2,000
- * events a second ("at-rest"), and within 400 s no node keeps a connection whose other end is gone
- * ("no-dead-connections") or more timers than before its first client came ("no-leaked-timers").
+ * Checks that a service becomes idle after healing. Use it in a scenario as `watch: comesToRest`.
+ * - "at-rest": within 10 s, all hosts together handle at most 2,000 events per second.
+ * - "no-dead-connections": within 400 s, every node closes the connections whose peer is gone.
+ * - "no-leaked-timers": within 400 s, every node is back to the timers that it had before its first client connected.
  */
 export function comesToRest(
   control: Control,

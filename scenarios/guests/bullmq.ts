@@ -16,7 +16,7 @@ export const guestBullmq: Scenario = scenario({
     nodes: { kind: "choice", of: [2, 3], about: "Redis, and one or two workers" },
     clients: { kind: "choice", of: [1, 2], about: "producers" },
     stallsMax: { kind: "choice", of: [0, 1, 2], about: "maxStalledCount: how often a job may be started again" },
-    syncsLate: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: Redis answers before it syncs" },
+    syncsLate: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: Redis replies before it syncs" },
   },
   node: (name, { settings }) =>
     name === "n1"

@@ -8,14 +8,14 @@ export const SETTINGS = {
   nodes: { kind: "choice", of: [1], about: "the server" },
   clients: { kind: "integer", min: 2, max: 3, about: "client processes" },
   chaosUs: { kind: "integer", min: 4_000_000, max: 8_000_000, about: "length of the chaos phase" },
-  healing: { kind: "choice", of: ["all"], about: "the server must be there" },
+  healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
   // A short one breaks connections often; with a long one only the program's own timeouts can rescue it.
   userTimeoutUs: {
     kind: "integer",
     min: 200_000,
     max: 120_000_000,
     isLogarithmic: true,
-    about: "how long TCP retransmits before it gives up",
+    about: "how long TCP retransmits before it times out",
   },
 } as const;
 

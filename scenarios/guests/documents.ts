@@ -23,9 +23,21 @@ export const guestAutomerge: Scenario = scenario({
   ...ADDING,
   settings: {
     ...SETTINGS,
-    writesInPlace: { kind: "boolean", truePerMillion: 0, about: "the published storage adapter, which does not sync" },
-    hasResendBug: { kind: "boolean", truePerMillion: 0, about: "the server offers no document by itself" },
-    hasResetBug: { kind: "boolean", truePerMillion: 0, about: "the published client adapter, which throws" },
+    writesInPlace: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "use the published storage adapter, which does not sync",
+    },
+    hasResendBug: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "without the workaround of tests/findings/automerge-resend",
+    },
+    hasResetBug: {
+      kind: "boolean",
+      truePerMillion: 0,
+      about: "without the workaround of tests/findings/automerge-reset",
+    },
   },
   node: (_, { settings }) =>
     guest("./programs/automerge-server.mjs", {

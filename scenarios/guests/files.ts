@@ -30,7 +30,7 @@ export const guestWriteFileAtomic: Scenario = scenario({
     trustsRename: {
       kind: "boolean",
       truePerMillion: 0,
-      about: "wrong on purpose: the service does not sync the folder",
+      about: "deliberate bug: the service does not sync the directory",
     },
   },
   node: (_, { settings }) =>

@@ -10,10 +10,10 @@ const TAKE = { f: "generate", value: null } as const;
 export const guestHttp: Scenario = scenario({
   ...listed("guest-http"),
   settings: {
-    nodes: { kind: "choice", of: [1, 2, 3], about: "desks that give tickets" },
+    nodes: { kind: "choice", of: [1, 2, 3], about: "ticket servers" },
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
     chaosUs: { kind: "integer", min: 2_000_000, max: 4_000_000, about: "length of the chaos phase" },
-    healing: { kind: "choice", of: ["all"], about: "each client must reach each desk in the end" },
+    healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
   },
   node: () => guest("./programs/ticket-server.ts"),
   client: (host, { nodes }) => guestClient("./programs/ticket-client.ts", { env: { DESKS: nodes.join(" ") } })(host),

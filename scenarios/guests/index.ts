@@ -16,19 +16,19 @@ export const SCENARIOS: readonly Listed[] = [
   },
   {
     name: "guest-bullmq",
-    title: "BullMQ: no job is lost, or started more often than it may stall",
+    title: "BullMQ: no job is lost, or restarted more than maxStalledCount times",
     default: false,
     load: async () => (await import("./bullmq.ts")).guestBullmq,
   },
   {
     name: "guest-ws",
-    title: "a log over ws, and clients that reconnect",
+    title: "a log served over ws to clients that reconnect",
     default: false,
     load: async () => (await import("./messaging.ts")).guestWs,
   },
   {
     name: "guest-socket-io",
-    title: "socket.io: a recovered connection has missed nothing",
+    title: "socket.io: a recovered connection misses no event",
     default: false,
     load: async () => (await import("./messaging.ts")).guestSocketIo,
   },
@@ -52,13 +52,13 @@ export const SCENARIOS: readonly Listed[] = [
   },
   {
     name: "guest-nedb",
-    title: "express on NeDB: what was acknowledged survives a kill",
+    title: "express on NeDB: acknowledged writes survive a kill",
     default: false,
     load: async () => (await import("./files.ts")).guestNedb,
   },
   {
     name: "guest-write-file-atomic",
-    title: "express on write-file-atomic: a whole file after a power loss",
+    title: "express on write-file-atomic: the file is intact after a power loss",
     default: false,
     load: async () => (await import("./files.ts")).guestWriteFileAtomic,
   },

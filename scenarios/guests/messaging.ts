@@ -17,7 +17,7 @@ export const guestWs: Scenario = scenario({
     forgetsOffset: {
       kind: "boolean",
       truePerMillion: 0,
-      about: "wrong on purpose: clients do not ask for what they missed",
+      about: "deliberate bug: clients do not request missed entries",
     },
   },
   node: () => guest("./programs/ws-server.mjs"),
@@ -33,7 +33,7 @@ export const guestSocketIo: Scenario = scenario({
   ...ADDING,
   settings: {
     ...SETTINGS,
-    transports: { kind: "choice", of: ["websocket", "polling,websocket"], about: "what clients connect with" },
+    transports: { kind: "choice", of: ["websocket", "polling,websocket"], about: "the transports that clients use" },
     hasSessionBug: {
       kind: "boolean",
       truePerMillion: 0,

@@ -30,8 +30,8 @@ export const guestPostgres: Scenario = scenario({
   floors: floorsOf(1),
   settings: {
     ...SETTINGS,
-    skipsSync: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: synchronous_commit is off" },
-    autocommits: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: a transfer is not a transaction" },
+    skipsSync: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: synchronous_commit is off" },
+    autocommits: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: a transfer is not a transaction" },
   },
   node: (_, { settings }) =>
     postgres({ argv: ["--sql", SCHEMA, "--idle-ms", "300", "-c", `synchronous_commit=${!settings.skipsSync}`] }),

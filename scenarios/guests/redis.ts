@@ -20,10 +20,10 @@ export const guestRedis: Scenario = scenario({
     nodes: { kind: "choice", of: [1], about: "the server" },
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
     chaosUs: { kind: "integer", min: 2_000_000, max: 5_000_000, about: "length of the chaos phase" },
-    healing: { kind: "choice", of: ["all"], about: "the server must be there" },
+    healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
     keys: { kind: "integer", min: 1, max: 4, about: "counters" },
-    syncsLate: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: the server answers before it syncs" },
-    resends: { kind: "boolean", truePerMillion: 0, about: "wrong on purpose: clients repeat what may have happened" },
+    syncsLate: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: the server replies before it syncs" },
+    resends: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: clients resend unanswered commands" },
   },
   node: (_, { settings }) => durableRedis(settings),
   // Repeating is what ioredis does unless it is told otherwise.

@@ -18,15 +18,15 @@ function folderWith(server: string): string {
 test("try finds that the service of guests.md forgets, explains it, and leaves a scenario that finds it again", async () => {
   const cwd = folderWith(notes);
   const found = await seedbed(["try", "server.js", "--durable", "--seeds", "20", "--base", "notes"], { cwd });
-  expect(found.stdout).toContain("port 8080: HTTP\n  GET /   200\n  POST /  200  shown by GET /\n");
-  expect(found.stdout).toMatch(/\d+ runs?: [12] failed\nmemory: no GET keeps any\n\n[\w-]+ fails: /);
+  expect(found.stdout).toContain("port 8080: HTTP\n  GET /   200\n  POST /  200  read back by GET /\n");
+  expect(found.stdout).toMatch(/\d+ runs?: [12] failed\nmemory: no leak found in GET routes\n\n[\w-]+ fails: /);
   expect(found.code).toBe(EXIT.failed);
   const again = ["campaign", "server.scenario.mjs", "--seeds", "20", "--base", "notes", "--bail", "--no-shrink"];
   expect((await seedbed(again, { cwd })).code).toBe(EXIT.failed);
   fs.appendFileSync(path.join(cwd, "server.scenario.mjs"), "// mine\n");
   const refused = await seedbed(["try", "server.js", "--durable"], { cwd });
   expect(refused.stderr).toContain(
-    "server.scenario.mjs is there already, with another text, and try overwrites nothing.",
+    "server.scenario.mjs already exists with different content, and try never overwrites files.",
   );
   expect(refused.code).toBe(EXIT.usage);
 }, 600_000);
@@ -37,7 +37,7 @@ test("a program that does not start is an error that shows what it printed and w
   expect(unset.stderr).toContain("called process.exit(1) as soon as it had started.\nIt printed:\n  URL is not set\n");
   expect(unset.code).toBe(EXIT.usage);
   const alone = await seedbed(["try", "server.js"], { cwd: folderWith(`require("net").connect(6379, "127.0.0.1");`) });
-  expect(alone.stderr).toContain("It wanted 127.0.0.1:6379, where nothing listens.");
+  expect(alone.stderr).toContain("It could not connect to 127.0.0.1:6379.");
   expect(alone.code).toBe(EXIT.usage);
 }, 600_000);
 
@@ -91,8 +91,8 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
   const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
   expect(stdout).toContain("1 run: none failed");
   expect(stdout.match(/^memory.*/gm)?.sort()).toEqual([
-    expect.stringMatching(/^memory may leak: each GET \/buffers keeps about 1\d{3} bytes/),
-    expect.stringMatching(/^memory may leak: each GET \/objects keeps about \d{2,3} bytes/),
+    expect.stringMatching(/^memory may leak: each GET \/buffers retains about 1\d{3} bytes/),
+    expect.stringMatching(/^memory may leak: each GET \/objects retains about \d{2,3} bytes/),
     "memory: not measured for GET /append: it failed, wrote files or was slow",
     "memory: not measured for GET /limited: it failed, wrote files or was slow",
   ]);
@@ -102,5 +102,5 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
 test("a crash that only the many requests of the measurement reach is named", async () => {
   const cwd = folderWith(`let n = 0; ${PLAIN}.on("request", () => { if (++n === 450) throw new Error("too many"); })`);
   const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
-  expect(stdout).toContain("the service crashed without any fault, of Error: too many\n");
+  expect(stdout).toContain("the service crashed without any fault (Error: too many)\n");
 });

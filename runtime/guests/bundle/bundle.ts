@@ -65,7 +65,7 @@ export function hashOf(contents: string | Uint8Array): string {
 }
 
 function recordOf(entry: string, first: readonly string[]): BundleRecord {
-  if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)}, so no guest can be made of it.`);
+  if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)} to run as a guest.`);
   // Packages of a workspace share one Seedbed, and each may have its own versions.
   const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
   const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
@@ -127,5 +127,5 @@ function make(entry: string, out: string, first: readonly string[]): void {
     },
   );
   if (status !== 0)
-    throw new UsageError(`The guest ${path.basename(entry)} cannot be bundled: ${stderr.trim()}. It is ${entry}.`);
+    throw new UsageError(`The guest ${path.basename(entry)} cannot be bundled: ${stderr.trim()}. Entry file: ${entry}`);
 }

@@ -117,7 +117,7 @@ async function operationsOf(control: Control, client: string): Promise<readonly 
     const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");
     const why =
       crash === undefined ? "does not export invoke(operation)" : `does not start: ${crash.error.split("\n")[0]}`;
-    throw new UsageError(`The client ${bundle.name} ${why}. docs/guests.md shows a client.`);
+    throw new UsageError(`The client ${bundle.name} ${why}. See docs/guests.md for an example.`);
   }
   return Array.isArray(exported.operations) ? (exported.operations as readonly unknown[]) : null;
 }

@@ -1,4 +1,4 @@
-/** What `seedbed try` learns of a service before it strikes: types of what passes between the processes. */
+/** What `seedbed try` learns of a service before it injects faults: types of what passes between the processes. */
 
 /** none; the word itself; JSON with the word in each field; JSON with a number in each. */
 export type Body = "none" | "text" | "json" | "numbers";
