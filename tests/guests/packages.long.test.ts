@@ -22,21 +22,25 @@ test("every package outlives a partition, a kill and a power loss, with one dige
   expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
 }, 600_000);
 
+const guide = new Map(blocksOf(readPage("docs/guests-redis.md")).map(({ info, text }) => [info.split(" ")[1]!, text]));
+const inTypeScript = new Map([
+  ["server.ts", readPage("tests/guests/programs/visits-server.ts.txt")],
+  ["client.ts", readPage("tests/guests/programs/visits-client.ts.txt")],
+  ["visits.scenario.ts", guide.get("visits.scenario.mjs")!.replaceAll('.js"', '.ts"')],
+]);
+
 test.each([
-  ["js", "visits.scenario.mjs"],
-  ["ts", "visits.scenario.ts"],
+  ["visits.scenario.mjs", guide],
+  ["visits.scenario.ts", inTypeScript],
 ])(
-  "the service of guests-redis.md in %s counts a visit twice, and with the option of the page it does not",
-  (language, file) => {
+  "%s of guests-redis.md counts a visit twice, and with the option of the page it does not",
+  (file, files) => {
     const folder = temporaryFolder();
     onTestFinished(() => fs.rmSync(folder, { recursive: true }));
     fs.symlinkSync(path.join(import.meta.dirname, "node_modules"), path.join(folder, "node_modules"));
     const campaignWith = (option: string): string => {
-      for (const { info, text } of blocksOf(readPage("docs/guests-redis.md")))
-        if (info.includes(".scenario."))
-          fs.writeFileSync(path.join(folder, file), text.replaceAll('.js"', `.${language}"`));
-        else if (info.startsWith(language))
-          fs.writeFileSync(path.join(folder, info.split(" ")[1]!), text.replace("connectTimeout", `${option}$&`));
+      for (const [name, text] of files)
+        fs.writeFileSync(path.join(folder, name), text.replace("connectTimeout", `${option}$&`));
       return campaign(path.join(folder, file), "--seeds", "1..6", "--workers", "1").said;
     };
     expect(campaignWith("")).toMatch(/FAIL .*\n +linearizable/);

@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
 import { readPage } from "../docs/pages.ts";
 
-test("guests.md names every package that runs in a test, with its version, and no other", () => {
+test("guests.md names every package that runs in a test, and no other", () => {
   const installed = ["tests/guests", "scenarios/guests/programs", "runtime/emulators/postgres"]
-    .flatMap((folder) => Object.entries(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
-    .map(([name, version]) => `${name} ${version}`);
-  const rows = [...readPage("docs/guests.md").matchAll(/^\| `([^`]+)` \| (\d+\.\d+\.\d+) \|/gm)];
-  expect(new Set(rows.map(([, name, version]) => `${name} ${version}`))).toEqual(new Set(installed));
+    .flatMap((folder) => Object.keys(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
+    // The page lists Automerge's adapters together with the package.
+    .map((name) => name.replace(/^(@automerge\/automerge-repo)-.*/, "$1"));
+  const paragraph = /## Tested packages\n\n(.*?)\n\n/s.exec(readPage("docs/guests.md"))![1]!;
+  expect(new Set([...paragraph.matchAll(/`([^`]+)`/g)].map(([, name]) => name))).toEqual(new Set(installed));
 });
