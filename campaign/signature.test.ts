@@ -77,7 +77,7 @@ test("a monitor that can be violated in several ways has a signature for each, w
   expect(signatureOf("n1 took an old record back: alive at 3")).toBe(
     signatureOf("n2 took an old record back: dead at 4"),
   );
-  expect(signatureOf("n1 has n2 for a neighbour, but not the other way round")).not.toBe(apart);
+  expect(signatureOf("n1 has neighbour n2, but the link is one-way")).not.toBe(apart);
 });
 
 test("a monitor of several invariants has one signature for each", () => {

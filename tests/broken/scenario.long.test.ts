@@ -228,13 +228,13 @@ const REFUSED: readonly (readonly [what: string, fields: { readonly [field: stri
   [
     "NaN in a choice",
     { settings: { mode: { kind: "choice", of: [Number.NaN], about: "m" } } },
-    "settings.mode.of[0]: expected a text, a number, true or false, found NaN.",
+    "settings.mode.of[0]: expected a string, a number, true or false, found NaN.",
   ],
   ["no node", { node: undefined }, "node: expected a function, found nothing.\nIt must return a node's program"],
   ["a floor of nothing", { floors: { operationsMin: 0 } }, "floors.operationsMin: 0 is below 1."],
   ["targets without a watch", { targets: ["leader"] }, "targets: are declared, but there is no watch to resolve them."],
   ["a name with capitals", { name: "MyRegister" }, 'name: "MyRegister" is not lower-case words joined by "-".'],
-  ["no title", { title: undefined }, "title: is missing; expected a text."],
+  ["no title", { title: undefined }, "title: is missing; expected a string."],
 ];
 
 test.each(REFUSED)("%s is refused when the scenario is made", (_what, fields, told) => {

@@ -116,7 +116,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
     { operations: () => [{ ...operation, afterUs: 0.5 }] },
     /afterUs: expected an integer from 0 to \d+, found 0\.5/,
   ],
-  ["an operation without f", { operations: () => [{ ...operation, f: "" }] }, /\[0\]\.f: expected a text/],
+  ["an operation without f", { operations: () => [{ ...operation, f: "" }] }, /\[0\]\.f: expected a non-empty string/],
   [
     "a misspelt field",
     { operations: () => [{ ...operation, afterus: 1 }] },
@@ -177,7 +177,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
     },
     /^scenario-error: watch\(\) threw Error: blind/,
   ],
-  ["watch that gives a number", { watch: () => 5 }, /watch\(\): expected a record .* found 5/],
+  ["watch that gives a number", { watch: () => 5 }, /watch\(\): expected an object .* found 5/],
   [
     "a declared target that watch does not give",
     { targets: ["leader"], watch: () => ({}) },
@@ -195,7 +195,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
   [
     "an eventually that answers false",
     { watch: () => ({ eventually: [{ name: "whole", withinUs: 9, pending: () => false }] }) },
-    /eventually "whole": expected a text, or null when it holds, found false/,
+    /eventually "whole": expected a string, or null if the property holds, found false/,
   ],
   [
     "counts that are no numbers",
@@ -210,7 +210,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
   [
     "a plan that is a promise",
     { plan: () => Promise.reject(new Error("late")) },
-    /plan\(\): expected an answer at once, found a promise/,
+    /plan\(\): expected a synchronous result, found a promise/,
   ],
   [
     "options of the network that do not exist",
