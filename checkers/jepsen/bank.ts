@@ -15,7 +15,7 @@ import {
   OptionError,
 } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
-import { type Call, conclude, nameCall, onCalls, type Violation, valueOfCall } from "./support.ts";
+import { type Call, conclude, exactSum, nameCall, onCalls, type Violation, valueOfCall } from "./support.ts";
 
 const OPTIONS = {
   accounts: "comma-separated account names (those of the first read)",
@@ -51,7 +51,7 @@ function balancesOf(call: Call): Balances {
 }
 
 function totalOf(balances: Balances): number {
-  return balances.reduce((sum, [, balance]) => sum + (balance ?? 0), 0);
+  return balances.reduce((sum, [, balance]) => exactSum(sum, balance ?? 0), 0);
 }
 
 function accountsOption(options: CheckerOptions): readonly string[] | undefined {

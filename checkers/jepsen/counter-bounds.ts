@@ -4,7 +4,7 @@
  */
 import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
-import { type Call, conclude, nameCall, numberIn, onCalls, type Violation, valueOfCall } from "./support.ts";
+import { type Call, conclude, exactSum, nameCall, numberIn, onCalls, type Violation, valueOfCall } from "./support.ts";
 
 const OPTIONS = { init: "the value before the first operation (0)" };
 
@@ -40,8 +40,8 @@ function checkBounds(calls: readonly Call[], init: number): Verdict {
       else {
         reads += 1;
         const before = lows.get(call.id)!; // its invocation came first
-        const low = before.done + tried.down - before.down;
-        const high = before.done + tried.up - before.up;
+        const low = exactSum(before.done, tried.down - before.down);
+        const high = exactSum(before.done, tried.up - before.up);
         const value = numberIn(call, valueOfCall(call));
         if (value >= low && value <= high) continue;
         const sentence = `${nameCall(call)} returned ${value}, but the completed and attempted adds allow only ${low} to ${high}.`;
@@ -50,9 +50,9 @@ function checkBounds(calls: readonly Call[], init: number): Verdict {
     } else if (call.invoke.f === "add" || call.invoke.f === "inc") {
       const delta = numberIn(call, call.invoke.value);
       const sums = isStart ? tried : ended;
-      sums.up += Math.max(0, delta);
-      sums.down += Math.min(0, delta);
-      if (!isStart) done += delta;
+      sums.up = exactSum(sums.up, Math.max(0, delta));
+      sums.down = exactSum(sums.down, Math.min(0, delta));
+      if (!isStart) done = exactSum(done, delta);
     }
   }
   return conclude({ checker: "counter-bounds", property: "a counter", calls, violations, details: { reads } });

@@ -9,8 +9,8 @@ import type { PlainJson } from "../history.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
-const ENQUEUES: readonly string[] = ["enqueue", "enq"];
-const DEQUEUES: readonly string[] = ["dequeue", "deq"];
+export const ENQUEUES: readonly string[] = ["enqueue", "enq"];
+export const DEQUEUES: readonly string[] = ["dequeue", "deq"];
 
 export const unorderedQueue: NamedChecker = {
   name: "unordered-queue",

@@ -11,18 +11,19 @@ import { counterBounds } from "./counter-bounds.ts";
 import { perKey } from "./independent.ts";
 import { kafka } from "./kafka.ts";
 import { longFork } from "./long-fork.ts";
-import { totalQueue, unorderedQueue } from "./queues.ts";
+import { DEQUEUES, ENQUEUES, totalQueue, unorderedQueue } from "./queues.ts";
 import { monotonic, sessionCheckers } from "./sessions.ts";
 import { finalSet, setFull } from "./sets.ts";
 import { stats } from "./stats.ts";
+import { needingReads } from "./support.ts";
 import { uniqueIds } from "./unique-ids.ts";
 
 const ALL: readonly NamedChecker[] = [
   perKey(finalSet),
   perKey(setFull),
-  perKey(unorderedQueue),
+  needingReads(perKey(unorderedQueue), [...DEQUEUES, "drain"], ENQUEUES),
   perKey(totalQueue),
-  perKey(counterBounds),
+  needingReads(perKey(counterBounds), ["read"], ["add", "inc"]),
   bank,
   longFork,
   perKey(causal),

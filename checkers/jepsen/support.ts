@@ -4,6 +4,7 @@
 import { BudgetSpent } from "../budget.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { numberOf } from "../marked-values.ts";
+import type { NamedChecker } from "../named-checker.ts";
 import { isQuery } from "../results.ts";
 import { canonicalText } from "../values.ts";
 import type { Verdict } from "../verdict.ts";
@@ -163,6 +164,31 @@ export function numberIn(call: Call, value: PlainJson): number {
   const number = numberOf(value);
   if (number !== undefined && Number.isFinite(number)) return number;
   throw new HistoryError(0, `a number in ${show(call.invoke.f)} (entry ${call.invoke.index})`, show(value));
+}
+
+/** Returns the sum. Throws HistoryError from 2^53 on, where rounding could hide a violation. */
+export function exactSum(left: number, right: number): number {
+  const sum = left + right;
+  const largest = Math.max(Math.abs(left), Math.abs(right), Math.abs(sum));
+  if (largest > Number.MAX_SAFE_INTEGER) throw new HistoryError(0, "amounts and sums below 2^53", `about ${largest}`);
+  return sum;
+}
+
+/**
+ * Makes a valid verdict unknown when no read completed and the checker ignored another function, which may be the read
+ * under another name. A history of writes alone stays valid, as in Jepsen.
+ */
+export function needingReads(checker: NamedChecker, reads: readonly string[], writes: readonly string[]): NamedChecker {
+  return {
+    ...checker,
+    check(history, options, budget) {
+      const verdict = checker.check(history, options, budget);
+      const others = history.filter(({ type, f }) => type === "ok" && !writes.includes(f));
+      if (verdict.kind !== "valid" || others.length === 0 || others.some(({ f }) => reads.includes(f))) return verdict;
+      const reason = `no ${reads.join(" or ")} completed, and ${show(others[0]!.f)} is not a function of this model`;
+      return unknownOf(checker.name, verdict.operations, reason);
+    },
+  };
 }
 
 /** How sentences name a call. */

@@ -570,5 +570,5 @@ function lastOf(configurations: readonly PlacedConfiguration[]): PlacedConfigura
 }
 
 function namesOf(members: ReadonlySet<number>): string {
-  return members.size === 0 ? "nobody" : [...members].sort((a, b) => a - b).join(" ");
+  return members.size === 0 ? "no node" : [...members].sort((a, b) => a - b).join(" ");
 }
