@@ -93,8 +93,8 @@ export class Workload {
       .map((slot) => {
         const operation = slot.outstanding ?? slot.queue[slot.next]!;
         const what = `${operation.f}${operation.key === undefined ? "" : ` ${operation.key}`}`;
-        if (slot.outstanding === null) return `${slot.host} (process ${slot.process}) could not complete ${what}`;
-        return `${slot.host} (process ${slot.process}) waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms`;
+        if (slot.outstanding === null) return `client ${slot.host} could not complete ${what}`;
+        return `client ${slot.host} waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms`;
       });
   }
 

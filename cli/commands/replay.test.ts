@@ -198,7 +198,7 @@ test("a repro of an older kind, or one whose imports nobody can follow, does not
   });
   const { code, err } = await replay("results/repro.json");
   expect(code).toBe(1);
-  expect(err).toContain("this says nothing about determinism");
+  expect(err).toContain("this is no evidence of nondeterminism");
 });
 
 test("--until stops at a time and prints what each node observed, logged and has durable", async () => {

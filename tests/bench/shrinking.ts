@@ -1,6 +1,6 @@
 /**
- * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each bug of the museum,
- * and prints the rows of the table in docs/shrinking.md. The failures are those that `seedbed bugs run --starts 1` has
+ * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each catalogued bug,
+ * and prints a row for each. The failures are those that `seedbed bugs run --starts 1` has
  * kept; what is left of each lies next to it.
  */
 import * as fs from "node:fs";

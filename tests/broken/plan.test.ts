@@ -213,7 +213,7 @@ test("a byte order mark before a plan is not a part of it", async () => {
   );
   expect(code, stderr).toBe(2);
   expect(stderr).toContain(
-    "faults[0] (kill) never struck: it was scheduled for 900000000000 us, but fault injection ended at",
+    "faults[0] (kill) was not injected: it was scheduled for 900000000000 us, but fault injection ended at",
   );
   fs.rmSync(folder, { recursive: true, force: true });
 });

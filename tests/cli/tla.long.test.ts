@@ -295,7 +295,7 @@ const CALM = ["--seed", "1", "--set", "chaosUs=300000"];
 test("a run that its specification allows is told with its steps and what was not seen", async () => {
   const told = await run("validate", "kv", ...CALM);
   expect(told).toMatch(
-    /^valid {2}kv {2}seed "1": [\d,]+ protocol steps that RaftTrace allows\n {4}\d+ of its \d+ actions\n/,
+    /^valid {2}kv {2}seed "1": [\d,]+ protocol steps that RaftTrace allows\n {4}\d+ of its \d+ actions occurred\n/,
   );
   expect(told).toMatch(/exit 0$/);
 });

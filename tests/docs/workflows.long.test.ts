@@ -89,7 +89,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
   expect(seedbed("keep", replay![2]!).stdout).toContain("added to corpus/register.jsonl");
   expect(seedbed("keep", replay![2]!)).toMatchObject({
     code: 0,
-    stdout: "corpus/register.jsonl has it already\n",
+    stdout: "already in corpus/register.jsonl\n",
   });
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
   expect(job(campaign!).summary).toContain("| register | 13 | 0 | 0 |");
