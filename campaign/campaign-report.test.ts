@@ -76,14 +76,14 @@ test.each<[string, readonly RunLine[], Partial<Conclusion>]>([
   expect([report.verdict, exitCode]).toEqual(["unknown", EXIT.unknown]);
 });
 
-test("a plan that was given and never struck in a scenario makes it unknown, one that was drawn does not", () => {
+test("a plan that was given and never injected in a scenario makes it unknown, one that was drawn does not", () => {
   const idle = [ofCorpus, ...all].map((each) =>
     each.scenario === "a" ? { ...each, unstruck: { "no-target": 1 } } : each,
   );
   expect(ended(idle).report.verdict).toBe("held");
   expect(ended(idle, { isPlanGiven: true }).report).toMatchObject({
     verdict: "unknown",
-    vacuous: ["none of the 3 faults planned for a struck (3 no-target)"],
+    vacuous: ["none of the 3 faults planned for a was injected (3 no-target)"],
   });
 });
 
