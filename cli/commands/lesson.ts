@@ -36,8 +36,8 @@ A seed determines the whole run, so a failing seed fails again in exactly the sa
   shrink: `2. Shrink it
 Seedbed removes faults and operations for as long as the run still fails in the same way.`,
   explain: `3. Explain it
-Seedbed reruns the small failure under other schedules (different message delays and event orders), with and without
-each fault, to find what it depends on. n1 to n3 are the replicas, and c1 is the client.`,
+Seedbed reruns the small failure with randomized message delays and event orders, with and without each fault,
+to find what it depends on. n1 to n3 are the replicas, and c1 is the client.`,
   report: `4. Open the report
 The HTML report shows every message and fault of the run on a timeline.`,
 };
