@@ -3,8 +3,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
+const POSTGRES = "pg@8.23.1 @electric-sql/pglite@0.6.3";
 const project = Project.create();
-beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 ioredis@6.2.0`).then(() => {}), 600_000);
+beforeAll(
+  () => project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 ioredis@6.2.0 ${POSTGRES}`).then(() => {}),
+  600_000,
+);
 afterAll(() => project.remove(), 120_000);
 
 /** A directory with each named block of a page as a file. */
@@ -27,6 +31,14 @@ test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that 
   expect(output).toContain("linearizable");
   expect(output).not.toContain("scenario-error");
 });
+
+test("the Postgres service of guests-redis.md loses a visit, unless commits are synchronous", async () => {
+  const folder = filesOf("docs/guests-redis.md", "postgres");
+  const command = /npx (seedbed campaign pg\.scenario\.mjs[^`]*)/.exec(readPage("docs/guests-redis.md"))![1];
+  expect(await folder.expect(`${command} --bail --no-shrink --workers 1`, 1)).toContain("linearizable");
+  folder.write({ "pg.scenario.mjs": folder.read("pg.scenario.mjs").replace("commit=off", "commit=on") });
+  await folder.expect(`${command} --workers 1`);
+}, 600_000);
 
 test("try writes a scenario for a service, and runs it", async () => {
   const folder = filesOf("docs/guests.md", "try");

@@ -57,8 +57,8 @@ function compile(...files: string[]): string {
 }
 
 function example(): string {
-  const block = blocksOf(readPage("README.md")).find(({ info }) => info === "ts example.ts");
-  if (block === undefined) throw new Error("README.md has no block `ts example.ts`");
+  const block = blocksOf(readPage("docs/tutorial.md")).find(({ info }) => info === "ts example.ts");
+  if (block === undefined) throw new Error("tutorial.md has no block `ts example.ts`");
   return block.text;
 }
 
@@ -101,14 +101,14 @@ test("lesson finds, shrinks and explains a failure, and writes its page", async 
   expect(project.read(".seedbed/lesson/report.html")).toContain("<script");
 });
 
-test("the README's example compiles, and holds as written", () => {
+test("the tutorial's example compiles, and holds as written", () => {
   fs.writeFileSync(path.join(project.folder, "example.ts"), example());
   expect(compile("example.ts")).toBe("");
   const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10");
   expect(exitCode, said).toBe(0);
 });
 
-test("the README's example fails once it must survive kills, and its repro replays", () => {
+test("the tutorial's example fails once it must survive kills, and its repro replays", () => {
   const wrong = example().replace('"pause"]', '"pause", "kill"]').replace("my-register", "forgetful-register");
   fs.writeFileSync(path.join(project.folder, "wrong.ts"), wrong);
   const campaign = seedbed(

@@ -89,8 +89,8 @@ describe.each([
     );
   }, 300_000);
 
-  test("the README's example fails in one screen, shrunk, once it must survive kills", async () => {
-    for (const { info, text } of blocksOf(readPage("README.md")))
+  test("the tutorial's example fails in one screen, shrunk, once it must survive kills", async () => {
+    for (const { info, text } of blocksOf(readPage("docs/tutorial.md")))
       if (info.startsWith("ts example.")) write(info.slice(3), text.replace('"pause"]', '"pause", "kill"]'));
     const said = await vitest("example");
     expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*needs kill.*example\.test\.ts:4:1.*exit 1/s);
