@@ -79,6 +79,6 @@ test("a bug that the museum does not have, and a setting that the scenario does 
 });
 
 test("a corpus takes no repro that needs a bug", () => {
-  expect(() => corpusAddCommand({ repros: [FILE] })).toThrow(/a corpus is run without/);
+  expect(() => corpusAddCommand({ repros: [FILE] })).toThrow(/a corpus runs without patches/);
   expect(fs.existsSync("corpus")).toBe(false);
 });

@@ -108,7 +108,7 @@ test("an artifact alone finds the scenario by its file's name, or where --scenar
   edit(artifact, (repro) => (repro.file = "/elsewhere/x/mine.scenario.mjs"));
   expect((await replay(artifact)).code).toBe(1);
   process.chdir(path.dirname(artifact));
-  await expect(replay(artifact)).rejects.toThrow(/Say where it is now with --scenario FILE/);
+  await expect(replay(artifact)).rejects.toThrow(/Give its current path with --scenario FILE/);
   const told = await replay(artifact, { scenario: path.join(copy, "mine.scenario.mjs") });
   expect(told.code).toBe(1);
   expect(told.out).toMatch(/replay: .*repro\.json --scenario /);
@@ -145,7 +145,7 @@ test("a guest that has changed, and another version of Node beneath it, are name
   expect(code).toBe(1);
   expect(err).toBe(
     `differs: Node is ${process.versions.node}, it was 20.0.0\n` +
-      "differs: the program has changed since the failure was recorded, or a package of it: /app/server.js\n",
+      "differs: the program has changed since the failure was recorded (imported packages count too): /app/server.js\n",
   );
 });
 

@@ -2,16 +2,7 @@
 import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { Reproduced } from "../../campaign/shrink/recorded.ts";
-import type { Shrunk } from "../../campaign/shrink/shrink.ts";
-import { failureOf, formatFailure } from "./failure.ts";
-import type { Terminal } from "./reporters.ts";
 import { counted } from "./style.ts";
-
-/** `replay`: the command that runs the smallest again. */
-export function printShrunk(terminal: Terminal, { smallest, record }: Shrunk, replay: string): void {
-  const failure = formatFailure(failureOf(smallest.details, replay), terminal.style);
-  for (const line of [...failure, ...shrunkLines(record)]) terminal.out(`${line}\n`);
-}
 
 /** How much was taken away. */
 export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecord): readonly string[] {

@@ -141,6 +141,8 @@ test("the examples of the library page pass against the package", () => {
   expect(stdout).toContain("# pass 5");
 });
 
+test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
+
 test("the pages are in the package, so that links and messages lead somewhere", () => {
   const pages = [...readPage("README.md").matchAll(/\]\((?!https?:)([^)#\s]+\.md)/g)].map(([, page]) => page!);
   expect(pages.length).toBeGreaterThan(10);

@@ -128,7 +128,7 @@ async function answerTo({ name, bytes }: CorpusFile): Promise<Answer> {
     .filter((text) => text.trim() !== "");
   // Every line is a run, or is told to be the same as one before.
   expect(runs.length + notices.filter((notice) => /line \d+ is the same/.test(notice)).length).toBe(lines.length);
-  if (runs.length === 0) expect(notices).toEqual([`corpus/${name} holds no repro.`]);
+  if (runs.length === 0) expect(notices).toEqual([`corpus/${name} contains no repro.`]);
   for (const { input } of runs) {
     const { result } = await execute(entry.scenario, input);
     const judged = result.properties.find(({ verdict }) => verdict !== "valid");

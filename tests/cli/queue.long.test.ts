@@ -140,7 +140,7 @@ test.concurrent("what a killed worker had found is compared with the next one", 
   const ended = seedbed([...campaign, "--seeds", "1..12"], { cwd });
   expect((await seedbed(work, { cwd, env: { ...ARMED, ROLE: "odd" } })).code).toBeNull();
   await seedbed(work, { cwd });
-  expect(await ended).toMatchObject({ code: 3, stderr: expect.stringContaining("A worker came to digest") });
+  expect(await ended).toMatchObject({ code: 3, stderr: expect.stringContaining("A worker reported digest") });
 });
 
 test.concurrent("a run that fails on a worker and holds on the coordinator is nondeterminism", async () => {

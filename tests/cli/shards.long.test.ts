@@ -38,7 +38,7 @@ test("four shards that are merged equal the campaign in one piece; incomplete or
   expect((await seedbed(["merge", ...parts.slice(1), "part-4", "--out", "from-one"], { cwd })).code).toBe(1);
   expect(linesIn(at("from-one"))).toEqual(linesIn(at("whole")));
   expect(await refused([...parts, "part-4"])).toContain("part-0 and part-4 are both shard 0/4");
-  expect(await refused(["one"])).toContain("holds a whole campaign");
+  expect(await refused(["one"])).toContain("is not a shard");
   await seedbed([...corpus, "--set", "nodes=3", "--shard", "0/4", "--out", "other"], { cwd });
   expect(await refused(["other", ...parts.slice(1)])).toContain('"set"');
   // As a SIGKILL leaves it.

@@ -173,7 +173,11 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
     ["campaign", "lesson-stale-read", "--seed", "1", "--out", "/proc/nowhere"],
     /cannot be used for the results/,
   ],
-  ["a folder without campaign to resume", ["campaign", "lesson-stale-read", "--resume", folder], /holds no campaign/],
+  [
+    "a folder without campaign to resume",
+    ["campaign", "lesson-stale-read", "--resume", folder],
+    /contains no campaign/,
+  ],
 ];
 
 test.each(bad)("%s is told clearly, and as an error of usage", async (_name, args, message) => {
