@@ -57,6 +57,12 @@ test("an alias that only a compiler knows has no hash, and that is said", () => 
   expect(unhashed(hashUserFile(path.join(folder, "a.ts")))).toEqual(['import "@/b"']);
 });
 
+test("text that was once taken for an import is not reported as a change", () => {
+  const now = hashUserFile(path.join(project({ "a.ts": 'Buffer.from("abc");' }), "a.ts"));
+  expect(Object.keys(now)).toEqual(["a.ts"]);
+  expect(changedSources({ ...now, 'import "abc"': "not hashed" }, now)).toEqual([]);
+});
+
 test("a linked package counts by its code", () => {
   const folder = project({
     "app/a.ts": 'import "common";',

@@ -52,8 +52,13 @@ export const LAYERS: readonly Layer[] = [
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // `try` inspects a guest in a process of its own, and imports only the type of the result.
   { name: "cli", path: "cli", imports: [...REPORT_IMPORTS, "cli/report", "runtime/guests/look/looked.ts"], ...TOOL },
-  // It starts the command line as a process of its own, and imports nothing of it.
-  { name: "vitest", path: "cli/vitest", imports: TESTING_IMPORTS, ...TOOL },
+  // It starts the command line as a child process, and reads what that has stored.
+  {
+    name: "vitest",
+    path: "cli/vitest",
+    imports: [...TESTING_IMPORTS, "campaign/stored-*.ts", "campaign/run-line.ts"],
+    ...TOOL,
+  },
   { name: "fast-check", path: "run/fast-check", imports: TESTING_IMPORTS, ...TOOL },
 ];
 

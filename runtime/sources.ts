@@ -80,7 +80,9 @@ function hashFiles(files: readonly string[], base: string): string {
 /** Names what differs between two sets of hashes, in order. */
 export function changedSources(then: Sources, now: Sources): string[] {
   const names = new Set([...Object.keys(then), ...Object.keys(now)]);
-  return [...names].filter((name) => then[name] !== now[name]).sort();
+  // An unresolved import that is gone is not a change by itself: if it was removed, its file has another hash.
+  const isGone = (name: string): boolean => then[name] === NOT_HASHED && now[name] === undefined;
+  return [...names].filter((name) => then[name] !== now[name] && !isGone(name)).sort();
 }
 
 /** Names what has no hash: of these parts nobody can say whether they are the same. */

@@ -1,6 +1,6 @@
 /** What a person reads when a simulation fails in a test: one screen. */
-import * as fs from "node:fs";
 import * as path from "node:path";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { runTool, type ToolContext } from "./tool.ts";
 import { shellPath } from "../../runtime/shell.ts";
 
@@ -20,16 +20,16 @@ export type CampaignDocument = {
 
 export async function failureText(document: CampaignDocument, context: ToolContext): Promise<string> {
   const [scenario] = document.scenarios;
-  if (scenario === undefined) return "no run was made";
+  if (scenario === undefined) return "no run was executed";
   const { failures, unknowns, runs, corpusRuns, failed, notRun } = scenario;
   const [failure] = failures;
   const head = `${failed} of ${runs + corpusRuns} runs fail`;
   if (failure !== undefined) return [head, "", ...(await detailsOf(failure, context))].join("\n");
   if (document.determinism.differed > 0)
-    return "two executions of one seed differ: the system uses something that the simulation does not decide (docs/determinism.md)";
+    return "two executions of one seed differ: the system depends on something outside the simulation (docs/determinism.md)";
   const [unknown] = unknowns;
   if (unknown !== undefined) return `seed ${JSON.stringify(unknown.seed)} is unknown: ${unknown.reason}`;
-  return `${notRun} runs that were asked for by name were not run within the time limit`;
+  return `${notRun} explicitly requested runs did not start within the time limit`;
 }
 
 /** The smallest run that fails like the first one, why it does, and how to run it again. */
@@ -38,14 +38,14 @@ async function detailsOf(
   context: ToolContext,
 ): Promise<readonly string[]> {
   if (repro === null) return [`seed ${JSON.stringify(seed)}: ${reason}`];
-  const shrunk = path.join(path.dirname(repro), "shrunk.json");
-  const smallest = path.relative(process.cwd(), fs.existsSync(shrunk) ? shrunk : repro);
+  const stored = new StoredFailure(path.dirname(repro));
+  const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
   const told = code === 1 ? stdout.trimEnd() : `seed ${JSON.stringify(seed)}: ${reason}`;
   return [
     told,
     "",
     `replay: npx seedbed replay ${shellPath(smallest)}`,
-    `look:   npx seedbed report ${shellPath(smallest)} --open`,
+    `report: npx seedbed report ${shellPath(smallest)} --open`,
   ];
 }

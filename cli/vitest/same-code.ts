@@ -2,9 +2,10 @@
  * Runners load a scenario as Node does, so that the command line replays what a test has found. Where vitest makes other
  * code of it, the test would judge something that its author did not mean: the difference is refused.
  */
-import * as fs from "node:fs";
 import { isBuiltin } from "node:module";
 import * as path from "node:path";
+import type { RunLine } from "../../campaign/run-line.ts";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { quoted } from "../../runtime/errors.ts";
@@ -16,7 +17,7 @@ import { runNode, type ToolContext } from "./tool.ts";
 import { workerState } from "../../runtime/vitest-worker.ts";
 
 const ADVICE =
-  'Runs are processes that load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
+  'Runs execute in child processes, which load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
 
 /** Names a module that the scenario's file has under vitest and not in a runner; null where there is none. */
 export async function otherModule(file: string, context: ToolContext): Promise<string | null> {
@@ -47,13 +48,18 @@ export async function otherDigest(
   }: { readonly file: string; readonly folder: string } & Pick<SimulateOptions, "settings">,
 ): Promise<string | null> {
   if (importsOf(file).some((id) => isOwn(id) && /\/guests\/index\.[jt]s$/.test(id))) return null;
-  const lines = fs.readFileSync(path.join(folder, "results.jsonl"), "utf8").split("\n");
-  const line = lines.find((text) => text.includes('"isCorpus":false'));
-  if (line === undefined) return null;
-  const { seed, digest } = JSON.parse(line.slice(line.indexOf("{"))) as { seed: string; digest: string };
+  const result = firstSeededResult(new StoredCampaign(folder));
+  if (result === null) return null;
+  const { seed, digest } = result;
   const here = await run(scenario, { seed, settings });
   if (here.digest === digest && here.verdict === "held") return null;
   return `seed ${quoted(seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
+}
+
+/** A run from the corpus has an input of its own, which its seed does not determine. */
+function firstSeededResult(campaign: StoredCampaign): RunLine | null {
+  for (const { line } of campaign.results()) if (!line.isCorpus) return line;
+  return null;
 }
 
 /** All that a file imports under vitest, directly or not, but for the inside of Seedbed. */

@@ -5,7 +5,7 @@
 // sources ran. What lies outside of the tool, such as scenarios of users, still goes through tsx.
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
 
 /** What is started most often; one build for all of them. */

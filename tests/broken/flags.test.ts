@@ -211,7 +211,7 @@ test.each([
 ])("what stands behind a command has no flag: %j", async (words) => {
   expectRefusal(
     await told(() => main(words)),
-    /^Unknown argument: --[a-z]+(=\S+)?\. What it names stands behind [a-z]+ without a flag\./,
+    /^Unknown argument: --[a-z]+(=\S+)?\. Give its value as a positional argument\./,
   );
 });
 

@@ -199,7 +199,11 @@ test.each<[what: string, fields: () => Fields, warning: RegExp]>([
   ],
   ["another verdict", () => ({ verdict: "held" }), /verdict failed, recorded held/],
   ["another property", () => ({ property: "linearizable" }), /property no-seven, recorded linearizable/],
-  ["a validated run of a scenario without specification", () => ({ isValidated: true }), /has no specification here/],
+  [
+    "a validated run of a scenario without specification",
+    () => ({ isValidated: true }),
+    /specification is not available here/,
+  ],
 ])("%s is told of", async (_what, fields, warning) => {
   fs.writeFileSync(FILE, JSON.stringify({ ...sound, ...fields() }));
   const { out, error } = await replay();
@@ -209,7 +213,7 @@ test.each<[what: string, fields: () => Fields, warning: RegExp]>([
 
 test("a bug of the museum is not built into a scenario of the user", async () => {
   fs.writeFileSync(FILE, JSON.stringify({ ...sound, bug: { id: "RAFT-1", patch: "x" } }));
-  expectRefusal(await replay(), "bug: the museum builds its bugs into the scenarios that come with the tool");
+  expectRefusal(await replay(), "bug: catalogued bugs apply only to built-in scenarios");
 });
 
 test("--scenario takes a file and no folder", async () => {

@@ -318,9 +318,9 @@ test("what cannot be validated is an error of usage", async () => {
   await expect(main(["tla", "validate", "lesson-stale-read", "--seed", "1"])).rejects.toThrow(/has no specification/);
 });
 
-test("without TLA2TOOLS_JAR a cross-check says that TLC was not asked", async () => {
+test("without TLA2TOOLS_JAR a cross-check says that TLC was not run", async () => {
   vi.stubEnv("TLA2TOOLS_JAR", "");
-  expect(await run("cross-check", "Counter")).toMatch(/^held.*TLC was not asked: TLA2TOOLS_JAR is not set.*exit 2$/s);
+  expect(await run("cross-check", "Counter")).toMatch(/^held.*TLC was not run: TLA2TOOLS_JAR is not set.*exit 2$/s);
 });
 
 test("a cross-check compares verdict and counts with what TLC prints", async () => {

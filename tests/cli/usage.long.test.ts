@@ -17,7 +17,7 @@ const EDN = "[{:process 0, :type :invoke, :f :read, :value nil}\n {:process 0, :
 const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["no command", [], /A command is missing/],
   ["an unknown command", ["campain"], /campain|command/i],
-  ["a far command", ["foo"], /There is no command "foo"\. Commands are: campaign, merge, run, .* Run .* --help\.$/],
+  ["a far command", ["foo"], /There is no command "foo"\. Commands are: try, init, lesson, .* Run .* --help\.$/],
   ["a near command", ["cmapaign"], /There is no command "cmapaign"\. Did you mean campaign\?/],
   ["a near command below another", ["corpus", "ad", "x"], /no command "corpus ad"\. Did you mean corpus add\?/],
   [
@@ -32,7 +32,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   [
     "completion of a shell without a script",
     ["completion", "fish"],
-    /no script for "fish"; there is one for bash and zsh/,
+    /no script for "fish"; the supported shells are bash and zsh/,
   ],
   [
     "an unknown flag",
@@ -65,11 +65,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["an argument too many", ["init", "a", "b"], /^Unknown argument: b\. Run .* init --help\.$/],
   ["a scenario in capitals", ["run", "KV"], /There is no scenario "KV"\. Did you mean "kv"\?/],
   ["a scenario with a slip", ["campaign", "kvv"], /There is no scenario "kvv"\. Did you mean "kv"\?/],
-  [
-    "an empty base",
-    ["campaign", "--base", ""],
-    /^The argument after --base is empty\. Is a variable of the shell not set\?/,
-  ],
+  ["an empty base", ["campaign", "--base", ""], /^The argument after --base is empty\. Is a shell variable not set\?/],
   ["an empty folder", ["campaign", "--out="], /^--out is empty\./],
   ["an empty seed", ["run", "kv", "--seed", ""], /^The argument after --seed is empty\./],
   ["an empty file", ["check", ""], /^The argument after check is empty\./],

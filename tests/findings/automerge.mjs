@@ -13,7 +13,10 @@ const PATIENCE_MS = 5_000;
 export async function loseAnEdit({ Adapter = websocket.WebSocketClientAdapter, isOffered = true, isReset = false }) {
   const sockets = new WebSocketServer({ host: "127.0.0.1", port: 0 });
   await once(sockets, "listening");
-  const server = new Repo({ network: [new websocket.WebSocketServerAdapter(sockets)], sharePolicy: async () => isOffered });
+  const server = new Repo({
+    network: [new websocket.WebSocketServerAdapter(sockets)],
+    sharePolicy: async () => isOffered,
+  });
   let connections = 0;
   const proxy = net.createServer((toClient) => {
     const number = ++connections;

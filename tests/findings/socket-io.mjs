@@ -33,7 +33,10 @@ const proxyPort = await listen(
   }),
 );
 
-export const client = require("socket.io-client").io(`http://127.0.0.1:${proxyPort}`, { transports: ["websocket"], reconnectionDelay: 50 });
+export const client = require("socket.io-client").io(`http://127.0.0.1:${proxyPort}`, {
+  transports: ["websocket"],
+  reconnectionDelay: 50,
+});
 const received = [];
 client.on("value", (text) => received.push(text));
 await once(client, "connect");

@@ -7,7 +7,9 @@ export const FLOOD = Buffer.alloc(16_000_000);
 
 const cleanups = [];
 export const afterCase = (cleanup) => cleanups.push(cleanup);
-export const cleanUp = () => cleanups.splice(0).forEach((cleanup) => cleanup());
+export const cleanUp = () => {
+  for (const cleanup of cleanups.splice(0)) cleanup();
+};
 
 export function describe(error) {
   const isMistake = error instanceof ReferenceError || (error instanceof TypeError && !error.code && !error.cause);
