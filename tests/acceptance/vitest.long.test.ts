@@ -94,7 +94,9 @@ describe.each([
       if (info.startsWith("ts example.")) write(info.slice(3), text.replace('"pause"]', '"pause", "kill"]'));
     const said = await vitest("example");
     expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*needs kill.*example\.test\.ts:4:1.*exit 1/s);
-    expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(24);
+    expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(
+      24,
+    );
     expect(await shell(/replay: (.*shrunk\.json)/.exec(said)![1]!)).toMatch(/= recorded.*exit 1/s);
   });
 

@@ -152,7 +152,7 @@ test.each<[what: string, fields: () => Fields, told: RegExp]>([
           { at: "x", bits: 2 },
         ],
       }),
-    /: input\.choices\[1\]\.at: "x" is held/,
+    /: input\.choices\[1\]\.at: "x" is already set/,
   ],
   [
     "an event before the first",
