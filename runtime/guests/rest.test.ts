@@ -38,7 +38,7 @@ test("a connection of a client that went without a word is dead", async () => {
 
 test("a loop of immediates takes time, so that others go on, and is not rest", async () => {
   const [busy] = await pendingAfter("spin", () => {});
-  expect(busy).toMatch(/^nobody asks for anything, and there are still \d+ events a second$/);
+  expect(busy).toMatch(/^no client is active, but there are still \d+ events a second$/);
 });
 
 test("with mustRun a program may not end by itself later either", async () => {

@@ -42,7 +42,7 @@ export function comesToRest(
         eventsBefore = world.eventCount;
       }
       if (perSecond <= EVENTS_PER_SECOND_MAX) return null;
-      return `nobody asks for anything, and there are still ${perSecond} events a second`;
+      return `no client is active, but there are still ${perSecond} events a second`;
     },
   };
   const gone: Claim = {

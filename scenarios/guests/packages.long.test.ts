@@ -7,6 +7,7 @@ import { campaign } from "../../tests/guests/campaign.fixture.ts";
 import { install } from "../../tests/guests/install.fixture.ts";
 import { sendEach } from "../../tests/guests/raw.fixture.ts";
 import { freePort } from "../../tests/ports.ts";
+import { expectRestartAfterFailures } from "../../tests/guests/pg-failures.fixture.ts";
 import { expectSeparateSessions } from "../../tests/guests/pg-sessions.fixture.ts";
 
 beforeAll(() => {
@@ -112,8 +113,8 @@ test("Postgres answers malformed input with an error, and serves the next client
 });
 
 const repros = fs
-  .readdirSync(`${repository}/findings`)
-  .map((name) => `${repository}/findings/${name}/repro.json`)
+  .readdirSync(`${repository}/tests/findings`)
+  .map((name) => `${repository}/tests/findings/${name}/repro.json`)
   .filter((file) => fs.existsSync(file));
 
 test("every finding replays 10 times of 10", () => {
@@ -134,3 +135,5 @@ test("every finding replays 10 times of 10", () => {
 }, 600_000);
 
 test("Postgres connections have their own statements, settings, notifications and locks", expectSeparateSessions);
+
+test("Postgres restarts after a kill in a commit, a failed sync and a stack overflow", expectRestartAfterFailures);

@@ -2,9 +2,9 @@
 import { once } from "node:events";
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { Repo } from "../scenarios/guests/programs/node_modules/@automerge/automerge-repo/dist/entrypoints/fullfat.js";
-import * as websocket from "../scenarios/guests/programs/node_modules/@automerge/automerge-repo-network-websocket/dist/index.js";
-import { WebSocketServer } from "../scenarios/guests/programs/node_modules/ws/wrapper.mjs";
+import { Repo } from "../../scenarios/guests/programs/node_modules/@automerge/automerge-repo/dist/entrypoints/fullfat.js";
+import * as websocket from "../../scenarios/guests/programs/node_modules/@automerge/automerge-repo-network-websocket/dist/index.js";
+import { WebSocketServer } from "../../scenarios/guests/programs/node_modules/ws/wrapper.mjs";
 
 export const isFixed = process.argv.includes("--fixed");
 const PATIENCE_MS = 5_000;
