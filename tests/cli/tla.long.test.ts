@@ -213,7 +213,7 @@ test("what goes wrong while evaluating is told once, with its place", async () =
     exit 1
 
     an endless recursion
-    Error: line 5, column 9 of module Wrong: the evaluation recurses too deep (is a recursive definition endless?)
+    Error: line 5, column 9 of module Wrong: the evaluation recurses too deep (does a recursive definition lack a base case?)
       in F, called at line 5, column 9 of module Wrong, many times
       in F, called at line 6, column 13 of module Wrong
 
@@ -306,7 +306,7 @@ test("a run that its specification does not allow is told by the first step that
   const plain = told.replace(/stderr: [\d,]+ events in \d+ ms\n/, "").replace(/\d[\d,.]*/g, "N");
   expect(plain).toMatchInlineSnapshot(`
     "invalid  kv-boasting  seed "N": N protocol steps that RaftTrace allows
-        then, at N ms (event N), "send-heartbeat", which it does not: SendHeartbeat
+        then, at N ms (event N), "send-heartbeat", which it does not allow: SendHeartbeat
         event N (send-heartbeat): SendHeartbeat does not allow this step: line N col N to line N col N of module Raft: N =< N is false
         npx seedbed tla validate wrong.ts --seed N --set chaosUs=N
     exit N"
