@@ -196,7 +196,7 @@ test("Ctrl-C ends coordinator and worker while Redis is gone", async () => {
       cwd,
       onErr: (text, kill) => {
         if (text.includes("held")) redis.kill("SIGKILL");
-        if (isSent || !text.includes("is gone")) return;
+        if (isSent || !text.includes("is disconnected")) return;
         isSent = true;
         kill("SIGINT");
       },
