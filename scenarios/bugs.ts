@@ -7,7 +7,13 @@ import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
 
 /** By the name of the system's folder. */
-export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = { kv, etcd, crdt, membership, balancer };
+export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
+  kv,
+  etcd,
+  crdt,
+  membership,
+  balancer,
+};
 
 export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();
 
