@@ -7,9 +7,9 @@ import { type InstalledPackage, requirePackages } from "../../packages.ts";
 import { toolRoot } from "../../version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
-/** The layers between a scenario's call and this file. */
-const CARRIERS = ["guests", "runtime"].map((layer) => path.join(TOOL, layer, path.sep));
-const POSTGRES = path.join(TOOL, "emulators", "postgres");
+/** Holds the code between a scenario's call and this file. */
+const RUNTIME = path.join(TOOL, "runtime", path.sep);
+const POSTGRES = path.join(RUNTIME, "emulators", "postgres");
 const PROGRAMS = path.join(TOOL, PROGRAMS_FOLDER);
 
 /** The directories that come first in the search path of this program's optional packages. */
@@ -19,7 +19,7 @@ export function firstBasesOf(entry: string): readonly string[] {
   if (folder === PROGRAMS && import.meta.url.endsWith(".ts")) return [PROGRAMS];
   if (folder !== POSTGRES) return [];
   // In a workspace the scenario may belong to another package than the working directory.
-  const caller = callerIn(new Error("where").stack ?? "", (file) => CARRIERS.some((layer) => file.startsWith(layer)));
+  const caller = callerIn(new Error("where").stack ?? "", (file) => file.startsWith(RUNTIME));
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 
