@@ -90,14 +90,14 @@ export class Aim {
     for (const [lane, holder] of this.#lanes) if (holder === strike) this.#lanes.delete(lane);
   }
 
-  #resolve({ fault, index }: Strike, triggerHost: string | null): Where | null {
+  #resolve({ fault, index, sender }: Strike, triggerHost: string | null): Where | null {
     const { struck } = fault;
     if (struck !== undefined) {
       if (this.#control.nowUs < struck.timeUs) return null;
       return { hosts: struck.hosts, order: struck.order ?? [], links: struck.links ?? [] };
     }
     const pick = this.#picker(index);
-    const around = this.#surroundings((host) => this.#isPickable(fault, host));
+    const around = { ...this.#surroundings((host) => this.#isPickable(fault, host)), sender };
     const entries = "hosts" in fault ? (fault.hosts ?? []) : [];
     const hosts = resolveHosts(entries, fault.groups ?? [], triggerHost, around, pick);
     const named = "links" in fault ? fault.links : undefined;

@@ -21,9 +21,13 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
   });
 }
 
-test.each(EVERY_KIND)("the directed plan of %s shows its effect", async (kind) => {
-  for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);
-});
+// The chatter has no streams; reader-stall.test.ts runs that plan.
+test.each(EVERY_KIND.filter((kind) => kind !== "reader-stall"))(
+  "the directed plan of %s shows its effect",
+  async (kind) => {
+    for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);
+  },
+);
 
 test("a group-crash without groups is refused", () => {
   const options = { nodes: NODES, clients: [], groups: [], targets: [], atUs: 1 };

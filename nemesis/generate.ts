@@ -7,6 +7,7 @@
  */
 import type { Random } from "../sim/random.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
+import { type Episodes, withEpisode } from "./episodes.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
@@ -35,6 +36,8 @@ export type GenerateOptions = {
    * one.
    */
   readonly isAtPoints?: boolean;
+  /** Chains of faults to draw in addition; default none. */
+  readonly episodes?: Episodes;
 };
 
 type Compound = { readonly first: FaultKind; readonly second: FaultKind; readonly perMille: number };
@@ -102,7 +105,10 @@ export function generatePlan(random: Random, options: GenerateOptions): Plan {
   }
   if (options.killsClients === true && kinds.includes("kill"))
     faults.push(...drawClientKills(random.fork("kill/clients"), context, options));
-  return { format: 1, faults: inOrder(faults) };
+  const { episodes } = options;
+  if (episodes === undefined || options.intensityPerMille === 0) return { format: 1, faults: inOrder(faults) };
+  const stage = { ...context, kinds: options.kinds };
+  return { format: 1, faults: inOrder(withEpisode(random.fork("episode"), faults, episodes, stage)) };
 }
 
 export function contextOf(options: GenerateOptions): DrawContext {

@@ -81,7 +81,8 @@ export class Nemesis {
         when,
         strike.fault.struck?.at ?? null,
         (host) => this.#aim.watched(when.target).includes(host),
-        (at) => {
+        (at, sender) => {
+          strike.sender = sender;
           this.#fired.add(strike);
           this.#attempt(strike, at, null);
         },
@@ -90,9 +91,9 @@ export class Nemesis {
     }
     if (this.#triggers.isEmpty) return;
     const before = world.onPoint;
-    const offer: typeof before = (on, name, incarnation) => {
-      before?.(on, name, incarnation);
-      if (!this.#isOver) this.#triggers.offer(on, name, incarnation, world.nowUs);
+    const offer: typeof before = (on, name, incarnation, sender) => {
+      before?.(on, name, incarnation, sender);
+      if (!this.#isOver) this.#triggers.offer(on, name, incarnation, world.nowUs, sender);
     };
     world.onPoint = offer;
   }

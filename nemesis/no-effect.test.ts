@@ -30,6 +30,7 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   wipe: { hosts: ["n1"] },
   stop: { hosts: ["n1"] },
   "group-crash": { groups: ["rack"], how: "power-loss" },
+  "reader-stall": { hosts: ["n1"] },
   "clock-step": { hosts: ["n1"], byUs: 1_000_000 },
   "clock-drift": { hosts: ["n1"], driftPpm: 200 },
   "clock-strobe": { hosts: ["n1"], byUs: 1_000_000, periodUs: 10 },

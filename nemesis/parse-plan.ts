@@ -135,6 +135,11 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
       return;
     }
     if (known.includes(entry)) return;
+    if (entry === "sender") {
+      if (fault.when?.on !== "message" || where.endsWith(".when.target"))
+        complain(where, `"sender" means the sender of the message that fires a "when" with "on": "message".`, SEE);
+      return;
+    }
     const guess = nearest(entry, known);
     const targets = [...context.targets, ...BUILT_IN_TARGETS];
     const next =

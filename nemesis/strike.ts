@@ -18,6 +18,8 @@ export type Strike = {
   readonly active: ActiveFault;
   state: StrikeState;
   struck: StrikePoint | null;
+  /** The sender of the message that fired its trigger. */
+  sender: string | null;
   endUs: number;
   heal: () => void;
   /** Why it was refused or missed. */
@@ -46,6 +48,7 @@ export function makeStrike(fault: Fault, index: number): Strike {
     active: { index, kind: fault.kind, effects: 0 },
     state: "waiting",
     struck: null,
+    sender: null,
     endUs: 0,
     heal: () => {},
     miss: null,

@@ -2,8 +2,8 @@
  * What the entries of a fault stand for when it strikes: host names, targets of the scenario, and the built-in ones.
  *
  * Built-in: all, majority, minority (random, of the nodes), one and another (a random running node; another: one that
- * no earlier entry named), clients, trigger (the host whose point fired the trigger). Everything random is a keyed
- * outcome of the fault, so that no other fault's picks move.
+ * no earlier entry named), clients, trigger (the host whose point fired the trigger), sender (of that message).
+ * Everything random is a keyed outcome of the fault, so that no other fault's picks move.
  */
 import { shuffled } from "../sim/random.ts";
 import { showValue } from "./issue.ts";
@@ -22,6 +22,8 @@ export type Surroundings = {
   readonly targets: TargetResolvers;
   readonly groupMembers: (group: string) => readonly string[];
   readonly isUp: (host: string) => boolean;
+  /** The sender of the message that fired the fault's trigger. */
+  readonly sender?: string | null;
 };
 
 /** A random integer from 0 to bound - 1. */
@@ -66,6 +68,8 @@ export function resolveEntry(
       return clients;
     case "trigger":
       return triggerHost === null ? [] : [triggerHost];
+    case "sender":
+      return typeof around.sender === "string" ? [around.sender] : [];
     default:
       return [];
   }

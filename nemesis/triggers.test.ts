@@ -181,3 +181,14 @@ test("a fault that has struck keeps to that point, whatever its target means in 
   const again = await runPlan(first.nemesis.resolved().faults, { targets: { leader: () => ["n1"] } });
   expect(again.digest).toBe(first.digest);
 });
+
+test("`sender` is the other end of the message that fired the trigger", async () => {
+  const when = { on: "message", name: "odd", target: "n2", count: 1, afterUs: 100_000 } as const;
+  const faults = [{ kind: "kill", hosts: ["sender"], when, forUs: 100_000 }] as const;
+  const run = await runPlan(faults, { names: ["n1", "n2"] });
+  expect(run.nemesis.resolved().faults[0]!.struck).toMatchObject({ hosts: ["n1"], at: { host: "n2" } });
+  const context = { hosts: NAMES, groups: [], targets: [], kinds: FAULT_KINDS };
+  expect(parsePlan({ format: 1, faults }, context).faults).toEqual(faults);
+  const timed = { kind: "kill", hosts: ["sender"], atUs: 1, forUs: 1 };
+  expect(() => parsePlan({ format: 1, faults: [timed] }, context)).toThrow('"sender" means the sender of the message');
+});

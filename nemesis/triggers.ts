@@ -13,7 +13,7 @@ type Watcher = {
   /** The exact point, when the plan says where it struck before. */
   readonly at: TriggerPoint | null;
   readonly matches: (host: string) => boolean;
-  readonly fire: (at: TriggerPoint) => void;
+  readonly fire: (at: TriggerPoint, sender: string | null) => void;
   seen: number;
 };
 
@@ -35,12 +35,7 @@ export class Triggers {
   }
 
   /** Returns what tells how many points have counted for this trigger. */
-  add(
-    when: When,
-    at: TriggerPoint | null,
-    matches: (host: string) => boolean,
-    fire: (at: TriggerPoint) => void,
-  ): () => number {
+  add(when: When, at: TriggerPoint | null, matches: (host: string) => boolean, fire: Watcher["fire"]): () => number {
     const byName = this.#watched.get(when.on) ?? new Map<string, WatchedPoint>();
     this.#watched.set(when.on, byName);
     if (!this.#reached.has(when.on)) this.#reached.set(when.on, new Set());
@@ -56,7 +51,7 @@ export class Triggers {
     return [...(this.#reached.get(on) ?? [])].sort();
   }
 
-  offer(on: string, name: string, incarnation: Incarnation | null, nowUs: number): void {
+  offer(on: string, name: string, incarnation: Incarnation | null, nowUs: number, sender: string | null = null): void {
     this.#reached.get(on)?.add(name);
     const watched = this.#watched.get(on)?.get(name);
     if (watched === undefined || incarnation === null || this.#isFiring) return;
@@ -69,7 +64,7 @@ export class Triggers {
     watched.watchers = watched.watchers.filter((watcher) => !fired.includes(watcher));
     this.#isFiring = true;
     try {
-      for (const watcher of fired) watcher.fire(at);
+      for (const watcher of fired) watcher.fire(at, sender);
     } finally {
       this.#isFiring = false;
     }

@@ -157,20 +157,26 @@ export function requireHosts(value: unknown, part: string, hosts: ReadonlySet<st
   return value as readonly string[];
 }
 
+const WATCH_FIELDS = "targets monitors eventually silently canRecover counts witness states sometimes".split(" ");
+
+function requireConditions(value: unknown, part: string): void {
+  requireList(value, part, "a list").forEach((claim, i) => {
+    const at = `${part}[${i}]`;
+    const { name, withinUs, pending } = requireObject(
+      claim,
+      at,
+      "a liveness property, { name, withinUs, pending() }",
+    ) as Fields & Partial<Eventually>;
+    requireText(name, `${at}.name`);
+    requireInteger(withinUs, `${at}.withinUs`, 1, AFTER_US_MAX);
+    requireFunction(pending, `${at}.pending`, "a function that returns what is still pending, or null");
+  });
+}
+
 /** What `watch` returned; the targets that the scenario declares must be there. */
 export function requireWatch(value: unknown, part: string, targets: readonly string[]): Watch {
   const found = requireObject(value, part, "an object with targets, monitors, eventually, counts, witness and states");
-  if (Object.getPrototypeOf(found) === Object.prototype)
-    requireFields(found, part, [
-      "targets",
-      "monitors",
-      "eventually",
-      "canRecover",
-      "counts",
-      "witness",
-      "states",
-      "sometimes",
-    ]);
+  if (Object.getPrototypeOf(found) === Object.prototype) requireFields(found, part, WATCH_FIELDS);
   const watch = value as Watch;
   const given =
     watch.targets === undefined ? {} : requireObject(watch.targets, `${part}.targets`, "an object of functions");
@@ -182,17 +188,8 @@ export function requireWatch(value: unknown, part: string, targets: readonly str
     requireText(name, `${at}.name`);
     requireFunction(verdict, `${at}.verdict`, "a function that returns a verdict");
   });
-  requireList(watch.eventually ?? [], `${part}.eventually`, "a list").forEach((claim, i) => {
-    const at = `${part}.eventually[${i}]`;
-    const { name, withinUs, pending } = requireObject(
-      claim,
-      at,
-      "a liveness property, { name, withinUs, pending() }",
-    ) as Fields & Partial<Eventually>;
-    requireText(name, `${at}.name`);
-    requireInteger(withinUs, `${at}.withinUs`, 1, AFTER_US_MAX);
-    requireFunction(pending, `${at}.pending`, "a function that returns what is still pending, or null");
-  });
+  requireConditions(watch.eventually ?? [], `${part}.eventually`);
+  requireConditions(watch.silently ?? [], `${part}.silently`);
   if (watch.counts !== undefined) requireFunction(watch.counts, `${part}.counts`, "a function that returns numbers");
   if (watch.canRecover !== undefined) requireFunction(watch.canRecover, `${part}.canRecover`, "a function");
   if (watch.sometimes !== undefined) requireFunction(watch.sometimes, `${part}.sometimes`, "a function");

@@ -7,7 +7,8 @@ import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
 import { LINK_DEFAULT } from "../sim/net/properties.ts";
 import { STREAM_DEFAULT } from "../sim/net/segment.ts";
 import * as answers from "./answers.ts";
-import type { Check, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import { requireEpisodes } from "./episodes-answer.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
 /** Asks, and says of whatever is thrown which function threw it. */
@@ -117,13 +118,26 @@ function guardedWorld({ network, disk, groups }: Scenario): Partial<Scenario> {
 }
 
 function guardedFaults(faults: FaultPolicy): FaultPolicy {
-  const { lastingHarmMax } = faults;
-  if (lastingHarmMax === undefined) return faults;
-  return { ...faults, lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) };
+  const { lastingHarmMax, episodes } = faults;
+  return {
+    ...faults,
+    ...(lastingHarmMax === undefined
+      ? {}
+      : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) }),
+    ...(episodes === undefined ? {} : { episodes: guard("faults.episodes()", episodes, requireEpisodes) }),
+  };
 }
 
 function guardedCheck({ name, check }: Check): Check {
   return { name, check: guard(`check ${JSON.stringify(name)}`, check, answers.requireVerdict) };
+}
+
+function guardedConditions(field: string, conditions: readonly Eventually[]): readonly Eventually[] {
+  return conditions.map((claim) => ({
+    name: claim.name,
+    withinUs: claim.withinUs,
+    pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
+  }));
 }
 
 function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch {
@@ -149,11 +163,8 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
         answers.requireVerdict,
       ),
     })),
-    eventually: (watch.eventually ?? []).map((claim) => ({
-      name: claim.name,
-      withinUs: claim.withinUs,
-      pending: guard(`eventually ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
-    })),
+    eventually: guardedConditions("eventually", watch.eventually ?? []),
+    silently: guardedConditions("silently", watch.silently ?? []),
     canRecover: guard(
       "watch().canRecover()",
       (core: readonly string[]) => watch.canRecover === undefined || watch.canRecover(core),

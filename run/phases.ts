@@ -1,13 +1,13 @@
 /**
- * The phases of one run: set-up; chaos, in which the plan strikes; healing; liveness, in which every process must
- * complete operations within a bound; what must come true; catch-up, if the run is below its floor; final reads; the
- * judge.
+ * The phases of one run: set-up; chaos, in which the plan strikes; healing; silence; liveness, in which every process
+ * must complete operations within a bound; what must come true; catch-up, if the run is below its floor; final reads;
+ * the judge.
  */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import type { YieldPolicy } from "../runtime/barrier.ts";
-import type { Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
 import { remainingOperations } from "./catch-up.ts";
@@ -114,11 +114,12 @@ export class Run {
   #isStopped = false;
   readonly #bounds: { name: string; reason: string }[] = [];
   #hasFailed = false;
+  /** When the silence after healing ended. */
   #healedUs = 0;
   /** What the chaos phase left of the workload; empty for a scenario without a catch-up phase. */
   #remaining: readonly PlannedOperation[] = [];
   #liveness: Verdict | null = null;
-  #eventually: readonly Verdict[] = [];
+  readonly #eventually: Map<string, Verdict> = new Map();
   readonly #hasMonitors: boolean;
 
   /** `validate` is null for a run that no specification judges. */
@@ -198,7 +199,7 @@ export class Run {
     try {
       await this.#chaos();
       if (this.#goesOn) await this.#healAndProveLiveness();
-      if (this.#goesOn) await this.#proveEventually(this.#healedUs);
+      if (this.#goesOn) await this.#prove(this.#watch.eventually ?? [], this.#healedUs);
       if (this.#goesOn) await this.#catchUpAndRead();
     } catch (error) {
       const trouble = troubleOf(error);
@@ -257,8 +258,11 @@ export class Run {
   }
 
   async #healAndProveLiveness(): Promise<void> {
-    this.#healedUs = this.#control.nowUs;
+    const faultsEndUs = this.#control.nowUs;
     this.#nemesis.healAll({ keepDown: this.#chooseOutsiders() });
+    await this.#keepSilence();
+    if (!this.#goesOn) return;
+    this.#healedUs = this.#control.nowUs;
     const scenario = this.#scenario;
     const operations = this.#context.clients.flatMap(
       (_, process) => scenario.livenessOperations?.(process, this.#context) ?? [],
@@ -268,27 +272,41 @@ export class Run {
       await this.#runUntil(this.#control.nowUs + 1_000_000);
       return;
     }
-    await this.#completeAll(operations, "liveness", this.#limits.livenessUsMax);
+    // The silence counts against the bound, but leaves a third of it.
+    const { livenessUsMax } = this.#limits;
+    const leftUs = Math.max(livenessUsMax - (this.#healedUs - faultsEndUs), Math.ceil(livenessUsMax / 3));
+    await this.#completeAll(operations, "liveness", leftUs, this.#healedUs - faultsEndUs);
+  }
+
+  /** Lets outstanding operations end, sends no new ones, and waits for the `silently` conditions. */
+  async #keepSilence(): Promise<void> {
+    const conditions = this.#watch.silently ?? [];
+    if (conditions.length === 0) return;
+    const endUs = this.#control.nowUs + this.#limits.livenessUsMax;
+    this.#workload.assign([], { mustSucceed: false });
+    while (this.#goesOn && !this.#workload.isIdle && this.#control.nowUs < endUs)
+      await this.#runUntil(this.#control.nowUs + EVENTUALLY_US);
+    await this.#prove(conditions, this.#control.nowUs, "after the faults ended, and without new operations,");
   }
 
   /** The bounds of the claims count from `startUs`. */
-  async #proveEventually(startUs: number): Promise<void> {
-    const eventually = this.#watch.eventually ?? [];
+  async #prove(eventually: readonly Eventually[], startUs: number, since = "after the faults ended,"): Promise<void> {
     while (this.#goesOn) {
       const pending = eventually.flatMap((claim) => {
         const reason = claim.pending();
         return reason === null ? [] : [{ ...claim, reason }];
       });
       if (pending.length === 0) {
-        if (this.#hasMonitors) this.#eventually = eventually.map(({ name }) => validVerdict(name, 0));
+        if (this.#hasMonitors) for (const { name } of eventually) this.#eventually.set(name, validVerdict(name, 0));
         return;
       }
       const sinceUs = this.#control.nowUs - startUs;
       const late = pending.find(({ withinUs }) => sinceUs >= withinUs);
       if (late !== undefined && !this.#hasMonitors) return;
       if (late !== undefined) {
-        const what = `${late.withinUs / 1000} ms after the faults ended, the property still does not hold: ${late.reason}`;
-        this.#eventually = [violatedVerdict(late.name, 0, late.reason, [what])];
+        const what = `${late.withinUs / 1000} ms ${since} the property still does not hold: ${late.reason}`;
+        for (const { name } of eventually) this.#eventually.delete(name);
+        this.#eventually.set(late.name, violatedVerdict(late.name, 0, late.reason, [what]));
         this.#hasFailed = true;
         return;
       }
@@ -323,10 +341,15 @@ export class Run {
     // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
     workload.assign([], { mustSucceed: false });
     await runWhile(() => true);
-    await this.#proveEventually(this.#control.nowUs);
+    await this.#prove(this.#watch.eventually ?? [], this.#control.nowUs);
   }
 
-  async #completeAll(operations: readonly PlannedOperation[], name: string, withinUs: number): Promise<void> {
+  async #completeAll(
+    operations: readonly PlannedOperation[],
+    name: string,
+    withinUs: number,
+    silentUs = 0,
+  ): Promise<void> {
     const startUs = this.#control.nowUs;
     const pauseIfIdle = (): void => {
       if (this.#workload.isIdle) this.#control.world.pause();
@@ -343,7 +366,7 @@ export class Run {
       return;
     }
     const states = this.#context.nodes.map((node) => `${node} ${this.#control.stateOf(node)}`).join(", ");
-    const what = `${withinUs / 1000} ms after the faults ended, client operations have still not completed (${states}).`;
+    const what = `${(silentUs + withinUs) / 1000} ms after the faults ended, client operations have still not completed (${states}).`;
     this.#liveness = invalidVerdict(name, operations.length, [what, ...this.#workload.waiting().slice(0, 6)]);
     this.#hasFailed = true;
   }
@@ -398,7 +421,7 @@ export class Run {
       watch: this.#watch,
       properties: world.properties,
       liveness: this.#liveness,
-      eventually: this.#eventually,
+      eventually: [...this.#eventually.values()],
       bounds: this.#bounds,
       windows,
       limits: this.#limits,

@@ -130,6 +130,7 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm" }: RunInput, co
     endUs: chaosEndUs(settings),
     intensityPerMille: scenario.faults.intensityPerMille ?? 1000,
     ...(scenario.faults.points === undefined ? {} : { points: scenario.faults.points }),
+    ...(scenario.faults.episodes === undefined ? {} : { episodes: scenario.faults.episodes(settings) }),
     killsClients: scenario.faults.killsClients ?? false,
   });
 }

@@ -39,7 +39,9 @@ const setting = z.discriminatedUnion("kind", [
   }),
 ]);
 
-const points = z.strictObject({
+type Names = z.ZodOptional<z.ZodArray<z.ZodString>>;
+
+export const pointsSchema: z.ZodObject<{ disk: Names; message: Names; mark: Names; state: Names }> = z.strictObject({
   disk: texts.optional(),
   message: texts.optional(),
   mark: texts.optional(),
@@ -50,7 +52,8 @@ const faults = z.strictObject({
   kinds: z.array(z.enum(EVERY_KIND)),
   lastingHarmMax: anyFunction.optional(),
   selfQuarantined: z.array(z.enum(EVERY_KIND)).optional(),
-  points: points.optional(),
+  points: pointsSchema.optional(),
+  episodes: anyFunction.optional(),
   killsClients: z.boolean().optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
 });
@@ -173,7 +176,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
     case undefined:
       return Object.keys(scenarioSchema.shape);
     case "faults":
-      return Object.keys(path[1] === "points" ? points.shape : faults.shape);
+      return Object.keys(path[1] === "points" ? pointsSchema.shape : faults.shape);
     case "settings": {
       const kind = valueAt(definition, [...path, "kind"]);
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});

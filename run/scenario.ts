@@ -5,6 +5,7 @@
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import type { Episodes } from "../nemesis/episodes.ts";
 import type { GenerateOptions } from "../nemesis/generate.ts";
 import type { FaultKind } from "../nemesis/kinds/registry.ts";
 import type { Control } from "../sim/control.ts";
@@ -98,6 +99,11 @@ export type Watch = {
    */
   readonly eventually?: readonly Eventually[];
   /**
+   * Like `eventually`, but these must come true before clients send any new operation, which could repair the damage
+   * that they look for. Their deadlines count from when the last operation of the chaos phase has ended.
+   */
+  readonly silently?: readonly Eventually[];
+  /**
    * With `healing: core`, return false if no system could recover with only these nodes, for example because they have
    * never heard of each other. All nodes are then healed. By default, any majority can recover.
    */
@@ -151,6 +157,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
+  /** Chains of faults that generated plans may have in addition (docs/faults.md). Default: none. */
+  readonly episodes?: (settings: Settings<S>) => Episodes;
 };
 
 /** The minimum amount of work that a run must do to pass. */

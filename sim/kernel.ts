@@ -131,8 +131,13 @@ export type Kernel = {
   /** Records that a fault made an observed difference. */
   effect(fault: ActiveFault): void;
   mark(name: string): void;
-  /** Offers a point to the `when` triggers of the plan; they may crash the host at once. */
-  point(on: "disk" | "message" | "mark" | "state", name: string, incarnation: Incarnation | null): void;
+  /** Offers a point to the `when` triggers of the plan; they may crash the host at once. A message has a sender. */
+  point(
+    on: "disk" | "message" | "mark" | "state",
+    name: string,
+    incarnation: Incarnation | null,
+    sender?: string,
+  ): void;
   /** True in the sampled runs that re-encode messages at delivery and check the claims of synchronous handlers. */
   readonly isDeepChecking: boolean;
 };

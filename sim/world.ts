@@ -75,7 +75,12 @@ export class SimulationError extends Error {
   }
 }
 
-type PointListener = (on: "disk" | "message" | "mark" | "state", name: string, incarnation: Incarnation | null) => void;
+type PointListener = (
+  on: "disk" | "message" | "mark" | "state",
+  name: string,
+  incarnation: Incarnation | null,
+  sender?: string,
+) => void;
 
 /**
  * Synchronous events run back to back for at most this many, so that an endless chain still lets the engine breathe.
@@ -425,8 +430,13 @@ export class World implements Kernel {
     this.onPoint?.("mark", name, this.#current);
   }
 
-  point(on: "disk" | "message" | "mark" | "state", name: string, incarnation: Incarnation | null): void {
-    this.onPoint?.(on, name, incarnation);
+  point(
+    on: "disk" | "message" | "mark" | "state",
+    name: string,
+    incarnation: Incarnation | null,
+    sender?: string,
+  ): void {
+    this.onPoint?.(on, name, incarnation, sender);
   }
 
   /** Calls back for every observation of the kind; observers must not touch the simulation. */

@@ -103,7 +103,10 @@ export function anchoredFaults(fault: Fault): readonly Fault[] {
     const afterUs = Math.max(0, where.timeUs - leewayUs);
     return { ...fault, when: { ...when, target: at.host, count: 1, afterUs }, struck: where };
   };
-  return [faultWithHosts(timed, (host) => (host === "trigger" ? at.host : host)) ?? timed, ...LEEWAYS_US.map(soon)];
+  // `struck` already says where the fault goes; the sender of a message needs only some valid name.
+  const named = (host: string): string =>
+    host === "trigger" ? at.host : host === "sender" ? (where.hosts[0] ?? at.host) : host;
+  return [faultWithHosts(timed, named) ?? timed, ...LEEWAYS_US.map(soon)];
 }
 
 /** A run notes the number of the point at which a trigger fired. Anchored faults find theirs without it. */

@@ -12,6 +12,7 @@ export type ProcessFaults = {
   pause: OnHosts;
   wipe: OnHosts;
   stop: OnHosts;
+  "reader-stall": OnHosts;
   "group-crash": { readonly groups: readonly string[]; readonly how: "kill" | "power-loss" };
 };
 
@@ -68,7 +69,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     ...ofHosts,
     does: "Sends SIGTERM, and kills the program if it is still running when the fault ends.",
     effective: "a running program received the signal",
-    isForSignals: true,
+    isOptIn: true,
     strikesWhen: ["up"],
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 2_000_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 4) }),
@@ -88,6 +89,22 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     }),
     directed: ({ group }) => ({ groups: [group()], how: "power-loss", forUs: 400_000 }),
     strike: (fault, where, active, field) => takeDown(fault.how)(fault, where, active, field),
+  },
+
+  "reader-stall": {
+    ...ofHosts,
+    does: "The program stops reading from its TCP connections, and runs on. Buffers fill, and writers block.",
+    effective: "data or the end of a stream waited for the reader",
+    isOptIn: true,
+    frequency: { perMille: 800, minUs: 50_000, maxUs: 2_000_000 },
+    draw: (random, { nodes, clients }) => ({ hosts: [random.pick([...nodes, ...clients])] }),
+    directed: () => ({ hosts: ["all"], forUs: 400_000 }),
+    strike: (_fault, { hosts }, active, { control }) => {
+      const ends = hosts.map((name) => control.network.stallReaders(control.host(name), active));
+      return () => {
+        for (const end of ends) end();
+      };
+    },
   },
 };
 

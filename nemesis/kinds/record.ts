@@ -26,8 +26,8 @@ export type FaultRecord<Kind, Fields> = {
   readonly effective: string;
   /** What it leaves behind; a function where that depends on the fields. */
   readonly harm: HarmClass | ((fault: Partial<Fields>) => HarmClass);
-  /** Only programs that hear signals show more of it than of a kill: scenarios have to name the kind. */
-  readonly isForSignals?: true;
+  /** It only matters to programs that handle signals or read streams, so scenarios have to name the kind. */
+  readonly isOptIn?: true;
   /**
    * What of a host only one fault can have at a time: a second one waits until the first is healed, or its heal would
    * undo the other's work. "own": one fault of this kind. Null: any number; they add up, or the state of the machine

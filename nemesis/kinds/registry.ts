@@ -39,7 +39,7 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
 export const EVERY_KIND: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
 
 /** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */
-export const FAULT_KINDS: readonly FaultKind[] = EVERY_KIND.filter((kind) => KINDS[kind].isForSignals !== true);
+export const FAULT_KINDS: readonly FaultKind[] = EVERY_KIND.filter((kind) => KINDS[kind].isOptIn !== true);
 
 export function isFaultKind(text: string): text is FaultKind {
   return Object.hasOwn(KINDS, text);

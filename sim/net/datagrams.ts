@@ -194,7 +194,7 @@ export class Datagrams implements Protocol {
     if (!packet.isOffered) {
       packet.isOffered = true;
       const { effective } = packet.flow.link;
-      this.#kernel.point("message", type, incarnation);
+      this.#kernel.point("message", type, incarnation, packet.flow.link.from.name);
       if (!this.#isStillOn(packet, host, incarnation, effective)) return;
     }
     return this.#handOver(packet, port, message, type);

@@ -2,7 +2,7 @@
  * What the network keeps for a host: its ports and its links. The operating system's side; incarnations come and go.
  */
 import type { Address, Codec } from "../host.ts";
-import type { Incarnation } from "../kernel.ts";
+import type { ActiveFault, Incarnation } from "../kernel.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { Link, Packet } from "./link.ts";
 import type { ListenerState } from "./streams.ts";
@@ -24,6 +24,10 @@ export type NetHost = {
   /** By local port, remote host and remote port. */
   readonly endpoints: Map<number, Endpoint>;
   nextStreamPort: number;
+  /** The faults that keep its process from reading streams. */
+  readerStalls: readonly ActiveFault[];
+  /** The connections that wait for the end of a stall. A closed one is no longer in `endpoints`. */
+  readonly stalled: Set<Endpoint>;
   /** Outgoing links by the name of the target; only those that were used. */
   readonly linksByName: Map<string, Link>;
   readonly linksIn: Link[];
@@ -55,6 +59,8 @@ export function makeNetHost(index: number, name: string): NetHost {
     listeners: new Map(),
     endpoints: new Map(),
     nextStreamPort: PORT_DYNAMIC_MIN,
+    readerStalls: [],
+    stalled: new Set(),
     linksByName: new Map(),
     linksIn: [],
   };

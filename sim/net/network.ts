@@ -5,7 +5,7 @@
  * protocols, and rule.ts combines rules. docs/network.md describes the model.
  */
 import type { Net } from "../host.ts";
-import type { Incarnation, Kernel } from "../kernel.ts";
+import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import { keepingContexts } from "./contexts.ts";
 import { Datagrams } from "./datagrams.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
@@ -109,6 +109,11 @@ export class Network {
   /** Connections that the process of the host keeps open although their other end is gone. */
   deadConnections(machine: { readonly index: number }): number {
     return this.#streams.countDead(this.#topology.hostAt(machine.index));
+  }
+
+  /** Keeps the host's process from reading its connections, and returns the function that lets it read again. */
+  stallReaders(machine: { readonly index: number }, fault: ActiveFault): () => void {
+    return this.#streams.stallReaders(this.#topology.hostAt(machine.index), fault);
   }
 
   /** Overrides the properties of one direction of a link. Throws RangeError for an unknown host. */

@@ -83,11 +83,15 @@ export function makeProcessSide(
 export type Telling = "open" | "refused" | "data" | "end" | "drain" | "close";
 
 /** What the process should hear next: data before the end, everything before the close. */
-export function nextTelling(endpoint: Endpoint, side: ProcessSide): Telling | null {
+export function nextTelling(
+  endpoint: Endpoint,
+  side: ProcessSide,
+  isStalled: boolean = endpoint.start.host.readerStalls.length > 0,
+): Telling | null {
   const { closeError } = endpoint;
   if (!side.isOpen) return side.promise !== null && closeError !== undefined ? "refused" : null;
   if (side.makeHandlers !== null) return "open";
-  if (side.isPaused) return side.isDrainDue && closeError === undefined ? "drain" : null;
+  if (side.isPaused || isStalled) return side.isDrainDue && closeError === undefined ? "drain" : null;
   if (endpoint.receiveSide.readyBytes > 0) return "data";
   if (endpoint.receiveSide.hasFin && !side.isEndTold && (closeError ?? null) === null) return "end";
   if (side.isDrainDue && closeError === undefined) return "drain";

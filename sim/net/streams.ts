@@ -13,7 +13,7 @@ import {
   NetError,
   type PlainData,
 } from "../host.ts";
-import type { EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
+import type { ActiveFault, EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
 import { assertInteger } from "./assert.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
@@ -155,6 +155,18 @@ export class Streams implements Protocol, EndpointContext {
     return count;
   }
 
+  /** Keeps the host's process from reading, and returns what ends that. */
+  stallReaders(host: NetHost, fault: ActiveFault): () => void {
+    const setStalls = (stalls: readonly ActiveFault[]): void => {
+      host.readerStalls = stalls;
+      const endpoints = [...host.endpoints.values(), ...host.stalled];
+      host.stalled.clear();
+      for (const endpoint of endpoints) this.wake(endpoint);
+    };
+    setStalls([...host.readerStalls, fault]);
+    return () => setStalls(host.readerStalls.filter((other) => other !== fault));
+  }
+
   // ---- Protocol ----
 
   schedule(packet: Packet): EventId {
@@ -206,8 +218,13 @@ export class Streams implements Protocol, EndpointContext {
 
   wake(endpoint: Endpoint): void {
     const side = endpoint.process;
-    if (side === null || side.isScheduled || !side.incarnation.isAlive) return;
-    if (nextTelling(endpoint, side) === null) return;
+    if (side === null || !side.incarnation.isAlive) return;
+    const { readerStalls, stalled } = endpoint.start.host;
+    if (readerStalls.length > 0 && nextTelling(endpoint, side) !== nextTelling(endpoint, side, false)) {
+      if (!stalled.has(endpoint)) for (const fault of readerStalls) this.kernel.effect(fault);
+      stalled.add(endpoint);
+    }
+    if (side.isScheduled || nextTelling(endpoint, side) === null) return;
     side.isScheduled = true;
     const isSync = side.makeHandlers === null && side.handlers?.sync === true;
     const { tieKey } = endpoint.start;
@@ -244,7 +261,7 @@ export class Streams implements Protocol, EndpointContext {
     side.isScheduled = false;
     let telling = nextTelling(endpoint, side);
     if (telling === "data") {
-      this.kernel.point("message", "stream", side.incarnation);
+      this.kernel.point("message", "stream", side.incarnation, endpoint.start.peer.name);
       if (side.incarnation.isPaused) {
         this.wake(endpoint);
         endpoint.afterTelling();

@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { Random } from "../sim/random.ts";
+import { generatePlan } from "./generate.ts";
+import { EVERY_KIND } from "./kinds/registry.ts";
+import { parsePlan } from "./parse-plan.ts";
+
+const OPTIONS = {
+  kinds: EVERY_KIND,
+  nodes: ["n1", "n2", "n3"],
+  clients: ["c1", "c2"],
+  groups: [],
+  targets: ["leader"],
+  startUs: 600_000,
+  endUs: 4_600_000,
+};
+
+/** For each seed with faults: what the episode added to the swarm's plan, and what it kept of it. */
+function drawn(episodes, options = {}) {
+  const all = { ...OPTIONS, ...options };
+  return Array.from({ length: 50 }, (_, seed) => {
+    const draw = (more) => generatePlan(new Random(`${seed}`, "plan"), { ...all, ...more });
+    const swarm = new Set(draw({}).faults.map((fault) => JSON.stringify(fault)));
+    const plan = parsePlan(draw({ episodes: { perMillion: 1_000_000, ...episodes } }), {
+      ...all,
+      hosts: [...all.nodes, ...all.clients],
+    });
+    const isOfSwarm = (fault) => swarm.has(JSON.stringify(fault));
+    const { faults } = draw({ episodes: { perMillion: 1_000_000, ...episodes } });
+    expect(plan.faults).toEqual(faults);
+    return { added: faults.filter((fault) => !isOfSwarm(fault)), kept: faults.filter(isOfSwarm), swarm: swarm.size };
+  }).filter(({ swarm }) => swarm > 0);
+}
+
+test("a recovery hits one node again, after its first fault has ended", () => {
+  const plans = drawn({ recovery: { mark: ["replaying"] } });
+  for (const { added } of plans) {
+    const [first, ...later] = added;
+    expect(later.length).toBeGreaterThan(0);
+    for (const { hosts, atUs, when } of later) {
+      expect(hosts).toEqual(first.hosts);
+      expect(atUs ?? when.afterUs).toBeGreaterThanOrEqual(first.atUs + first.forUs);
+    }
+  }
+  const points = plans.flatMap(({ added }) => added.slice(1).map(({ when }) => when?.name));
+  expect(new Set(points)).toEqual(new Set(["replaying", undefined]));
+});
+
+test("a transfer is interrupted at either end, and no other fault follows", () => {
+  const plans = drawn({ transfers: ["chunk"] });
+  for (const { added, kept } of plans) {
+    const [outage, { when }] = added;
+    expect(when).toMatchObject({ on: "message", name: "chunk", afterUs: outage.atUs + outage.forUs });
+    for (const { atUs, forUs } of kept) expect(atUs + forUs).toBeLessThanOrEqual(when.afterUs);
+  }
+  expect(new Set(plans.map(({ added }) => added[1].hosts[0]))).toEqual(new Set(["trigger", "sender"]));
+});
+
+test.each([
+  ["deposedUs", "partition"],
+  ["stalledUs", "reader-stall"],
+])("%s is outlasted by a %s within the chaos phase", (field, kind) => {
+  for (const { added } of drawn({ [field]: 3_000_000 })) {
+    expect(added).toMatchObject([{ kind }]);
+    const [{ atUs, forUs, cutClients }] = added;
+    expect([forUs > 3_000_000, atUs + forUs <= OPTIONS.endUs, cutClients]).toEqual([true, true, undefined]);
+  }
+});
+
+test.each([
+  [{ deposedUs: 4_000_000 }, {}],
+  [{ deposedUs: 1 }, { targets: [] }],
+  [{ recovery: {}, transfers: ["chunk"], deposedUs: 1, stalledUs: 1 }, { kinds: ["loss"] }],
+  [{ recovery: {}, perMillion: 0 }, {}],
+])("%j changes no plan with %j", (episodes, options) => {
+  const plans = drawn(episodes, options);
+  expect(plans.length).toBeGreaterThan(20);
+  for (const { added, kept, swarm } of plans) expect([added, kept.length]).toEqual([[], swarm]);
+});
