@@ -2,6 +2,7 @@
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
+import type { CodeCoverage } from "./coverage/summary.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import type { RunPlan } from "./run-plan.ts";
@@ -32,6 +33,8 @@ export type CampaignReport = {
   readonly scenarios: readonly ScenarioReport[];
   readonly totals: CampaignTotals;
   readonly residentMbPeak: number;
+  /** With --coverage (docs/coverage.md). */
+  readonly codeCoverage?: CodeCoverage;
 };
 
 /**

@@ -13,6 +13,7 @@ import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
 import { isLongLived } from "../runtime/spawn.ts";
+import type { Measurement } from "./coverage/measurement.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
 import { jobOf } from "./job.ts";
@@ -21,7 +22,7 @@ import type { KillReason, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
 import { Records } from "./records.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
-import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./run-plan.ts";
+import { listedRuns, nameOf, type RunPlan } from "./run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
 import { type Repeated, verify } from "./verify.ts";
 
@@ -39,8 +40,11 @@ export async function runCampaign(options: CampaignOptions): Promise<{ report: C
   return new Campaign(options).run();
 }
 
-class Campaign {
-  readonly #options: CampaignOptions;
+/** `measurement` gets the code coverage of each run's first execution, not of traces and determinism checks. */
+type Options = CampaignOptions & { readonly measurement?: Measurement | undefined };
+
+export class Campaign {
+  readonly #options: Options;
   readonly #plan: RunPlan;
   readonly #aggregate: Aggregate;
   readonly #records: Records;
@@ -60,10 +64,10 @@ class Campaign {
   #nextLook: number;
   #failed = 0;
 
-  constructor(options: CampaignOptions) {
+  constructor(options: Options) {
     const { runs, scenarios, failuresMax, timeLimitMs, runMsMax, residentMbMax, execPath } = options;
     this.#options = options;
-    this.#plan = isListed(runs) ? listedRuns(runs) : runs;
+    this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
     this.#nextLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
     this.#aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
     this.#records = new Records(
@@ -120,7 +124,7 @@ class Campaign {
 
   /** All that are left, or as many as can be looked after at once. */
   async #someRuns(): Promise<void> {
-    const { elsewhere, workers, scenarios, timeLimitMs } = this.#options;
+    const { elsewhere, workers, scenarios, timeLimitMs, measurement } = this.#options;
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
     const take = (task: Task, result: PoolResult): void => {
       // The machine may have been busy, or a neighbour greedy: such a run gets a second chance, alone.
@@ -128,7 +132,7 @@ class Campaign {
       else this.#onResult(task, result);
     };
     if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load) }, this.#rounds(), take);
+      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(), take);
     else
       await elsewhere.run(this.#tasks(), {
         onResult: take,
@@ -176,11 +180,8 @@ class Campaign {
   }
 
   #onResult(task: Task, result: Exclude<PoolResult, { type: "killed" }>): void {
-    if (result.type !== "done") {
-      this.#onError(task, result);
-      return;
-    }
-    this.#record(task, this.#records.lineOf(task, result), result.details);
+    if (result.type !== "done") this.#onError(task, result);
+    else this.#record(task, this.#records.lineOf(task, result), result.details);
   }
 
   /** Wrong input ends the campaign, as every run has it; a bug of ours is told, and the other runs go on. */
@@ -242,7 +243,7 @@ class Campaign {
     const isLate = this.#stopReason === "time";
     for (const task of isLate ? tasks.splice(1) : [])
       this.#recordKilled(task, task.reason, "with no time to try again");
-    await this.#crew.run(1, tasks, (task, result) => {
+    await this.#crew.runRounds({ workers: 1, measurement: this.#options.measurement }, [tasks], (task, result) => {
       if (result.type === "killed") this.#recordKilled(task, result.reason, "twice, the second time alone");
       else this.#onResult(task, result);
     });
@@ -291,8 +292,4 @@ class Campaign {
         "Two traced executions agree with each other: the difference depends on tracing or on earlier runs.",
     });
   }
-}
-
-function isListed(runs: readonly PlannedRun[] | RunPlan): runs is readonly PlannedRun[] {
-  return Array.isArray(runs);
 }

@@ -3,19 +3,21 @@
  * It prints nothing and handles no process signal: the caller passes an AbortSignal and receives events.
  */
 import * as path from "node:path";
-import { EXIT } from "../runtime/errors.ts";
+import { EXIT, worstExit } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
-import { runCampaign } from "./campaign.ts";
+import { Campaign } from "./campaign.ts";
 import type { CampaignEvent, RunningOptions } from "./campaign-options.ts";
 import { type CampaignReport, conclude } from "./campaign-report.ts";
 import type { Cataloged, ScenarioRef } from "./catalog.ts";
 import { type ChosenRuns, chooseLastFailed, chooseRuns, type RunChoice } from "./choose.ts";
+import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
 import { FailureKinds, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
+import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";
 import type { StoredFlags } from "./stored-campaign.ts";
 
@@ -32,6 +34,8 @@ export type CampaignRequest = {
   /** The address of a Redis whose workers execute the runs. */
   readonly queue?: string | undefined;
   readonly running: RunningOptions;
+  /** Measure code coverage of the files that these globs select; with no glob, of the default ones. */
+  readonly coverage?: readonly string[] | undefined;
   /** Absent: failures are not shrunk. */
   readonly shrinking?: ShrinkBudget | undefined;
   readonly reportFiles?: ReportFiles;
@@ -77,11 +81,13 @@ export async function conductCampaign(request: CampaignRequest): Promise<Campaig
     onNotice("Nothing matched: there is no scenario or seed to run.");
     return NOTHING_MATCHED;
   }
+  const refs = chosen.selected.map(({ ref }) => ref);
+  const measurement = request.coverage === undefined ? undefined : await Measurement.prepare(request.coverage, refs);
   // The queue is opened first, so that a wrong address leaves no folder behind.
   return withQueue(request.queue, chosen, { ...request.running, notice: onNotice }, async (coordinator) => {
     const opened = openStore(request, chosen);
     try {
-      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, coordinator);
+      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, { coordinator, measurement });
       storeReport(opened.store, emptyReport(chosen), request.reportFiles);
       onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
       return NOTHING_MATCHED;
@@ -117,7 +123,7 @@ async function runAndShrink(
   request: CampaignRequest,
   chosen: ChosenRuns,
   { store, lines }: OpenStore,
-  coordinator: Coordinator | undefined,
+  { coordinator, measurement }: { coordinator: Coordinator | undefined; measurement: Measurement | undefined },
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
@@ -125,7 +131,7 @@ async function runAndShrink(
   const endMs = performance.now() + (running.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const failures = new FailureKinds();
   let needsLink = request.out === undefined && request.resume === undefined;
-  const { report, exitCode } = await runCampaign({
+  const ended = await new Campaign({
     ...running,
     scenarios: chosen.selected,
     runs: chosen.runs,
@@ -136,6 +142,7 @@ async function runAndShrink(
     isExact: chosen.isExact,
     isEndless: chosen.isEndless,
     store,
+    measurement,
     ...(signal === undefined ? {} : { signal }),
     ...(coordinator === undefined ? {} : { elsewhere: coordinator }),
     onEvent: (event) => {
@@ -148,8 +155,11 @@ async function runAndShrink(
       }
       request.onEvent?.(event);
     },
-  });
+  }).run();
   await coordinator?.close();
+  const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
+  const report = codeCoverage ? { ...ended.report, codeCoverage } : ended.report;
+  const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
   const shrunk = await shrinkAfterwards(request, failures, chosen.selected, endMs - performance.now());

@@ -6,6 +6,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { residentBytes, spawnRunner } from "../runtime/spawn.ts";
+import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
@@ -30,6 +31,8 @@ export type PoolOptions = {
    * next.
    */
   readonly sentMax?: number;
+  /** Gets the code coverage of each run. */
+  readonly measurement?: Measurement | undefined;
   readonly onResult: (job: Job, result: PoolResult) => void;
 };
 
@@ -115,9 +118,10 @@ export class Pool {
   }
 
   #spawn(): Runner {
-    const { execPath, entry, isLongLived = false } = this.#options;
+    const { execPath, entry, measurement, isLongLived = false } = this.#options;
+    const own = measurement === undefined ? "./runner" : "./coverage/runner";
     const child = spawnRunner({
-      entry: entry ?? new URL(import.meta.url.endsWith(".ts") ? "./runner.ts" : "./runner.js", import.meta.url),
+      entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
       heapMbMax: HEAP_MB_MAX,
       isLongLived,
       ...(execPath === undefined ? {} : { execPath }),
@@ -134,6 +138,8 @@ export class Pool {
     child.on("message", (message: FromRunner) => this.#onMessage(runner, message));
     child.on("exit", () => this.#onExit(runner));
     child.on("error", () => this.#onExit(runner));
+    if (measurement !== undefined)
+      child.send({ type: "measure", selection: measurement.selection } satisfies ToRunner, () => {});
     return runner;
   }
 
@@ -189,6 +195,10 @@ export class Pool {
     if (message.type === "ready" || message.type === "start") {
       runner.startedMs = Date.now();
       runner.isReady = true;
+      return;
+    }
+    if (message.type === "coverage") {
+      this.#options.measurement?.add(message.scripts);
       return;
     }
     const job = runner.sent.shift();

@@ -1,6 +1,8 @@
 /** What the coordinator of a campaign and its runner processes say to each other; all of it JSON. */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { ScenarioRef } from "./catalog.ts";
+import type { ScriptCounts } from "./coverage/script.ts";
+import type { Selection } from "./coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../run/result.ts";
 
 export type Job = {
@@ -38,11 +40,17 @@ export type FailureDetails = {
 
 export type RunSummary = Omit<RunResult, "input">;
 
-export type ToRunner = { readonly type: "job"; readonly job: Job } | { readonly type: "stop" };
+export type ToRunner =
+  | { readonly type: "job"; readonly job: Job }
+  | { readonly type: "stop" }
+  /** For the runner of campaign/coverage, before its first job. */
+  | { readonly type: "measure"; readonly selection: Selection };
 
 export type FromRunner =
   | { readonly type: "ready" }
   | { readonly type: "start"; readonly id: number }
+  /** What a run executed of the measured code. Its "done" follows. */
+  | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {
       readonly type: "done";
       readonly id: number;

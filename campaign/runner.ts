@@ -5,6 +5,8 @@
 import { installGuards } from "../runtime/guards.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
+import type { Collector } from "./coverage/collector.ts";
+import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
 import type { FailureDetails, FromRunner, Job, ToRunner } from "./protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
@@ -17,6 +19,13 @@ const queue: Job[] = [];
 const loaded = new Map<string, Scenario>();
 let isRunning = false;
 let isStopping = false;
+let selection: Selection | null = null;
+let collector: Collector | null = null;
+
+/** From here on, each run also reports its code coverage. */
+export function measureWith(given: Collector): void {
+  collector = given;
+}
 
 function send(message: FromRunner): void {
   process.send?.(message);
@@ -24,6 +33,7 @@ function send(message: FromRunner): void {
 
 process.on("message", (message: ToRunner) => {
   if (message.type === "stop") isStopping = true;
+  else if (message.type === "measure") selection = message.selection;
   else queue.push(message.job);
   if (!isRunning) void work();
 });
@@ -48,6 +58,7 @@ async function runJob(job: Job): Promise<void> {
     const { user, system } = process.cpuUsage(cpu);
     const { input: _input, ...summary } = outcome.result;
     const isWanted = job.isTracing || outcome.result.verdict !== "held";
+    if (collector !== null && selection !== null) send({ type: "coverage", scripts: collector.take(selection) });
     send({
       type: "done",
       id: job.id,

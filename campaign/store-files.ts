@@ -23,6 +23,7 @@ export const FAILURE_FILES = {
 } as const;
 
 export const FAILURES_FOLDER = "failures";
+export const COVERAGE_FOLDER = "coverage";
 
 /** Folder names have at most 255 bytes on most file systems, and the scenario's name and a suffix need some of them. */
 const SEED_NAME_MAX = 120;

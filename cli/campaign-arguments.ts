@@ -45,6 +45,8 @@ export type CampaignArguments = ShrinkFlags & {
   readonly until?: string | undefined;
   readonly queue?: string | undefined;
   readonly dashboard?: boolean | undefined;
+  readonly coverage?: boolean | undefined;
+  readonly coverageFiles?: readonly string[] | undefined;
   readonly reporter?: string | undefined;
   readonly out?: string | undefined;
   readonly resume?: string | undefined;
@@ -142,12 +144,27 @@ export function demandFitting(args: CampaignArguments): void {
         "--shard: every shard needs the same seeds. Give all of them the same --base, --seeds A..B or --seed.",
       );
   }
+  if (coverageOf(args) !== undefined) demandMeasurable(args);
   if (args.bail && args.maxFailures !== undefined)
     throw new UsageError("--bail and --max-failures cannot be given together.");
   if (args.json && args.dashboard === true)
     throw new UsageError("--json prints one document and nothing else: it cannot be given with --dashboard.");
   if (args.json && args.reporter !== undefined)
     throw new UsageError("--json prints one document and nothing else: it cannot be given with --reporter.");
+}
+
+/** The globs of the files to measure, which may be none; undefined if coverage is not wanted. */
+export function coverageOf({ coverage, coverageFiles = [] }: CampaignArguments): readonly string[] | undefined {
+  return coverage === true || coverageFiles.length > 0 ? coverageFiles : undefined;
+}
+
+function demandMeasurable({ resume, queue }: CampaignArguments): void {
+  if (resume !== undefined)
+    throw new UsageError(
+      "--coverage cannot be given with --resume: it would miss the finished runs. Start a new campaign with the same --base.",
+    );
+  if (queue !== undefined)
+    throw new UsageError("--coverage cannot be given with --queue: only local workers measure coverage.");
 }
 
 function demandOnePiece({ strategy, shard, queue, lastFailed }: CampaignArguments): void {

@@ -33,6 +33,12 @@ export type PackageName =
   | "react"
   | "vitest"
   | "fast-check"
+  | "acorn"
+  | "ast-v8-to-istanbul"
+  | "istanbul-lib-coverage"
+  | "istanbul-lib-report"
+  | "istanbul-reports"
+  | "tinyglobby"
   | "@automerge/automerge"
   | "@automerge/automerge-repo"
   | "@automerge/automerge-repo-network-websocket"
@@ -67,6 +73,12 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
     install: "4",
     sharedAdvice: 'draw a seed yourself and pass it to run of "seedbed" (docs/library.md)',
   },
+  acorn: { from: "8.15.0", below: "9.0.0", install: "8" },
+  "ast-v8-to-istanbul": { from: "1.0.0", below: "2.0.0", install: "1" },
+  "istanbul-lib-coverage": { from: "3.2.0", below: "4.0.0", install: "3" },
+  "istanbul-lib-report": { from: "3.0.0", below: "4.0.0", install: "3" },
+  "istanbul-reports": { from: "3.1.0", below: "4.0.0", install: "3" },
+  tinyglobby: { from: "0.2.15", below: "0.3.0", install: "0.2" },
   "@automerge/automerge": ofPrograms("3.5.0"),
   "@automerge/automerge-repo": ofPrograms("2.5.6"),
   "@automerge/automerge-repo-network-websocket": ofPrograms("2.5.6"),

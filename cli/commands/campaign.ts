@@ -4,11 +4,13 @@ import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import { type CampaignResult, type CampaignStep, conductCampaign } from "../../campaign/conduct.ts";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { campaignIn } from "../../campaign/store.ts";
+import { COVERAGE_FOLDER } from "../../campaign/store-files.ts";
 import { shellFlag } from "../../runtime/shell.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import {
   type CampaignArguments,
   choiceOf,
+  coverageOf,
   demandFitting,
   demandResumable,
   flagsOf,
@@ -71,6 +73,7 @@ export async function campaignWithShrinking(
       resume: args.resume,
       queue: args.queue,
       running,
+      coverage: coverageOf(args),
       shrinking,
       reportFiles: REPORT_FILES,
       signal: interrupt.signal,
@@ -109,6 +112,8 @@ function printStep(step: CampaignStep, { json, quiet }: CampaignArguments, { err
   if (step.type === "started" && step.base !== null)
     err(`seed prefix ${step.base}: ${shellFlag("--base", step.base)} repeats these seeds\n`);
   if (step.type === "reported") err(`results are in ${path.relative(process.cwd(), step.folder) || "."}\n`);
+  if (step.type === "reported" && step.report.codeCoverage !== undefined)
+    err(`code coverage: ${path.relative(process.cwd(), path.join(step.folder, COVERAGE_FOLDER, "index.html"))}\n`);
 }
 
 function printShrunk(failure: ShrunkFailure, { err, isQuiet, replayCommand }: Terminal): void {

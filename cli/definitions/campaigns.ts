@@ -46,6 +46,8 @@ const campaign = command({
     shard: text("run one part of the campaign: 1/4 to 4/4, or 0/4 to 3/4; see merge"),
     reporter: text("output formats: progress (default), dot, json, junit, github, html"),
     dashboard: toggle("show the dashboard while the campaign runs"),
+    coverage: toggle("report which lines and branches of the code under test were executed"),
+    "coverage-files": list("measure the coverage of the files that match this glob; !glob excludes"),
     out: RESULTS_FOLDER,
     resume: text("continue the interrupted campaign in this directory"),
     all: toggle("include scenarios that are not run by default"),

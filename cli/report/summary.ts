@@ -7,6 +7,7 @@ import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { MissCode } from "../../nemesis/index.ts";
+import { codeCoverageLines } from "./code-coverage.ts";
 import { noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
 
@@ -24,7 +25,8 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   // An interrupted campaign says of the others that they were not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
-  const lines = ["", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND)];
+  const lines = codeCoverageLines(report.codeCoverage, wish.isVerbose);
+  lines.push("", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND));
   if (isDetailed) {
     lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines));
     if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));

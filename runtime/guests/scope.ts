@@ -1,4 +1,5 @@
 /** The free variables of a guest's code are the properties of its own global object: `global.db = …`, then `db`. */
+import { pathToFileURL } from "node:url";
 import * as vm from "node:vm";
 import { eventHooks } from "../event-hooks.ts";
 import type { Bundle } from "./bundle/bundle.ts";
@@ -22,7 +23,9 @@ export function codeIn(globals: Internal, bundle: Bundle): Code {
   if (scoped === undefined) {
     const code = `function (exports, require, module, __filename, __dirname) {${bundle.code}\n}`;
     const text = `(function () { with (this.undeclared) with (this.globals) return ((${BOUND}) => ${code})(${BOUND}); })`;
-    scoped = new vm.Script(text, { filename: bundle.name }).runInThisContext() as Scoped;
+    // Only the inspector reads the comment: code coverage finds the sources through it.
+    const mapped = `${text}\n//# sourceMappingURL=${pathToFileURL(bundle.mapFile).href}`;
+    scoped = new vm.Script(mapped, { filename: bundle.name }).runInThisContext() as Scoped;
     compiled.set(bundle, scoped);
   }
   return scoped.call({ globals, undeclared: watchUndeclared(globals) });

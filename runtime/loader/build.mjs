@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
 
 /** What is started most often; one build for all of them. */
-const STARTED = ["cli/main.ts", "campaign/runner.ts", "tla/runner/worker.ts"];
+const STARTED = ["cli/main.ts", "campaign/runner.ts", "campaign/coverage/runner.ts", "tla/runner/worker.ts"];
 /** The clock of a file system may lag by this much. */
 const CLOCK_MS = 10;
 /** Builds that nothing used for a day are removed: until then a campaign may still load parts of one. */

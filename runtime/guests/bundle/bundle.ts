@@ -26,6 +26,8 @@ export type Bundle = {
   /** The real files that went into it. */
   readonly files: readonly string[];
   readonly lines: LineTable;
+  /** The file that holds the source map of the code. */
+  readonly mapFile: string;
 };
 
 /** What the cache keeps, and the bundling process writes. */
@@ -44,7 +46,7 @@ export type BundleRecord = {
 };
 
 /** Part of the key: a cache that another way of bundling has written is not read. */
-const FORMAT = 8;
+const FORMAT = 9;
 const known = new Map<string, Bundle>();
 
 /** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
@@ -53,8 +55,9 @@ export function bundleOf(entry: string): Bundle {
   const key = [entry, ...first].join("\0");
   let bundle = known.get(key);
   if (bundle === undefined) {
-    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, first));
-    bundle = { name, root, code, hash: hashOf(code), files: Object.keys(inputs), lines };
+    const file = runAs(null, () => cacheFileOf(entry, first));
+    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, file, first));
+    bundle = { name, root, code, hash: hashOf(code), files: Object.keys(inputs), lines, mapFile: mapFileOf(file) };
     known.set(key, bundle);
   }
   return bundle;
@@ -64,14 +67,21 @@ export function hashOf(contents: string | Uint8Array): string {
   return createHash("sha256").update(contents).digest("hex");
 }
 
-function recordOf(entry: string, first: readonly string[]): BundleRecord {
-  if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)} to run as a guest.`);
+export function mapFileOf(cacheFile: string): string {
+  return cacheFile.replace(/(\.json)?$/, ".map");
+}
+
+function cacheFileOf(entry: string, first: readonly string[]): string {
   // Packages of a workspace share one Seedbed, and each may have its own versions.
   const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
   const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
-  const file = path.join(cacheFolder(entry), `${key.slice(0, 32)}.json`);
+  return path.join(cacheFolder(entry), `${key.slice(0, 32)}.json`);
+}
+
+function recordOf(entry: string, file: string, first: readonly string[]): BundleRecord {
+  if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)} to run as a guest.`);
   const cached = read(file);
-  if (cached !== null && isCurrent(cached, first)) return cached;
+  if (cached !== null && isCurrent(cached, first) && fs.existsSync(mapFileOf(file))) return cached;
   make(entry, file, first);
   const made = read(file);
   if (made === null) throw new Error(`The bundle of ${entry} was not written to ${file}.`);

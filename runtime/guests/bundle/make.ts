@@ -2,9 +2,10 @@
 import * as fs from "node:fs";
 import { isBuiltin, SourceMap } from "node:module";
 import * as path from "node:path";
+import { pathToFileURL } from "node:url";
 import type { BuildFailure, Metafile } from "esbuild";
-import { type BundleRecord, hashOf, importedFolder } from "./bundle.ts";
-import { loadEsbuild } from "./esbuild.ts";
+import { loadEsbuild } from "../../esbuild.ts";
+import { type BundleRecord, hashOf, importedFolder, mapFileOf } from "./bundle.ts";
 import { type LineTable, makeLineTable } from "./lines.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
 import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
@@ -81,7 +82,18 @@ function guestPath(root: string, file: string): string {
   return path.posix.join(GUEST_ROOT, path.relative(root, file).split(path.sep).join("/"));
 }
 
-async function make(entry: string): Promise<BundleRecord> {
+/** The source map of the final text, with absolute sources. */
+function mapOf({ map }: Built, entry: string, linesBefore: number): object {
+  const { sources, mappings } = JSON.parse(map) as { sources: string[]; mappings: string };
+  const base = pathToFileURL(entry);
+  return {
+    ...JSON.parse(map),
+    sources: sources.map((source) => new URL(source, base).href),
+    mappings: ";".repeat(linesBefore) + mappings,
+  };
+}
+
+async function make(entry: string): Promise<{ record: BundleRecord; map: object }> {
   let linesBefore = 0;
   const built = await build(entry, "cjs").catch(async (error: unknown) => {
     if (!/Top-level await/.test(describe(error))) throw error;
@@ -93,13 +105,10 @@ async function make(entry: string): Promise<BundleRecord> {
   const root = rootOf(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
   const code = placeIn(text, root);
+  const lines = linesOf(built, entry, linesBefore, root);
   return {
-    name: guestPath(root, entry),
-    root,
-    code,
-    inputs,
-    packages,
-    lines: linesOf(built, entry, linesBefore, root),
+    record: { name: guestPath(root, entry), root, code, inputs, packages, lines },
+    map: mapOf(built, entry, linesBefore),
   };
 }
 
@@ -130,13 +139,18 @@ function describe(error: unknown): string {
     .join("\n");
 }
 
+/** Several processes may want the same guest at once: each writes a file of its own, and the last one wins. */
+function writeJson(file: string, value: object): void {
+  const part = `${file}.${process.pid}`;
+  fs.writeFileSync(part, JSON.stringify(value));
+  fs.renameSync(part, file);
+}
+
 try {
-  const record = await make(entry);
+  const { record, map } = await make(entry);
   fs.mkdirSync(path.dirname(out), { recursive: true });
-  // Several processes may want the same guest at once: each writes a file of its own, and the last one wins.
-  const part = `${out}.${process.pid}`;
-  fs.writeFileSync(part, JSON.stringify(record));
-  fs.renameSync(part, out);
+  writeJson(mapFileOf(out), map);
+  writeJson(out, record);
 } catch (error) {
   process.stderr.write(`${describe(error)}\n`);
   process.exitCode = 1;

@@ -15,5 +15,5 @@ export async function loadEsbuild(): Promise<Esbuild> {
       // The next place may have it.
     }
   }
-  throw new Error("guests are bundled by esbuild, which is not installed: npm install --save-dev esbuild");
+  throw new Error("esbuild is not installed: npm install --save-dev esbuild");
 }

@@ -1,0 +1,65 @@
+/** Reads V8's block counters in a runner. Nothing is instrumented, so a run executes the same code as without it. */
+import { createHash } from "node:crypto";
+import { type Debugger, type Profiler, Session } from "node:inspector";
+import { stepsOf } from "./counts.ts";
+import { originOf, type ScriptCounts } from "./script.ts";
+import { isSelected, type Selection } from "./selection.ts";
+
+/** V8 counts only in code that it compiles after this object is created. */
+export class Collector {
+  readonly #session: Session = new Session();
+  /** Scripts that were compiled since the last call of `take`. */
+  #parsed: Debugger.ScriptParsedEventDataType[] = [];
+  /** The keys of the scripts that hold selected files, by script id. */
+  readonly #keys = new Map<string, string>();
+
+  constructor() {
+    this.#session.connect();
+    this.#session.on("Debugger.scriptParsed", ({ params }) => {
+      if (params.url !== "" && !params.url.startsWith("node:")) this.#parsed.push(params);
+    });
+    // Only the debugger knows the text that a loader gave to V8. It stays enabled: disabling it discards the counters.
+    this.#post("Debugger.enable");
+    this.#post("Debugger.setSkipAllPauses", { skip: true });
+    this.#post("Profiler.enable");
+    this.#post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
+  }
+
+  /** What was executed since the last call. The selection must be the same in every call. */
+  take(selection: Selection): ScriptCounts[] {
+    const counts = this.#newScripts(selection);
+    for (const { scriptId, functions } of this.#post<Profiler.TakePreciseCoverageReturnType>(
+      "Profiler.takePreciseCoverage",
+    ).result) {
+      const key = this.#keys.get(scriptId);
+      if (key !== undefined) counts.push({ key, steps: stepsOf(functions.flatMap(({ ranges }) => ranges)) });
+    }
+    return counts;
+  }
+
+  #newScripts(selection: Selection): ScriptCounts[] {
+    return this.#parsed.splice(0).flatMap(({ scriptId, url, sourceMapURL = "" }) => {
+      const origin = originOf(url, sourceMapURL, (file) => isSelected(selection, file));
+      if (origin === null) return [];
+      const code = this.#post<Debugger.GetScriptSourceReturnType>("Debugger.getScriptSource", {
+        scriptId,
+      }).scriptSource;
+      const key = createHash("sha256").update(origin.files.join("\0")).update(code).digest("hex");
+      this.#keys.set(scriptId, key);
+      return [{ key, script: { ...origin, code }, steps: [] }];
+    });
+  }
+
+  /** A session in the same thread answers before `post` returns. */
+  #post<Result>(method: string, parameters: object = {}): Result {
+    let answer: { error: Error | null; result: unknown } = {
+      error: new Error(`${method} got no answer`),
+      result: null,
+    };
+    this.#session.post(method, parameters, (error, result) => {
+      answer = { error, result };
+    });
+    if (answer.error !== null) throw answer.error;
+    return answer.result as Result;
+  }
+}

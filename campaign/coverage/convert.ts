@@ -1,0 +1,104 @@
+/**
+ * From the counts of scripts to the coverage of source files.
+ *
+ * A script is not a faithful list of a file's code: bundlers drop unused functions and add helpers, and one file may be
+ * part of several scripts. So the statements, functions and branches of a file come from the file alone, and each script
+ * adds its counts to those that start at the same place.
+ */
+import * as fs from "node:fs";
+import { pathToFileURL } from "node:url";
+import { loadEsbuild } from "../../runtime/esbuild.ts";
+import type { Range } from "./counts.ts";
+import type { FileCoverage, Libraries, Location, SyntaxNode } from "./libraries.ts";
+import { parseMap, type Script } from "./script.ts";
+
+/** The file with all counts 0; undefined if a comment excludes it. Throws if it cannot be parsed. */
+export async function emptyCoverage(file: string, libraries: Libraries): Promise<FileCoverage | undefined> {
+  const found = (await coverageOf(await asScript(file), [], libraries)).get(file);
+  if (found === undefined) return undefined;
+  const { path, statementMap, fnMap, branchMap, s, f, b } = found;
+  return { path, statementMap, fnMap, branchMap, s, f, b };
+}
+
+async function asScript(file: string): Promise<Script> {
+  if (/\.[cm]?js$/.test(file)) return { files: [file], code: fs.readFileSync(file, "utf8"), map: null };
+  // Unlike `transform`, `build` reads tsconfig.json. Nothing is written.
+  const { outputFiles } = await (await loadEsbuild()).build({
+    entryPoints: [file],
+    outfile: `${file}.js`,
+    write: false,
+    target: "node20",
+    sourcemap: "external",
+    sourcesContent: false,
+    logLevel: "silent",
+  });
+  const [map, code] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
+  return { files: [file], code: code!, map: parseMap(map!, pathToFileURL(file).href) };
+}
+
+/** By source file. */
+export async function coverageOf(
+  { files, code, map }: Script,
+  ranges: readonly Range[],
+  { parse, convert }: Libraries,
+): Promise<Map<string, FileCoverage>> {
+  const parseAs = (sourceType: string): SyntaxNode =>
+    parse(code, { ecmaVersion: "latest", sourceType, allowReturnOutsideFunction: true });
+  let ast: SyntaxNode;
+  try {
+    ast = parseAs("module");
+  } catch {
+    ast = parseAs("script");
+  }
+  const converted = await convert({
+    // The library would follow a map that the text names.
+    code: code.replaceAll("sourceMappingURL=", "sourceMappingURL:"),
+    ast,
+    sourceMap: map ?? undefined,
+    coverage: { url: pathToFileURL(files[0]!).href, functions: [{ ranges }] },
+    // V8 has no counter for a default value, so it would count as taken whenever its function is called.
+    ignoreNode: ({ type }, kind) => kind === "branch" && type === "AssignmentPattern",
+  });
+  return new Map(Object.entries(converted));
+}
+
+/** Adds the counts that one script has for a file. */
+export function addCounts(total: FileCoverage, part: FileCoverage): void {
+  for (const [to, from] of pairs(statementsOf(total), statementsOf(part))) total.s[to]! += part.s[from]!;
+  for (const [to, from] of pairs(functionsOf(total), functionsOf(part))) total.f[to]! += part.f[from]!;
+  // An implicit else is a difference of two counts, which an exception can make negative.
+  for (const [to, from] of pairs(branchesOf(total), branchesOf(part)))
+    total.b[to] = total.b[to]!.map((count, arm) => count + Math.max(0, part.b[from]![arm] ?? 0));
+}
+
+type Place = { readonly id: string; readonly kind: string; readonly at: Location };
+
+function statementsOf({ statementMap }: FileCoverage): Place[] {
+  return Object.entries(statementMap).map(([id, at]) => ({ id, kind: "", at }));
+}
+
+function functionsOf({ fnMap }: FileCoverage): Place[] {
+  return Object.entries(fnMap).map(([id, { loc }]) => ({ id, kind: "", at: loc }));
+}
+
+function branchesOf({ branchMap }: FileCoverage): Place[] {
+  return Object.entries(branchMap).map(([id, { type, loc }]) => ({ id, kind: type, at: loc }));
+}
+
+/** Pairs ids by line and column, and the rest by their order in the line: a rewritten `import.meta` moves columns. */
+function pairs(wanted: readonly Place[], given: readonly Place[]): (readonly [string, string])[] {
+  const found: (readonly [string, string])[] = [];
+  const pairBy = (keyOf: (place: Place) => string, some: readonly Place[], others: readonly Place[]) => {
+    const waiting = new Map<string, Place[]>();
+    for (const place of others) waiting.set(keyOf(place), [...(waiting.get(keyOf(place)) ?? []), place]);
+    const unpaired = some.filter((place) => {
+      const other = waiting.get(keyOf(place))?.shift();
+      if (other !== undefined) found.push([place.id, other.id]);
+      return other === undefined;
+    });
+    return [unpaired, [...waiting.values()].flat()] as const;
+  };
+  const rest = pairBy(({ kind, at }) => `${kind} ${at.start.line} ${at.start.column}`, wanted, given);
+  pairBy(({ kind, at }) => `${kind} ${at.start.line}`, ...rest);
+  return found;
+}

@@ -1,0 +1,31 @@
+/** Which files are the code under test. */
+import * as path from "node:path";
+import { layerOf } from "../../runtime/layers.ts";
+import { PROGRAMS_FOLDER } from "../../runtime/package-table.ts";
+import { toolRoot } from "../../runtime/version.ts";
+
+export type Selection =
+  /** Real paths. A file that no run loads is reported as not executed. */
+  | { readonly files: readonly string[] }
+  /** The user's files that the runs load, and with `hasBuiltIn` Seedbed's systems and guest programs. */
+  | { readonly hasBuiltIn: boolean };
+
+const CODE = /(?<!\.d)\.(?:[cm]?[jt]s|[jt]sx)$/;
+const BUILT_IN: readonly string[] = ["systems/", `${PROGRAMS_FOLDER}/`];
+
+export function isCode(file: string): boolean {
+  return CODE.test(file);
+}
+
+export function isSelected(selection: Selection, file: string): boolean {
+  if ("files" in selection) return selection.files.includes(file);
+  if (!isCode(file)) return false;
+  const inTool = path.relative(toolRoot(), file).split(path.sep).join("/");
+  if (inTool === "index.ts" || layerOf(inTool) !== undefined)
+    return selection.hasBuiltIn && BUILT_IN.some((folder) => inTool.startsWith(folder)) && !isInPackage(inTool);
+  return !isInPackage(file);
+}
+
+function isInPackage(file: string): boolean {
+  return /[\\/]node_modules[\\/]/.test(file);
+}
