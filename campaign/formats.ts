@@ -4,7 +4,15 @@ import { UsageError } from "../runtime/errors.ts";
 import { demandDocument } from "./document.ts";
 
 /** The version that is written, which is also the newest that can be read. */
-export const FORMAT_VERSIONS = { config: 1, results: 1, report: 1, repro: 1, verdict: 1, trace: 1 } as const;
+export const FORMAT_VERSIONS = {
+  config: 1,
+  results: 1,
+  report: 1,
+  repro: 1,
+  verdict: 1,
+  trace: 1,
+  mutation: 1,
+} as const;
 
 export type StoredFormat = keyof typeof FORMAT_VERSIONS;
 

@@ -175,7 +175,7 @@ function locked<T>(folder: string, use: (unlock: () => void) => T): T {
   }
 }
 
-function written(file: string, write: () => void): void {
+export function written(file: string, write: () => void): void {
   try {
     write();
   } catch (error) {
@@ -210,7 +210,7 @@ export function writeWhole(file: string, text: string): void {
   fs.renameSync(temporary, file);
 }
 
-function usable<T>(folder: string, use: () => T): T {
+export function usable<T>(folder: string, use: () => T): T {
   try {
     return use();
   } catch (error) {

@@ -27,6 +27,7 @@ function ofPrograms(version: string): OptionalPackage {
 
 export type PackageName =
   | "@electric-sql/pglite"
+  | "@stryker-mutator/instrumenter"
   | "bullmq"
   | "ioredis"
   | "ink"
@@ -57,6 +58,7 @@ export type PackageName =
 
 export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
   "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "runtime/emulators/postgres" },
+  "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },

@@ -15,6 +15,8 @@ export type SpawnOptions = {
   readonly execPath?: string;
   /** It will run the same code for long: see `isLongLived`. Default false. */
   readonly isLongLived?: boolean;
+  /** Added to the environment of this process. */
+  readonly env?: { readonly [name: string]: string };
 };
 
 /** From here on, what the engine spends on optimizing harder comes back. */
@@ -42,6 +44,7 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
   return fork(isTypeScript ? boot : entry, isTypeScript ? [options.entry.href] : [], {
     execArgv: [...engineFlags(options)],
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
+    ...(options.env === undefined ? {} : { env: { ...process.env, ...options.env } }),
     serialization: "json",
     // What a system prints must not mix with results; a crash report of the engine is of no use to the user either.
     stdio: ["ignore", "ignore", "ignore", "ipc"],
@@ -107,6 +110,23 @@ export function residentBytes(pid: number): number | null {
     // In kB, whatever the size of a page is on this machine.
     const found = /^VmRSS:\s+(\d+) kB$/m.exec(fs.readFileSync(`/proc/${pid}/status`, "utf8"));
     return found === null ? null : Number(found[1]) * 1024;
+  } catch {
+    return null;
+  }
+}
+
+/** Linux reports processor time in hundredths of a second, whatever the tick of its kernel is. */
+const TICK_MS = 10;
+
+/** Processor time that a process has used, in milliseconds; null where the platform does not tell cheaply. */
+export function processorMs(pid: number): number | null {
+  try {
+    const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
+    const [user, system] = stat
+      .slice(stat.lastIndexOf(")") + 2)
+      .split(" ")
+      .slice(11, 13);
+    return (Number(user) + Number(system)) * TICK_MS;
   } catch {
     return null;
   }

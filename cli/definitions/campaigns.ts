@@ -21,6 +21,7 @@ import {
   withDefault,
   zeroOrMore,
 } from "./flags.ts";
+import { MUTATE } from "./mutation.ts";
 
 const campaign = command({
   name: "campaign",
@@ -98,6 +99,7 @@ export const MORE_CAMPAIGNS: CommandGroup = {
       summary: "manage the corpus (corpus add is the same as keep)",
       subcommands: [{ ...keep, name: "add" }],
     },
+    MUTATE,
     command({
       name: "merge",
       summary: "combine the shards of a campaign into one report",

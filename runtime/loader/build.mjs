@@ -6,6 +6,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
+import { overlaidText, overlayFolder } from "./overlay.mjs";
 import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
 
 /** What is started most often; one build for all of them. */
@@ -72,15 +73,25 @@ function facesOf(root) {
 /** A mutant borrows the packages of the tool, and what is built of it must go when it goes. */
 function placeOf(root) {
   const packages = path.join(root, "node_modules");
+  if (overlayFolder() !== null) return placeInOverlay(packages);
   return fs.lstatSync(packages).isSymbolicLink() ? path.join(root, ".built") : path.join(packages, ".cache", "seedbed", "built");
 }
 
-/** The folder of the last build, if all its sources are as they were. */
+function placeInOverlay(packages) {
+  const link = path.join(overlayFolder(), "node_modules");
+  if (!fs.existsSync(link)) {
+    fs.writeFileSync(path.join(overlayFolder(), "package.json"), '{ "type": "module" }');
+    fs.symlinkSync(packages, link, "junction");
+  }
+  return overlayFolder();
+}
+
+/** The folder of the last build, if all its sources are as they were. All processes of an overlay run its first build. */
 function readKept(folder, root) {
   const manifest = path.join(folder, "last.json");
   if (!fs.existsSync(manifest)) return null;
   const { outputs, sources } = JSON.parse(fs.readFileSync(manifest, "utf8"));
-  return sources.every(([name, stamp]) => stampOf(path.join(root, name)) === stamp) ? path.join(folder, outputs) : null;
+  return overlayFolder() !== null || sources.every(([name, stamp]) => stampOf(path.join(root, name)) === stamp) ? path.join(folder, outputs) : null;
 }
 
 /** Nobody can set ctime: a file with the same stamp has the same content. */
@@ -126,7 +137,7 @@ const placed = {
     onResolve({ filter: /\/build\.mjs$/ }, () => ({ path: import.meta.url, external: true }));
     onLoad({ filter: /\.m?ts$|\.mjs$/ }, async ({ path: file }) => {
       const values = { url: pathToFileURL(file).href, dirname: path.dirname(file), filename: file };
-      const text = await fs.promises.readFile(file, "utf8");
+      const text = overlaidText(file) ?? await fs.promises.readFile(file, "utf8");
       return { contents: text.replace(META, (_all, name) => JSON.stringify(values[name])), loader: file.endsWith("ts") ? "ts" : "js" };
     });
   },
@@ -137,7 +148,7 @@ function keep(folder, root, { outputs, startMs, sources }) {
   const own = ["build.mjs", "spreads.mjs"].map((name) => path.join("runtime", "loader", name));
   const files = [...sources, ...own];
   const isSettled = (name) => fs.statSync(path.join(root, name)).ctimeMs < startMs - CLOCK_MS;
-  if (files.every(isSettled)) {
+  if (overlayFolder() !== null || files.every(isSettled)) {
     const text = JSON.stringify({ outputs, sources: files.map((name) => [name, stampOf(path.join(root, name))]) });
     const manifest = path.join(folder, "last.json");
     fs.writeFileSync(`${manifest}.${process.pid}`, text);

@@ -9,6 +9,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../errors.ts";
 import { runAs } from "../../guards.ts";
+import { overlayFolder } from "../../loader/overlay.mjs";
 import { isOptionalPackage } from "../../package-table.ts";
 import { findPackage, packageFolder, searchPath } from "../../packages.ts";
 import { ownProgram } from "../../spawn.ts";
@@ -75,7 +76,7 @@ function cacheFileOf(entry: string, first: readonly string[]): string {
   // Packages of a workspace share one Seedbed, and each may have its own versions.
   const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
   const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
-  return path.join(cacheFolder(entry), `${key.slice(0, 32)}.json`);
+  return path.join(overlayFolder() ?? cacheFolder(entry), `${key.slice(0, 32)}.json`);
 }
 
 function recordOf(entry: string, file: string, first: readonly string[]): BundleRecord {

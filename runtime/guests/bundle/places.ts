@@ -5,6 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Loader, Plugin } from "esbuild";
+import { overlaidText } from "../../loader/overlay.mjs";
 
 /** The folder that holds all files of the program, as the guest sees it. */
 export const GUEST_ROOT = "/app";
@@ -32,8 +33,11 @@ export const keepPlaces: Plugin = {
       return { contents: `throw Object.assign(new Error(${JSON.stringify(what)}), { code: "MODULE_NOT_FOUND" });` };
     });
     build.onLoad({ filter: /\.[cm]?[jt]sx?$/ }, ({ path: file }) => {
-      const text = fs.readFileSync(file, "utf8");
-      if (!/\b__dirname\b|\b__filename\b|\bimport\.meta\b/.test(text)) return undefined;
+      const overlaid = overlaidText(file);
+      const text = overlaid ?? fs.readFileSync(file, "utf8");
+      const loader = LOADERS[path.extname(file)] ?? "js";
+      if (!/\b__dirname\b|\b__filename\b|\bimport\.meta\b/.test(text))
+        return overlaid === undefined ? undefined : { contents: overlaid, loader };
       const name = JSON.stringify(`${MARK}${file}`);
       const folder = JSON.stringify(`${MARK}${path.dirname(file)}`);
       const isModule = /^\s*(?:import|export)\b/m.test(text);
@@ -45,7 +49,7 @@ export const keepPlaces: Plugin = {
         .replace(/\bimport\.meta\.filename\b/g, name);
       const names = isModule || isDeclared ? "" : `var __dirname = ${folder}, __filename = ${name};`;
       const strict = USE_STRICT.test(placed) ? '"use strict";' : "";
-      return { contents: `${strict}${names}${placed}`, loader: LOADERS[path.extname(file)] ?? "js" };
+      return { contents: `${strict}${names}${placed}`, loader };
     });
   },
 };

@@ -1,0 +1,147 @@
+/** The campaign without any mutant: it must pass, and it shows which runs reach which mutants. */
+import { UsageError } from "../../runtime/errors.ts";
+import type { Bench } from "./bench.ts";
+import type { Outcome } from "./protocol.ts";
+import type { Subject } from "./subject.ts";
+
+/** `index` is the number of a run, or null for the loading of a scenario. */
+export type BaselineEntry = Outcome & { readonly scenario: string; readonly index: number | null };
+
+/** Processor time for one run, or for loading one scenario, without a mutant. */
+export const UNMUTATED_MS_MAX: number = 60_000;
+/** The baseline ends before its budget once every mutant was reached by this many runs … */
+const REACHING_RUNS_ENOUGH = 20;
+/** … and every scenario has had this many. */
+const SCENARIO_RUNS_ENOUGH = 5;
+
+export class Baseline {
+  readonly runs: Map<number, BaselineEntry> = new Map();
+  /** The numbers of the files that were loaded. */
+  readonly loaded: Set<number> = new Set();
+  /** The numbers of the mutants that are executed while modules load, and so can affect every run. */
+  readonly statics: Set<number> = new Set();
+  cpuMs = 0;
+  readonly #reaching: { readonly run: BaselineEntry; readonly hits: number }[][];
+  readonly #scenarios: Map<string, { runs: number; held: number; slowestMs: number }>;
+
+  constructor(scenarios: readonly string[], mutants: number) {
+    this.#reaching = Array.from({ length: mutants }, () => []);
+    this.#scenarios = new Map(scenarios.map((name) => [name, { runs: 0, held: 0, slowestMs: 0 }]));
+  }
+
+  add(entry: BaselineEntry): void {
+    const scenario = this.#scenarios.get(entry.scenario)!;
+    scenario.slowestMs = Math.max(scenario.slowestMs, entry.cpuMs);
+    for (const file of entry.loaded) this.loaded.add(file);
+    if (entry.index === null) {
+      for (const [mutant] of entry.hits) this.statics.add(mutant);
+      return;
+    }
+    this.runs.set(entry.index, entry);
+    this.cpuMs += entry.cpuMs;
+    scenario.runs++;
+    if (entry.verdict === "held") scenario.held++;
+    for (const [mutant, hits] of entry.hits) this.#reaching[mutant]!.push({ run: entry, hits });
+  }
+
+  /** The runs that a mutant can change, those that execute it most often first. */
+  reaching(mutant: number): BaselineEntry[] {
+    const runs = this.#reaching[mutant]!.toSorted((a, b) => b.hits - a.hits || a.run.index! - b.run.index!).map(
+      ({ run }) => run,
+    );
+    return this.statics.has(mutant) ? [...new Set([...runs, ...this.runs.values()])] : runs;
+  }
+
+  runsOf(scenario: string): number {
+    return this.#scenarios.get(scenario)!.runs;
+  }
+
+  /** The most processor time that a run of the scenario, or loading it, has taken. */
+  slowestMs(scenario: string): number {
+    return this.#scenarios.get(scenario)!.slowestMs;
+  }
+
+  /** Whatever the budget, every scenario runs once. */
+  isEnough(budgetMs: number): boolean {
+    const fewest = Math.min(...[...this.#scenarios.values()].map(({ runs }) => runs));
+    if (this.cpuMs >= budgetMs) return fewest > 0;
+    const isReached = (runs: readonly unknown[], mutant: number): boolean =>
+      (this.statics.has(mutant) ? this.runs.size : runs.length) >= REACHING_RUNS_ENOUGH;
+    return fewest >= SCENARIO_RUNS_ENOUGH && this.#reaching.every(isReached);
+  }
+
+  /** Throws UsageError for a scenario that had no run that passed, since only such a run can kill a mutant. */
+  demandPassing(): void {
+    for (const [name, { held }] of this.#scenarios) {
+      if (held > 0) continue;
+      const run = [...this.runs.values()].find(({ scenario }) => scenario === name);
+      throw new UsageError(
+        `No run of ${name} passes without mutants: all are unknown (${reasonOf(run!)}). Correct that first.`,
+      );
+    }
+  }
+}
+
+export function reasonOf({ properties: [first] }: Outcome): string {
+  return first === undefined ? "no reason" : `${first.name}: ${first.reason}`;
+}
+
+/** A run fails without any mutant. */
+export class BaselineError extends UsageError {
+  readonly index: number;
+
+  constructor(bench: Bench, index: number, outcome: Outcome) {
+    const { scenario, input } = bench.jobAt(index);
+    const run = bench.runs.at(index).isCorpus ? "a repro of its corpus, seed" : "seed";
+    super(`${scenario.name} fails without mutants, with ${run} ${input.seed}: ${reasonOf(outcome)}`);
+    this.index = index;
+  }
+}
+
+/** Executes one run without a mutant; `onLoad` hears if its scenario had to be loaded. Throws UsageError if it cannot be. */
+export async function runUnmutated(
+  bench: Bench,
+  subject: Subject,
+  index: number,
+  onLoad: (entry: BaselineEntry) => void = () => {},
+): Promise<BaselineEntry> {
+  const job = bench.jobAt(index);
+  const scenario = job.scenario.name;
+  const loading = await subject.load(job.scenario, UNMUTATED_MS_MAX);
+  if (loading !== null && loading.verdict !== "held")
+    throw new UsageError(`${scenario} cannot be loaded with the instrumented files: ${loading.properties[0]?.reason}`);
+  if (loading !== null) onLoad({ ...loading, scenario, index: null });
+  return { ...(await subject.run(job, UNMUTATED_MS_MAX)), scenario, index };
+}
+
+/** Executes runs in their order until the baseline has enough, or `count` of them. Throws BaselineError. */
+export async function extendBaseline(
+  bench: Bench,
+  baseline: Baseline,
+  {
+    subject,
+    pending,
+    onEntry,
+  }: { subject: Subject; pending: Iterator<number>; onEntry: (entry: BaselineEntry) => void },
+  count: number = Number.POSITIVE_INFINITY,
+): Promise<void> {
+  const add = (entry: BaselineEntry): void => {
+    baseline.add(entry);
+    onEntry(entry);
+  };
+  for (let done = 0; done < count && !baseline.isEnough(bench.budgetMs); done++) {
+    const next = pending.next();
+    if (next.done === true) return;
+    const entry = await runUnmutated(bench, subject, next.value, add);
+    if (entry.verdict !== "held" && entry.verdict !== "unknown") throw new BaselineError(bench, next.value, entry);
+    add(entry);
+  }
+}
+
+/** The numbers of the runs that the baseline lacks, in order; of one scenario, if it is given. */
+export function* runsBeyond({ runs }: Pick<Bench, "runs">, baseline: Baseline, scenario?: string): Generator<number> {
+  for (let index = 0; index < runs.length; index++) {
+    if (baseline.runs.has(index)) continue;
+    if (scenario === undefined || runs.at(index).entry.scenario.name === scenario) yield index;
+  }
+}

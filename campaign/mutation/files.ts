@@ -1,0 +1,53 @@
+/** The source files that `--files` names. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { portable } from "../../runtime/sources.ts";
+import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { loadLibrary } from "./libraries.ts";
+
+type Glob = typeof import("tinyglobby").globSync;
+
+/** The text of each file, by its path relative to the working directory. */
+export type SourceTexts = ReadonlyMap<string, string>;
+
+const SOURCE_BYTES_MAX = 4 * MIB;
+const CODE = /(?<!\.d)\.[cm]?[jt]sx?$/;
+const TEST = /\.(test|spec|fixture)\.[^./]+$|(^|\/)(fixtures|__tests__)\//;
+
+/** Patterns that start with "!" exclude. Throws UsageError if another pattern contributes no file. */
+export async function findFiles(patterns: readonly string[]): Promise<string[]> {
+  const excluded = patterns.filter((pattern) => pattern.startsWith("!")).map((pattern) => pattern.slice(1));
+  const included = patterns.filter((pattern) => !pattern.startsWith("!"));
+  if (included.length === 0)
+    throw new UsageError('--files is missing: name the code to mutate, such as --files "src/**/*.ts".');
+  const { globSync } = await loadLibrary<{ globSync: Glob }>("tinyglobby");
+  const files = included.flatMap((pattern) => {
+    const found = matching(pattern, excluded, globSync);
+    if (found.length > 0) return found;
+    throw new UsageError(
+      `--files ${quoted(pattern)} matches no JavaScript or TypeScript file. Tests, fixtures, declarations${excluded.length > 0 ? ", excluded files" : ""} and node_modules do not count.`,
+    );
+  });
+  // Node and the bundler load a file by its real path.
+  return [...new Set(files.map((file) => portable(path.relative(process.cwd(), fs.realpathSync(file)))))].sort();
+}
+
+/** A file that is named exactly counts even if it looks like a test, or if its name has characters of a glob. */
+function matching(pattern: string, excluded: readonly string[], globSync: Glob): string[] {
+  const isFile = fs.existsSync(pattern) && fs.statSync(pattern).isFile();
+  if (isFile) {
+    const isExcluded =
+      excluded.length > 0 && globSync(excluded, { absolute: true }).includes(portable(path.resolve(pattern)));
+    return CODE.test(pattern) && !isExcluded ? [pattern] : [];
+  }
+  const ignore = [...excluded, ...(pattern.includes("node_modules") ? [] : ["**/node_modules/**"])];
+  return globSync(pattern, { ignore }).filter((file) => CODE.test(file) && !TEST.test(file));
+}
+
+/** Throws UsageError. */
+export function readSources(files: readonly string[]): SourceTexts {
+  const options = { bytesMax: SOURCE_BYTES_MAX, escapesInvalidBytes: true };
+  // Node reads a byte that is not UTF-8 as the replacement character.
+  return new Map(files.map((file) => [file, readTextFile(file, options).replace(/\p{Surrogate}/gu, "\uFFFD")]));
+}

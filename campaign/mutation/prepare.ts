@@ -1,0 +1,99 @@
+/** From what was asked to the runs, the files and the mutants of a mutation test. It starts and writes nothing. */
+import * as fs from "node:fs";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { changedSources, hashSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
+import type { Cataloged } from "../catalog.ts";
+import { chooseRuns } from "../choose.ts";
+import type { RunPlan } from "../run-plan.ts";
+import { findFiles, readSources, type SourceTexts } from "./files.ts";
+import { instrument, listMutants } from "./instrument.ts";
+import { drawSample, hashOf, type Mutant, pickNamed } from "./mutant.ts";
+import type { MutationChoice } from "./store.ts";
+
+export type Prepared = {
+  readonly choice: MutationChoice;
+  readonly scenarios: readonly Cataloged[];
+  readonly runs: RunPlan;
+  /** The files that have mutants, as they are and as they run. */
+  readonly texts: SourceTexts;
+  readonly instrumented: SourceTexts;
+  /** How many mutants the files have. */
+  readonly total: number;
+  readonly mutants: readonly Mutant[];
+  /** Hashes of everything that can change a run. */
+  readonly sources: Sources;
+};
+
+/** More than any budget allows. */
+const SEEDS_UNLIMITED = 1_000_000_000;
+const NAMES_SHOWN_MAX = 5;
+
+/** `earlier` are the sources of a test that is resumed. Throws UsageError. */
+export async function prepare(
+  choice: MutationChoice,
+  earlier: Sources | null,
+  notice: (message: string) => void,
+): Promise<Prepared> {
+  const files = await findFiles(choice.files);
+  const { selected: scenarios, runs } = await chooseRuns(
+    {
+      scenarios: choice.scenarios,
+      isAll: choice.all,
+      ...(choice.grep === null ? {} : { grep: choice.grep }),
+      seeds: { kind: "counted", count: choice.seeds ?? SEEDS_UNLIMITED },
+      settings: choice.set,
+      kinds: null,
+    },
+    choice.base,
+    notice,
+  );
+  if (scenarios.length === 0) throw new UsageError(`--grep ${quoted(choice.grep)} matches none of the scenarios.`);
+  const all = readSources(files);
+  const sources = {
+    ...hashSources(),
+    ...hashScenarios(scenarios),
+    ...Object.fromEntries([...all].map(([file, text]) => [`mutated ${file}`, hashOf(text)])),
+    corpus: hashOf(...Array.from({ length: runs.corpusLength }, (_, index) => runs.at(index).corpusId ?? "")),
+    node: process.versions.node,
+  };
+  const changed = earlier === null ? [] : changedSources(earlier, sources);
+  if (changed.length > 0)
+    throw new UsageError(
+      `--resume: the sources have changed since this mutation test began (${listed(changed)}). Start a new one.`,
+    );
+  const found = await listMutants(all);
+  if (found.length === 0) throw new UsageError(`--files: there is nothing to mutate in ${listed(files)}.`);
+  const mutants =
+    choice.only.length > 0
+      ? pickNamed(found, choice.only)
+      : drawSample(found, choice.sample ?? found.length, choice.sampleSeed);
+  const mutable = new Set(found.map(({ file }) => file));
+  const texts = new Map([...all].filter(([file]) => mutable.has(file)));
+  const instrumented = await instrument(texts, mutants);
+  return { choice, scenarios, runs, texts, instrumented, total: found.length, mutants, sources };
+}
+
+function hashScenarios(scenarios: readonly Cataloged[]): Sources {
+  const files = new Set(scenarios.flatMap(({ ref }) => ref.file ?? []));
+  return Object.assign({}, ...[...files].map((file) => hashUserFile(file, process.cwd())));
+}
+
+/**
+ * Throws UsageError if a file was edited that each new process reads from disk: a mutant would be blamed for the edit.
+ * The mutated files come from the overlay, and may be edited.
+ */
+export function demandUnedited({ scenarios, sources, texts }: Prepared): void {
+  const gone = scenarios.flatMap(({ ref: { file } }) => (file === null || fs.existsSync(file) ? [] : [file]));
+  const now = gone.length > 0 ? {} : hashScenarios(scenarios);
+  const edited = [...gone, ...Object.keys(now).filter((name) => now[name] !== sources[name] && !texts.has(name))];
+  if (edited.length > 0)
+    throw new UsageError(
+      `${listed(edited)} changed during the mutation test. Undo that and use --resume, or start a new one.`,
+    );
+}
+
+/** The first few names. */
+export function listed(names: readonly string[]): string {
+  const more = names.length - NAMES_SHOWN_MAX;
+  return `${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}

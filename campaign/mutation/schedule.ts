@@ -1,0 +1,30 @@
+/** The order in which runs are tried on one mutant. */
+import { type Baseline, runsBeyond } from "./baseline.ts";
+import type { Bench } from "./bench.ts";
+
+/**
+ * First the runs of the baseline that reach the mutant, a scenario at a time in turn. Then new seeds of those scenarios,
+ * in proportion to how often their runs reach it. The other runs of the baseline cannot differ, and are left out.
+ */
+export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, mutant: number): Generator<number> {
+  const known = new Map<string, number[]>();
+  for (const { scenario, index } of baseline.reaching(mutant)) {
+    if (!known.has(scenario)) known.set(scenario, []);
+    known.get(scenario)!.push(index!);
+  }
+  const lists = [...known.values()];
+  for (let turn = 0; lists.some(({ length }) => turn < length); turn++)
+    for (const list of lists) if (turn < list.length) yield list[turn]!;
+
+  let sources = [...known].map(([scenario, { length }]) => {
+    const stride = baseline.runsOf(scenario) / length;
+    return { fresh: runsBeyond(bench, baseline, scenario), stride, due: stride };
+  });
+  while (sources.length > 0) {
+    const source = sources.reduce((first, each) => (each.due < first.due ? each : first));
+    source.due += source.stride;
+    const next = source.fresh.next();
+    if (next.done === true) sources = sources.filter((each) => each !== source);
+    else yield next.value;
+  }
+}

@@ -1,0 +1,85 @@
+/** The flags of `seedbed mutate`. */
+import { isDeepStrictEqual } from "node:util";
+import type { MutationChoice } from "../campaign/mutation/store.ts";
+import { quoted, UsageError } from "../runtime/errors.ts";
+import { duration, pairs, validationMode, wholeNumber } from "./arguments.ts";
+
+type Text = string | undefined;
+
+export type MutateArguments = Readonly<
+  Record<"scenarios" | "files" | "only" | "set", readonly string[]> &
+    Record<"sample" | "sampleSeed" | "budget" | "seeds" | "base" | "minScore" | "grep", Text> &
+    Record<"workers" | "out" | "resume", Text> &
+    Record<"all" | "json" | "quiet" | "verbose", boolean> & { validate: Text | false; color: boolean | undefined }
+>;
+
+const DEFAULTS: Omit<MutationChoice, "base"> = {
+  scenarios: [],
+  all: false,
+  grep: null,
+  set: {},
+  validate: "sampled",
+  files: [],
+  sample: 30,
+  sampleSeed: "seedbed",
+  only: [],
+  seeds: null,
+  budgetMs: 10_000,
+};
+
+const SEEDS_MAX = 1_000_000_000;
+
+/** The choice of a new test. Throws UsageError. */
+export function choiceOf(args: MutateArguments): MutationChoice {
+  const given = givenOf(args);
+  if (given.scenarios === undefined)
+    throw new UsageError(
+      'mutate needs the scenarios that are the test, such as: mutate my.scenario.ts --files "src/**/*.ts".',
+    );
+  if (given.only !== undefined && args.sample !== undefined)
+    throw new UsageError("--only names the mutants and --sample draws them, so they cannot be given together.");
+  return { ...DEFAULTS, base: given.sampleSeed ?? DEFAULTS.sampleSeed, ...given };
+}
+
+/** A resumed test keeps its choice: flags may repeat it, but not change it. Throws UsageError. */
+export function demandSameChoice(args: MutateArguments, stored: MutationChoice): void {
+  if (args.out !== undefined) throw new UsageError("--resume continues in its directory, so --out cannot be given.");
+  const names: { readonly [field: string]: string } = {
+    scenarios: "the scenarios",
+    sampleSeed: "--sample-seed",
+    budgetMs: "--budget",
+  };
+  for (const [field, value] of Object.entries(givenOf(args))) {
+    if (isDeepStrictEqual(value, stored[field as keyof MutationChoice])) continue;
+    throw new UsageError(
+      `--resume cannot change ${names[field] ?? `--${field}`}. Give --resume alone, or start a new test.`,
+    );
+  }
+}
+
+export function minScoreOf(text: Text): number {
+  if (text === undefined) return 100;
+  const score = Number(/^(\d+(?:\.\d+)?)%?$/.exec(text)?.[1]);
+  if (score <= 100) return score;
+  throw new UsageError(`--min-score: expected a percentage from 0 to 100, found ${quoted(text)}.`);
+}
+
+function givenOf(args: MutateArguments): Partial<MutationChoice> {
+  const { scenarios, files, only, set, all, grep, validate, sample, sampleSeed, base, seeds, budget } = args;
+  return {
+    ...(scenarios.length === 0 ? {} : { scenarios }),
+    ...(files.length === 0 ? {} : { files }),
+    ...(only.length === 0 ? {} : { only: only.flatMap((names) => names.split(",")) }),
+    ...(set.length === 0 ? {} : { set: pairs("--set", set) }),
+    ...(all ? { all } : {}),
+    ...(grep === undefined ? {} : { grep }),
+    ...(validate === undefined ? {} : { validate: validationMode(validate) }),
+    ...(sample === undefined ? {} : { sample: sample === "all" ? null : wholeNumber("--sample", sample, 1) }),
+    ...(sampleSeed === undefined ? {} : { sampleSeed }),
+    ...(base === undefined ? {} : { base }),
+    ...(seeds === undefined ? {} : { seeds: Math.min(SEEDS_MAX, wholeNumber("--seeds", seeds, 1)) }),
+    ...(budget === undefined
+      ? {}
+      : { budgetMs: duration("--budget", /^[1-9]\d*$/.test(budget) ? `${budget}s` : budget) }),
+  };
+}
