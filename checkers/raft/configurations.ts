@@ -18,6 +18,15 @@ export function isQuorumOf(configuration: RaftConfigurationRecord, isIn: (id: nu
   return halvesOf(configuration).every((half) => half.filter(isIn).length * 2 > half.length);
 }
 
+export function isVoterOf({ voters, outgoing }: RaftConfigurationRecord, id: number): boolean {
+  return voters.includes(id) || outgoing.includes(id);
+}
+
+/** Voters and learners. */
+export function membersIn({ voters, outgoing, learners }: RaftConfigurationRecord): readonly number[] {
+  return [...voters, ...outgoing.filter((id) => !voters.includes(id)), ...learners];
+}
+
 /** For a message: "2 of 1 2 3". */
 export function describeQuorum(configuration: RaftConfigurationRecord): string {
   const of = (half: readonly number[]): string => `${Math.floor(half.length / 2) + 1} of ${half.join(" ")}`;

@@ -47,3 +47,8 @@ test("a leader that hands over frees its voters for the next term alone", () => 
   expect(monitorOf([...ANSWERED, [1_050, 2, 2, "grant-vote"]], [1]).violations).toEqual([]);
   expect(monitorOf([...ANSWERED, [1_050, 2, 3, "grant-vote"]], [1]).violations).toHaveLength(1);
 });
+
+test("is idle until a node has made a promise", () => {
+  expect(monitorOf([[1_050, 2, 2, "grant-vote"]]).idle()).toMatch(/none made a promise/);
+  expect(monitorOf(ANSWERED).idle()).toBeNull();
+});

@@ -38,6 +38,10 @@ export class RaftPromisesMonitor implements Monitor<RaftRecords> {
     return this.#judged;
   }
 
+  idle(): string | null {
+    return this.#promises.size === 0 ? "no node answered a heartbeat, so none made a promise" : null;
+  }
+
   /** The leader of this term has asked another member to take over. */
   handedOver(term: number): void {
     this.#handedOver.add(term);

@@ -8,6 +8,9 @@ export type RaftRecords = {
   readonly "raft.state": RaftStateRecord;
   readonly "raft.ack": RaftAckRecord;
   readonly "raft.step": RaftStepRecord;
+  readonly "raft.turn": RaftTurnRecord;
+  /** A booting node finds its log or snapshot damaged. It stays out, asks for a repair, or becomes a new member. */
+  readonly "raft.distrusted": { readonly reason: string };
   /** The leader of `term` asks another member to take over. */
   readonly "raft.handed-over": { readonly term: number };
 };
@@ -95,3 +98,119 @@ export type RaftDurableLog = {
   readonly snapshotIndex: number;
   at(index: number): RaftEntryRecord | undefined;
 };
+
+/** One input of a node, whether the node acted on it or not, with the messages and the state that resulted. */
+export type RaftTurnRecord = {
+  readonly node: number;
+  /** On the node's monotonic clock. */
+  readonly nowUs: number;
+  readonly input: RaftInput;
+  readonly sent: readonly RaftMessageRecord[];
+  readonly after: RaftView;
+};
+
+export type RaftView = {
+  readonly term: number;
+  readonly vote: number;
+  readonly role: RaftStateRecord["role"];
+  /** 0 if unknown. */
+  readonly leader: number;
+  readonly commit: number;
+  readonly baseIndex: number;
+  readonly baseTerm: number;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly durableTerm: number;
+  readonly durableVote: number;
+  readonly durableIndex: number;
+  readonly snapshotIndex: number;
+  readonly configuration: RaftConfigurationRecord;
+  readonly isConfigurationCommitted: boolean;
+};
+
+export type RaftChangeRecord = {
+  readonly add?: readonly number[];
+  readonly promote?: readonly number[];
+  readonly remove?: readonly number[];
+};
+
+export type RaftInput =
+  | RaftMessageRecord
+  | { readonly kind: "boot"; readonly options: RaftOptionsRecord }
+  /** `tick`: a deadline has passed. `wake`: a timer fired before the deadline, or a slow state machine answered. */
+  | { readonly kind: "tick" | "wake" }
+  /** A write of the log or of a snapshot is durable. */
+  | { readonly kind: "saved" | "snapshot-taken" | "snapshot-installed" }
+  /** Requests of the store, and their outcomes. */
+  | { readonly kind: "propose"; readonly bytes: number; readonly index: number }
+  | { readonly kind: "submit"; readonly context: number }
+  | { readonly kind: "read"; readonly context: number }
+  | { readonly kind: "transfer"; readonly target: number; readonly isStarted: boolean }
+  | { readonly kind: "change"; readonly change: RaftChangeRecord; readonly refusal: string | null };
+
+/** The options that the rules depend on; systems/raft/options.ts describes them. */
+export type RaftOptionsRecord = {
+  readonly electionTimeoutUsMin: number;
+  readonly electionTimeoutUsMax: number;
+  readonly heartbeatUs: number;
+  readonly hasPreVote: boolean;
+  readonly hasCheckQuorum: boolean;
+  readonly hasLeaseReads: boolean;
+  readonly clockDriftPpmMax: number;
+  readonly inflightMax: number;
+  readonly batchEntriesMax: number;
+  readonly batchBytesMax: number;
+  readonly uncommittedBytesMax: number;
+  readonly snapshotThresholdEntries: number;
+  readonly snapshotKeepEntries: number;
+  readonly segmentBytes: number;
+  readonly chunkBytes: number;
+};
+
+type Sized = { readonly length: number };
+
+/** The fields that the rules depend on; systems/raft/message.ts describes them. */
+export type RaftMessageRecord = { readonly from: number; readonly to: number; readonly term: number } & (
+  | {
+      readonly kind: "vote" | "pre-vote";
+      readonly lastIndex: number;
+      readonly lastTerm: number;
+      readonly isTransfer: boolean;
+    }
+  | { readonly kind: "vote-reply" | "pre-vote-reply"; readonly isGranted: boolean }
+  | {
+      readonly kind: "append";
+      readonly prevIndex: number;
+      readonly prevTerm: number;
+      readonly commit: number;
+      readonly entries: readonly { readonly data: Sized }[];
+    }
+  | {
+      readonly kind: "append-reply";
+      readonly isSuccess: boolean;
+      readonly index: number;
+      readonly hintIndex: number;
+      readonly hintTerm: number;
+    }
+  | { readonly kind: "heartbeat"; readonly commit: number; readonly round: number }
+  | { readonly kind: "heartbeat-reply"; readonly round: number }
+  | {
+      readonly kind: "snapshot-chunk";
+      readonly snapshotIndex: number;
+      readonly snapshotTerm: number;
+      readonly totalBytes: number;
+      readonly offset: number;
+      readonly data: Sized;
+    }
+  | { readonly kind: "snapshot-reply"; readonly snapshotIndex: number; readonly nextOffset: number }
+  | { readonly kind: "read-index"; readonly context: number }
+  | {
+      readonly kind: "read-index-reply";
+      readonly context: number;
+      readonly isConfirmed: boolean;
+      readonly index: number;
+    }
+  | { readonly kind: "forward"; readonly context: number; readonly data: Sized }
+  | { readonly kind: "repair-request"; readonly index: number }
+  | { readonly kind: "timeout-now" | "repair-chunk" }
+);

@@ -1,5 +1,7 @@
 /** The KV store on Raft as a scenario: what all of kv, kv-partitions, kv-disk … share. */
 import type { Host } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
+import { linkOf } from "../../run/phases.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
 import type { KvOperation } from "../../systems/kv/operation.ts";
@@ -10,6 +12,7 @@ import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "../raft/watch.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
 import { operate } from "./operator.ts";
 import { raftOptions } from "../raft/options.ts";
+import { type Strays, sendStrays } from "../raft/strays.ts";
 import { KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
@@ -23,6 +26,13 @@ export const CLIENT_PORT = 7001;
 /** The shortest are about as long as a client waits for its first answer, and a few retries. */
 const SHORT_LIVED = 12;
 
+/** Clients that stay with a silent server. */
+const LOYAL = 2;
+/** Longer than a lease, a check for a quorum, the timeout of a read, and most short-lived sessions. */
+const DEPOSED_US = 1_500_000;
+/** Long enough for the leader to compact away what the stalled reader has missed. */
+const STALLED_US = 1_000_000;
+
 type KvScenario = Scenario<typeof KV_SETTINGS>;
 
 export type KvVariant = {
@@ -35,6 +45,8 @@ export type KvVariant = {
   readonly plan?: KvScenario["plan"];
   /** Instead of watchRaft; to call it, and watch more. */
   readonly watch?: KvScenario["watch"];
+  /** Fault targets that `watch` adds. */
+  readonly targets?: readonly string[];
   readonly operations?: KvScenario["operations"];
   readonly operationsMin?: number;
   /** Leaders read by a lease. Only for a group that stays as it is: no specification has both. */
@@ -61,7 +73,10 @@ export function kvScenario(variant: KvVariant): Scenario {
         ...(variant.founders === undefined ? {} : { founders: variant.founders }),
       }),
     client: (host, context) => {
-      const client = createKvClient(host, clientOptions(context));
+      const isLoyal =
+        context.settings.hasLoyalClients && variant.plan === undefined && context.clients.indexOf(host.name) < LOYAL;
+      const client = createKvClient(host, clientOptions(context, isLoyal ? DEPOSED_US : 0));
+      if (context.settings.hasStrays && host.name === context.clients.at(-1)) sendStrays(host, straysOf(host, context));
       operate(host, context, (random) => createKvClient(host, { ...clientOptions(context), random }));
       variant.operate?.(host, context);
       return { invoke: (operation) => client.invoke(asKv(operation)) };
@@ -87,8 +102,18 @@ export function kvScenario(variant: KvVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
         state: RAFT_STATES,
       },
+      episodes: ({ transport, hasLoyalClients }) => ({
+        recovery: { disk: ["rename", "unlink", "sync"], message: ["append"], state: ["snapshot-installed"] },
+        transfers: [transport === "datagrams" ? "snapshot-chunk" : "stream"],
+        ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
+        ...(transport === "connections" ? { stalledUs: STALLED_US } : {}),
+      }),
     },
-    targets: RAFT_TARGETS,
+    network: ({ settings }) => ({
+      link: linkOf(settings),
+      stream: { sendBufferBytes: settings.bufferBytes, receiveBufferBytes: settings.bufferBytes },
+    }),
+    targets: [...RAFT_TARGETS, ...(variant.targets ?? [])],
     watch: (control, context, watchOptions) => {
       const watch = (variant.watch ?? watchRaft)(control, context, watchOptions);
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
@@ -109,7 +134,16 @@ function membersOf({ nodes }: KvContext): KvMember[] {
   return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
 }
 
-function clientOptions(context: KvContext): KvClientOptions {
+function straysOf(host: Host, { nodes, settings }: KvContext): Strays {
+  return {
+    addresses: nodes.map((name) => ({ host: name, port: RAFT_PORT })),
+    options: raftOptions(settings),
+    random: new Random(String(settings.transferDraw), `strays/${host.boot.incarnation}`),
+    untilUs: settings.chaosUs,
+  };
+}
+
+function clientOptions(context: KvContext, patienceUs = 0): KvClientOptions {
   const { settings } = context;
   return {
     servers: membersOf(context).map(({ id, host: name }) => ({ id, address: { host: name, port: CLIENT_PORT } })),
@@ -117,6 +151,7 @@ function clientOptions(context: KvContext): KvClientOptions {
       ...KV_CLIENT_DEFAULTS,
       attemptTimeoutUs: settings.attemptTimeoutUs,
       operationTimeoutUs: settings.operationTimeoutUs,
+      patienceUs,
       readsFromAnyServer: settings.hasFollowerReads,
     },
   };
@@ -128,7 +163,7 @@ function serverSettings(settings: KvContext["settings"], hasLeaseReads = false):
     sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED : 1)),
     sessionsMax: settings.sessions === "few" ? Math.max(1, settings.clients - 1) : KV_SERVER_DEFAULTS.sessionsMax,
     hasFollowerReads: settings.hasFollowerReads,
-    raft: { ...raftOptions(settings), hasLeaseReads },
+    raft: { ...raftOptions(settings), hasLeaseReads, batchBytesMax: settings.batchBytesMax },
   };
 }
 

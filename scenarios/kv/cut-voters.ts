@@ -1,7 +1,7 @@
 /**
  * Directed: voters that cannot see the leader, or cannot be seen, while a quorum can. With PreVote and CheckQuorum they
  * must not depose it (Raft thesis, sections 4.2.3 and 9.6), neither during the cut nor when they come back, and writes
- * complete all the while.
+ * complete all the while. The same holds for a paused voter, whose election timeout has expired when it resumes.
  */
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -73,7 +73,8 @@ const SETTINGS: KvSettingsOverride = {
 
 export const kvCutVoters: Scenario = kvScenario({
   ...listed("kv-cut-voters"),
-  kinds: ["partition"],
+  kinds: ["partition", "pause"],
+  targets: ["a-follower"],
   settings: SETTINGS,
   plan: drawCut,
   watch: watchLeader,
@@ -81,7 +82,7 @@ export const kvCutVoters: Scenario = kvScenario({
   checks: [{ name: "writes-complete", check: ({ history }) => writesComplete(history) }],
 });
 
-/** A minority without the leader: cut off, deaf, mute, or one of them from the leader alone, in one direction. */
+/** A minority without the leader: cut off, deaf, mute, or one of them paused, or cut from the leader alone. */
 function drawCut(random: Random, { nodes }: KvContext): unknown {
   const quorum = ["leader", ...Array<string>(Math.floor(nodes.length / 2)).fill("another")];
   const time = { kind: "partition", atUs: CUT_US, forUs: CUT_FOR_US } as const;
@@ -90,6 +91,7 @@ function drawCut(random: Random, { nodes }: KvContext): unknown {
     { ...time, shape: "one-way", direction: "out", hosts: quorum },
     { ...time, shape: "one-way", direction: "in", hosts: quorum },
     { ...time, shape: "link", links: ["leader>another"] },
+    { ...time, kind: "pause", hosts: ["a-follower"] },
   ];
   return { format: 1, faults: [random.pick(cuts)] };
 }
@@ -114,7 +116,8 @@ function watchLeader(control: Control, context: KvContext, options: WatchOptions
       `${leader} led when the cut came at ${CUT_US / 1000} ms, heard a quorum all the while, and was deposed by ${usurpers[0]}.`,
     ]);
   };
-  return { ...watch, monitors: [...(watch.monitors ?? []), { name: "keeps-the-leader", verdict }] };
+  const targets = { ...watch.targets, "a-follower": () => watch.targets?.["follower"]?.().slice(0, 1) ?? [] };
+  return { ...watch, targets, monitors: [...(watch.monitors ?? []), { name: "keeps-the-leader", verdict }] };
 }
 
 /** Every write that is invoked during the cut succeeds, whichever server it asks first. */

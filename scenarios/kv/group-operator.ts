@@ -1,6 +1,7 @@
 /**
  * An operator who changes the group again and again: adds hosts, promotes learners, replaces and removes voters. First
- * of all it replaces members whose disk was lost, as a person would.
+ * of all it replaces members whose disk was lost, as a person would. Like a person, it sometimes leaves a change half
+ * done for a while, repeats a request at once, or asks for something impossible.
  *
  * It keeps two rules that the group cannot know of. There are never fewer than VOTERS_MIN voters; and never two of one
  * host, since a second loss of its disk would take both.
@@ -21,6 +22,10 @@ const LEARNERS_MAX = 2;
 const TURNS_MAX = 200;
 const ANSWER_US_MAX = 60_000;
 const PAUSE_US_MAX = 120_000;
+const LINGER_US_MAX = 1_500_000;
+const LINGER_PER_MILLION = 40_000;
+const MISTAKE_PER_MILLION = 120_000;
+const UNKNOWN_ID = 9_999;
 
 /** Runs on the host of the first client. */
 export function operateGroup(host: Host, { settings, nodes, clients }: KvContext): void {
@@ -30,8 +35,8 @@ export function operateGroup(host: Host, { settings, nodes, clients }: KvContext
   const servers = nodes.map((name) => ({ host: name, port: CLIENT_PORT }));
   host.spawn("group-operator", async () => {
     for (let turn = 0; turn < TURNS_MAX && host.clock.monotonicUs() < settings.chaosUs; turn += 1) {
-      await host.timers.sleep(random.between(1, PAUSE_US_MAX));
-      await takeTurn(host, admin, servers, random);
+      await host.timers.sleep(random.between(1, random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX));
+      if (host.clock.monotonicUs() < settings.chaosUs) await takeTurn(host, admin, servers, random);
     }
   });
 }
@@ -45,9 +50,24 @@ async function takeTurn(host: Host, admin: KvAdmin, servers: readonly Address[],
   if (leader === null) return;
   const up = views.map(({ view }) => view.member);
   const change = chooseChange({ leader: leader.view, up, hosts: servers.length, random });
-  if (change === null) return;
-  const refusal = await admin.change(leader.server, change);
-  host.mark(refusal === null ? "kv.group-changed" : "kv.change-refused");
+  const ask = async (server: Address, request: MembershipChange): Promise<void> =>
+    host.mark((await admin.change(server, request)) === null ? "kv.group-changed" : "kv.change-refused");
+  if (change !== null) await ask(leader.server, change);
+  if (random.chance(MISTAKE_PER_MILLION))
+    await ask(random.pick([leader, leader, random.pick(views)]).server, withMistake(change ?? {}, leader.view, random));
+}
+
+/** The same change again, or with a part that no leader may accept. */
+function withMistake(change: MembershipChange, { configuration }: GroupView, random: Random): MembershipChange {
+  const { voters, learners } = configuration;
+  const learner = learners[0] ?? UNKNOWN_ID;
+  return random.pick([
+    change,
+    { promote: [...learners, UNKNOWN_ID] },
+    { promote: [learner], remove: [learner] },
+    { remove: [...learners, UNKNOWN_ID] },
+    { add: [...(change.add ?? []), random.pick(voters)] },
+  ]);
 }
 
 type Answer = { readonly server: Address; readonly view: GroupView };
@@ -87,7 +107,7 @@ function chooseChange({ leader, up, hosts, random }: Situation): MembershipChang
   }
   if (lost.length > 0) return { remove: lost };
   const victim = random.pick(voters);
-  switch (random.below(5)) {
+  switch (random.below(6)) {
     case 0:
       return outsiders.length === 0 || learners.length >= LEARNERS_MAX ? null : { add: [random.pick(outsiders)] };
     case 1:
@@ -96,6 +116,8 @@ function chooseChange({ leader, up, hosts, random }: Situation): MembershipChang
       return voters.length > VOTERS_MIN ? { remove: [victim] } : null;
     case 3:
       return learner === undefined ? null : { promote: [learner], remove: [victim] };
+    case 4:
+      return learners.length < LEARNERS_MAX ? null : { remove: [random.pick(learners)] };
     default:
       // As many at once as there are: two of three may change their place in one step.
       return ready.length < 2 ? null : { promote: ready, remove: random.shuffle([...voters]).slice(0, ready.length) };

@@ -6,7 +6,7 @@ import { listed } from "./index.ts";
 
 export const kv: Scenario = kvScenario({
   ...listed("kv"),
-  kinds: FAULT_KINDS,
+  kinds: [...FAULT_KINDS, "reader-stall"],
   intensityPerMille: 1700,
 });
 

@@ -69,7 +69,8 @@ export const kvLeaseReads: Scenario = kvScenario({
 
 function watchPromises(control: Control, context: KvContext, options: WatchOptions): Watch {
   const watch = watchRaft(control, context, options);
-  if (!options.hasMonitors) return watch;
+  // A single node has no followers that could promise anything.
+  if (!options.hasMonitors || context.nodes.length === 1) return watch;
   const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
   // A clock rounds to microseconds.
   const promiseUs = Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1;

@@ -28,8 +28,8 @@ const SETTINGS: KvSettingsOverride = {
   },
   transferEveryUs: {
     kind: "choice",
-    of: [0],
-    about: "no leadership transfers; the operator changes the membership instead",
+    of: [0, 0, 0, 300_000],
+    about: "mean interval between leadership transfers; 0 disables them",
   },
 };
 
@@ -55,7 +55,13 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions)
     jointChanges: marks.get("raft.joint-left") ?? 0,
     replacedDisks: marks.get("raft.began-again") ?? 0,
   });
-  return { ...watch, counts, eventually: [...(watch.eventually ?? []), groupSettles(control)] };
+  const settles = groupSettles(control);
+  return {
+    ...watch,
+    counts,
+    silently: [...(watch.silently ?? []), settles],
+    eventually: [...(watch.eventually ?? []), settles],
+  };
 }
 
 /** Whatever change was under way comes to its end, though the operator has gone home. */

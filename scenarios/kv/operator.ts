@@ -4,6 +4,7 @@
  */
 import { Random } from "../../sim/random.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
+import { chaosEndUs } from "../../run/resolve.ts";
 import type { KvClient } from "../../systems/kv/client.ts";
 import type { KvContext } from "./settings.ts";
 
@@ -23,6 +24,7 @@ export function operate(host: Host, context: KvContext, open: (random: HostRando
   host.spawn("operator", async () => {
     for (let i = 0; i < TRANSFERS_MAX && host.clock.monotonicUs() < settings.chaosUs; i += 1) {
       await host.timers.sleep(random.between(1, 2 * everyUs));
+      if (host.clock.monotonicUs() >= chaosEndUs(settings)) return;
       const to = random.between(1, nodes.length);
       // Nobody can be handed the lead that it has: then another member is, so that every turn is a transfer.
       if ((await client.transferLeadership(to)) === "leads-already")

@@ -29,9 +29,36 @@ const OWN_SETTINGS = {
     about: "seed for the times and targets of leadership transfers",
   },
   hasFollowerReads: { kind: "boolean", about: "followers serve linearizable reads too" },
+  // The store's snapshots have a few hundred bytes.
+  chunkBytes: {
+    kind: "integer",
+    min: 16,
+    max: 16_384,
+    isLogarithmic: true,
+    about: "maximum snapshot bytes per message",
+  },
+  batchBytesMax: {
+    kind: "choice",
+    of: [65_536, 65_536, 65_536, 120, 20],
+    about: "maximum bytes of commands per append message",
+  },
+  bufferBytes: { kind: "choice", of: [65_536, 65_536, 1_024], about: "send and receive buffers of a connection" },
+  hasLoyalClients: {
+    kind: "boolean",
+    truePerMillion: 300_000,
+    about: "with generated faults, two clients stay with a silent server for 1.5 s, as with a deposed leader",
+  },
+  hasStrays: {
+    kind: "boolean",
+    truePerMillion: 250_000,
+    about: "the Raft ports get messages of another group or version",
+  },
 } as const;
 
-export const KV_SETTINGS: typeof RAFT_SETTINGS & typeof OWN_SETTINGS = { ...RAFT_SETTINGS, ...OWN_SETTINGS };
+export const KV_SETTINGS: Omit<typeof RAFT_SETTINGS, "chunkBytes"> & typeof OWN_SETTINGS = {
+  ...RAFT_SETTINGS,
+  ...OWN_SETTINGS,
+};
 
 export type KvContext = ScenarioContext<typeof KV_SETTINGS>;
 

@@ -15,10 +15,11 @@ type GroupSettings = Pick<
   | "snapshotThresholdEntries"
   | "snapshotKeepEntries"
   | "segmentBytes"
-  | "chunkBytes"
 >;
 
-export function raftOptions(settings: ScenarioContext<GroupSettings>["settings"]): RaftOptions {
+export function raftOptions(
+  settings: ScenarioContext<GroupSettings>["settings"] & { readonly chunkBytes: number },
+): RaftOptions {
   return {
     ...RAFT_DEFAULTS,
     electionTimeoutUsMin: settings.electionTimeoutUsMin,

@@ -95,6 +95,11 @@ const OWN_SETTINGS = {
     truePerMillion: 200_000,
     about: "monitors verify each acknowledgement against the durable contents of the disk",
   },
+  hasInputChecks: {
+    kind: "boolean",
+    truePerMillion: 500_000,
+    about: "monitors verify each node's response to each input",
+  },
 } as const;
 
 export const RAFT_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SETTING } = {

@@ -1,13 +1,17 @@
 /** Watches a Raft group from inside: monitors, who leads, and the numbers that floors are stated in. */
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
+import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
+import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
 import type { Control } from "../../sim/control.ts";
+import type { HostDisk } from "../../sim/disk/host-disk.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import { membersOf } from "../../systems/raft/configuration.ts";
 import { readDurableLog } from "../../systems/raft/durable-log.ts";
-import { dueIndex } from "./due-index.ts";
+import { RaftFilesMonitor } from "./files-monitor.ts";
+import { type LiveNode, settling } from "./settled.ts";
+import { RaftWireMonitor } from "./wire-monitor.ts";
 import type { RAFT_SETTINGS } from "./settings.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -21,7 +25,9 @@ export const RAFT_TARGETS = ["leader", "follower", "laggard", "candidate"] as co
 export const RAFT_STATES = ["leader", "candidate", "snapshot-installed"] as const;
 
 /** What this file reads of a scenario: any store on Raft may use it. */
-type RaftContext = ScenarioContext<Pick<typeof RAFT_SETTINGS, "isWatchedClosely">>;
+type RaftContext = ScenarioContext<
+  Pick<typeof RAFT_SETTINGS, "isWatchedClosely" | "hasInputChecks" | "snapshotThresholdEntries">
+>;
 
 type LastState = { record: RaftStateRecord };
 
@@ -51,6 +57,15 @@ export function watchRaft(
         ({ host, incarnation }) =>
           control.stateOf(host) !== "down" && control.host(host).incarnationNumber === incarnation,
       );
+  const applied = (): Eventually => {
+    const missing = settling(context.settings.snapshotThresholdEntries);
+    const members = (): string[] => context.nodes.filter((node) => !isSpare(node));
+    return {
+      name: "raft-applied",
+      withinUs: APPLIED_US_MAX,
+      pending: () => missing(liveNodes(control, members(), seen)),
+    };
+  };
   return {
     targets: {
       leader: () => strongest(live()),
@@ -69,25 +84,30 @@ export function watchRaft(
         isJoint: (configuration?.outgoing.length ?? 0) > 0,
       }),
     },
-    eventually: [appliedEverywhere(control, () => context.nodes.filter((node) => !isSpare(node)), seen)],
+    silently: [applied()],
+    eventually: [applied()],
     counts: () => ({ ...counts, segmentChanges: control.world.properties.marks.get("raft.segment-changed") ?? 0 }),
   };
 }
 
-/** Acknowledgements and single steps cost a look at the disk, or at the core, each: a share of the runs is enough. */
+/** Acknowledgements and inputs are costly to check, so settings choose the runs that do. */
 function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
 ): Monitor<RaftRecords>[] {
-  const group =
-    founders === null
-      ? { voters: nodes.length }
-      : { voters: founders, isForgiven: (host: string) => control.quarantined.has(host) };
+  // Damage that a node can detect never excuses it for coming back with less than it had.
+  const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
+  const diskOf = (host: string): HostDisk => control.host(host).disk;
+  const readDisk = (host: string): RaftDurableLog => readDurableLog(diskOf(host).durableFiles());
   // A rule that could judge nothing is left out: its silence must not pass for a verdict.
-  if (!settings.isWatchedClosely) return [new RaftMonitor(group)];
-  const readDisk = (host: string): RaftDurableLog => readDurableLog(control.host(host).disk.durableFiles());
-  return [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()];
+  return [
+    ...(settings.isWatchedClosely
+      ? [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()]
+      : [new RaftMonitor(group)]),
+    new RaftDistrustMonitor(),
+    ...(settings.hasInputChecks ? [new RaftTurnsMonitor(), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)] : []),
+  ];
 }
 
 type Counts = { leaderChanges: number; snapshotInstalls: number };
@@ -118,36 +138,18 @@ function follow(control: Control, seen: Map<string, LastState>): Counts {
   return counts;
 }
 
-/**
- * Every node that is up and whose disk was not harmed applies what any of them has committed, without a new command to
- * carry the news: a follower that never catches up is not a copy of anything.
- */
-function appliedEverywhere(
-  control: Control,
-  nodes: () => readonly string[],
-  seen: ReadonlyMap<string, LastState>,
-): Eventually {
-  const dueOf = dueIndex();
-  const pending = (): string | null => {
-    const sound = nodes().filter(
-      (node) =>
-        control.stateOf(node) !== "down" && !control.host(node).disk.hasLastingHarm && !control.quarantined.has(node),
-    );
-    const records = sound.map((node) => {
+function liveNodes(control: Control, nodes: readonly string[], seen: ReadonlyMap<string, LastState>): LiveNode[] {
+  return nodes
+    .filter((node) => control.stateOf(node) !== "down" && !control.quarantined.has(node))
+    .map((node) => {
       const record = seen.get(node)?.record;
-      return { node, record: record?.incarnation === control.host(node).incarnationNumber ? record : undefined };
+      const { incarnationNumber, disk } = control.host(node);
+      return {
+        node,
+        record: record?.incarnation === incarnationNumber ? record : undefined,
+        isSound: !disk.hasLastingHarm,
+      };
     });
-    const commit = Math.max(0, ...records.map(({ record }) => record?.commit ?? 0));
-    const due = dueOf(commit);
-    const group = records.find(({ record }) => record?.commit === commit)?.record?.configuration;
-    for (const { node, record } of records) {
-      if (record === undefined) return `${node} is up and its disk sound, but it takes no part`;
-      if (group !== undefined && !membersOf(group).includes(record.node)) continue;
-      if (record.applied < due) return `${node} has applied up to ${record.applied}, ${commit} is committed`;
-    }
-    return null;
-  };
-  return { name: "raft-applied", withinUs: APPLIED_US_MAX, pending };
 }
 
 function namesOf(records: readonly RaftStateRecord[]): string[] {

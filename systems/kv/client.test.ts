@@ -74,3 +74,26 @@ test("a refusal need not name anything", async () => {
   const { outcome, violated } = await putAt((reply) => ({ ...reply, status: "retry", subject: null }));
   expect([outcome?.type, violated]).toEqual(["fail", []]);
 });
+
+test.each([
+  [0, ["a", "b", "a", "b"]],
+  [250_000, ["a", "a", "a", "b"]],
+])("with a patience of %i us, a client asks silent servers in the order %j", async (patienceUs, expected) => {
+  const asked: string[] = [];
+  await withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "patience", engine });
+    const servers = ["n1", "n2"].map((name, i) => ({ id: i + 1, address: { host: name, port: 7_001 } }));
+    for (const name of ["n1", "n2"]) {
+      const onMessage = () => void asked.push(name);
+      control.addHost({ name, program: (host) => void host.net.open({ port: 7_001, codec: kvCodec, onMessage }) });
+    }
+    const settings = { ...KV_CLIENT_DEFAULTS, attemptTimeoutUs: 100_000, attemptsMax: 4, patienceUs };
+    control.addHost({
+      name: "c1",
+      program: async (host) => void (await createKvClient(host, { servers, settings }).invoke({ f: "get", key: "k" })),
+    });
+    for (const name of ["n1", "n2", "c1"]) control.boot(name, true);
+    await control.run(1_000_000);
+  });
+  expect(asked.map((name) => (name === asked[0] ? "a" : "b"))).toEqual(expected);
+});

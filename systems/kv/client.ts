@@ -57,6 +57,8 @@ class Client implements KvClient {
   #isBusy = false;
   /** Index of the server to ask next: the leader, as far as known. */
   #target: number;
+  /** Attempts in a row that the target has left unanswered. */
+  #silences = 0;
   /** 0: none yet, or expired. */
   #session = 0;
   #sequence = 0;
@@ -196,13 +198,16 @@ class Client implements KvClient {
   #answer(reply: KvReply | null): void {
     const waiting = this.#waiting;
     this.#waiting = null;
+    if (reply !== null) this.#silences = 0;
     waiting?.timer.cancel();
     waiting?.answer(reply);
   }
 
   /** Turns to the leader that the server named; where none is known, to the next server, after a pause. */
   async #prepareRetry(reply: KvReply | null): Promise<void> {
-    const { servers } = this.#options;
+    const { servers, settings } = this.#options;
+    if (reply === null && ++this.#silences * settings.attemptTimeoutUs < settings.patienceUs) return;
+    this.#silences = 0;
     const named = reply === null ? -1 : servers.findIndex(({ id }) => id === reply.leader);
     if (named !== -1 && named !== this.#target) {
       this.#target = named;

@@ -25,6 +25,8 @@ export type KvClientSettings = {
   /** An operation without an answer for this long is over. */
   readonly operationTimeoutUs: number;
   readonly attemptsMax: number;
+  /** The client stays with a server that does not answer until its attempts have timed out for this long in a row. */
+  readonly patienceUs: number;
   /** Pause before asking again when no leader is known: a random time up to this. */
   readonly backoffUsMax: number;
   /** Reads ask any server, not only the leader: makes sense where followers serve them. */
@@ -35,6 +37,7 @@ export const KV_CLIENT_DEFAULTS: KvClientSettings = {
   attemptTimeoutUs: 300_000,
   operationTimeoutUs: 3_000_000,
   attemptsMax: 30,
+  patienceUs: 0,
   backoffUsMax: 50_000,
   readsFromAnyServer: false,
 };

@@ -42,7 +42,8 @@ export type Admission = {
 export async function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
   const { id, directory, options, admission, members, firstState } = init;
   const { isClusterFirst } = host.boot;
-  const common = { host, directory, segmentBytes: options.segmentBytes, ...repairOf(host, init) };
+  const onDamage = (reason: string): void => host.observe("raft.distrusted", () => ({ reason }));
+  const common = { host, directory, segmentBytes: options.segmentBytes, onDamage, ...repairOf(host, init) };
   const own = {
     ...common,
     nodeId: id,

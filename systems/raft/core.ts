@@ -233,6 +233,10 @@ export class RaftCore {
   get isTransferring(): boolean {
     return this.#leadership?.isTransferring ?? false;
   }
+  /** What takeMessages would return. */
+  get messages(): readonly Message[] {
+    return this.#outbox.ready;
+  }
 
   /** When `tick` has to be called at the latest, on the clock of nowUs. */
   nextDeadlineUs(): number {

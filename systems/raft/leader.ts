@@ -380,7 +380,7 @@ export class Leadership {
     }
     if (this.#isRemoved || isVoter(current, self)) return;
     this.#isRemoved = true;
-    this.#context.mark("raft.leader-removed");
+    this.#context.mark(current.learners.includes(self) ? "raft.learner-resigned" : "raft.leader-removed");
     // Whoever holds the whole log may follow at once, instead of after an election timeout.
     const heir = this.#followers.find(({ id, match }) => isVoter(current, id) && match === log.lastIndex);
     if (heir === undefined) return;

@@ -5,10 +5,16 @@
  * makes it durable, records that it is, and only then lets go the messages that rest on it. A disk that fails stops the
  * node (the next boot recovers); a disk that cannot be trusted keeps it out of the group forever.
  *
- * Observations: for monitors "raft.state", "raft.ack", "raft.handed-over" (checkers/raft/record.ts) and "raft.refused"
- * {host, reason}; for validation against the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
+ * Observations: for monitors those of checkers/raft/record.ts and "raft.refused" {host, reason}; for validation against
+ * the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
  */
-import type { RaftAckRecord, RaftLogChange, RaftStateRecord } from "../../checkers/raft/record.ts";
+import type {
+  RaftAckRecord,
+  RaftInput,
+  RaftLogChange,
+  RaftStateRecord,
+  RaftTurnRecord,
+} from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
 import { Applier } from "./applier.ts";
 import { openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
@@ -17,7 +23,7 @@ import { type Configuration, configurationOf, membersOf, NO_CONFIGURATION } from
 import { RaftCore, RaftInvariantError, type Role, type UnsavedState } from "./core.ts";
 import { RaftLog } from "./log.ts";
 import type { Message, NodeId, Snapshot } from "./message.ts";
-import { ackOf, observationOf, suffixChange, wholeChange } from "./observation.ts";
+import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
 import { checkRaftOptions, type RaftOptions } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
@@ -66,12 +72,15 @@ export class RaftNode {
   readonly #states: Channel<RaftStateRecord>;
   readonly #acks: Channel<RaftAckRecord>;
   readonly #steps: Channel<RaftStep>;
+  readonly #turns: Channel<RaftTurnRecord>;
   readonly #step: StepListener = (name, a, b, c, d, e) => {
     if (this.#steps.hasSubscribers) this.#tellStep(name, a, b, c, d, e);
   };
   readonly #tellStep: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
     this.#steps.publish(stepRecord(this.#core, this.#host.name, name, [a, b, c, d, e]));
-  readonly #resume = (): void => this.#guard(() => undefined);
+  readonly #resume = (): void => this.#guard(() => ({ kind: "wake" }));
+  /** Messages in the core that a turn has reported: the state machine may make a request before they are sent. */
+  #reportedCount = 0;
   #snapshotIndex: number;
   /** A received snapshot on its way to the disk. */
   #install: Snapshot | null = null;
@@ -89,6 +98,7 @@ export class RaftNode {
     commit: -1,
     applied: -1,
     base: -1,
+    snapshot: -1,
     durable: -1,
     durableTerm: -1,
     durableVote: -1,
@@ -102,6 +112,7 @@ export class RaftNode {
     this.#states = host.channel("raft.state");
     this.#acks = host.channel("raft.ack");
     this.#steps = host.channel("raft.step");
+    this.#turns = host.channel("raft.turn");
     this.#storage = storage;
     this.#options = options;
     this.#applier = opened.applier;
@@ -123,7 +134,7 @@ export class RaftNode {
     });
     this.#step("boot", this.#core.log.baseIndex, this.#core.log.baseTerm);
     this.#transport = openTransport(host, init, (message) => this.#receive(message));
-    this.#guard(() => undefined, wholeChange(this.#core, "boot"));
+    this.#guard(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
   }
 
   get id(): NodeId {
@@ -161,13 +172,17 @@ export class RaftNode {
     let index = 0;
     this.#guard(() => {
       index = this.#core.propose(command, this.#host.clock.monotonicUs());
+      return { kind: "propose", bytes: command.length, index };
     });
     return index;
   }
 
   /** See RaftCore.forward. */
   forward(command: Uint8Array, context: number): void {
-    this.#guard(() => this.#core.forward(command, context));
+    this.#guard(() => {
+      this.#core.forward(command, context);
+      return { kind: "submit", context };
+    });
   }
 
   /** From now on this node takes no input, and says nothing. */
@@ -188,6 +203,7 @@ export class RaftNode {
     this.#guard(() => {
       this.#step("ask-read", context);
       this.#core.readIndex(context, nowUs);
+      return { kind: "read", context };
     });
   }
 
@@ -196,6 +212,7 @@ export class RaftNode {
     let isStarted = false;
     this.#guard(() => {
       isStarted = this.#core.transferLeadership(to, this.#host.clock.monotonicUs());
+      return { kind: "transfer", target: to, isStarted };
     });
     return isStarted;
   }
@@ -210,6 +227,7 @@ export class RaftNode {
     let refusal: ChangeRefusal | null = "not-leader";
     this.#guard(() => {
       refusal = this.#core.changeMembers(change, this.#host.clock.monotonicUs());
+      return { kind: "change", change, refusal };
     });
     return refusal;
   }
@@ -222,18 +240,17 @@ export class RaftNode {
         const chunk = this.#donor.answer(message, this.#core, this.#options.chunkBytes);
         if (chunk !== null) this.#transport.send(chunk);
       } else this.#core.step(message, this.#host.clock.monotonicUs());
-      this.#settle(null);
+      this.#settle(message, null);
     } catch (error) {
       this.#onInputFailed(error);
     }
   }
 
-  /** Runs one input of the core and deals with what comes out. */
-  #guard(input: () => void, change: RaftLogChange | null = null): void {
+  /** Runs one input of the core and deals with what comes out. `input` returns its own description. */
+  #guard(input: () => RaftInput, change: RaftLogChange | null = null): void {
     if (this.#isStopped) return;
     try {
-      input();
-      this.#settle(change);
+      this.#settle(input(), change);
     } catch (error) {
       this.#onInputFailed(error);
     }
@@ -246,13 +263,15 @@ export class RaftNode {
     this.#host.exit(`The protocol is broken: ${error.message}`);
   }
 
-  #settle(change: RaftLogChange | null): void {
+  #settle(input: RaftInput, change: RaftLogChange | null): void {
     const core = this.#core;
+    if (this.#turns.hasSubscribers) this.#tellTurn(input);
     for (const mark of core.takeMarks()) this.#host.mark(mark);
     this.#install ??= core.takeInstall();
     this.#followConfiguration();
     this.#applier.advance(core, this.#resume);
     this.#tell(change);
+    this.#reportedCount = 0;
     for (const message of core.takeMessages()) this.#send(message);
     for (const { context, index } of core.takeReadStates()) this.#reads.confirm(context, index);
     for (const context of core.takeReadFailures()) this.#reads.fail(context);
@@ -281,6 +300,13 @@ export class RaftNode {
     this.#host.observe("raft.handed-over", () => ({ term }));
   }
 
+  #tellTurn(input: RaftInput): void {
+    const core = this.#core;
+    const sent = core.messages.slice(this.#reportedCount);
+    this.#reportedCount += sent.length;
+    this.#turns.publish({ node: core.id, nowUs: this.#host.clock.monotonicUs(), input, sent, after: viewOf(core) });
+  }
+
   #tell(change: RaftLogChange | null): void {
     const core = this.#core;
     const told = this.#told;
@@ -295,6 +321,7 @@ export class RaftNode {
       told.vote !== core.vote ||
       told.applied !== this.#applier.index ||
       told.base !== core.log.baseIndex ||
+      told.snapshot !== this.#snapshotIndex ||
       told.durableTerm !== core.durableTerm ||
       told.durableVote !== core.durableVote;
     if (!isNews) return;
@@ -305,6 +332,7 @@ export class RaftNode {
     told.vote = core.vote;
     told.applied = this.#applier.index;
     told.base = core.log.baseIndex;
+    told.snapshot = this.#snapshotIndex;
     told.durableTerm = core.durableTerm;
     told.durableVote = core.durableVote;
     if (!this.#states.hasSubscribers) return;
@@ -334,7 +362,9 @@ export class RaftNode {
     this.#timer = null;
     const nowUs = this.#host.clock.monotonicUs();
     this.#guard(() => {
-      if (nowUs >= this.#core.nextDeadlineUs()) this.#core.tick(nowUs);
+      if (nowUs < this.#core.nextDeadlineUs()) return { kind: "wake" };
+      this.#core.tick(nowUs);
+      return { kind: "tick" };
     });
   }
 
@@ -390,7 +420,10 @@ export class RaftNode {
   }
 
   #saved(unsaved: UnsavedState): void {
-    this.#guard(() => this.#core.saved(unsaved, this.#host.clock.monotonicUs()));
+    this.#guard(() => {
+      this.#core.saved(unsaved, this.#host.clock.monotonicUs());
+      return { kind: "saved" };
+    });
   }
 
   async #takeSnapshot(): Promise<void> {
@@ -406,7 +439,10 @@ export class RaftNode {
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
     const compactTo = Math.max(0, index - this.#options.snapshotKeepEntries);
-    this.#guard(() => this.#core.snapshotTaken(snapshot, compactTo));
+    this.#guard(() => {
+      this.#core.snapshotTaken(snapshot, compactTo);
+      return { kind: "snapshot-taken" };
+    });
   }
 
   async #installSnapshot(snapshot: Snapshot): Promise<void> {
@@ -416,6 +452,6 @@ export class RaftNode {
     this.#install = null;
     this.#snapshotIndex = snapshot.index;
     this.#core.snapshotInstalled(snapshot, configuration, this.#host.clock.monotonicUs());
-    this.#guard(() => undefined, wholeChange(this.#core, "install"));
+    this.#guard(() => ({ kind: "snapshot-installed" }), wholeChange(this.#core, "install"));
   }
 }

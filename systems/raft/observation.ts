@@ -2,7 +2,13 @@
  * What a node observes at each atomic step, under the kind "raft.state", and when it acknowledges, under "raft.ack":
  * constant work for each change.
  */
-import type { RaftAckRecord, RaftEntryRecord, RaftLogChange, RaftStateRecord } from "../../checkers/raft/record.ts";
+import type {
+  RaftAckRecord,
+  RaftEntryRecord,
+  RaftLogChange,
+  RaftStateRecord,
+  RaftView,
+} from "../../checkers/raft/record.ts";
 import type { RaftCore } from "./core.ts";
 import type { AppendReply, Entry } from "./message.ts";
 
@@ -46,6 +52,28 @@ export function observationOf(
     base: { index: core.log.baseIndex, term: core.log.baseTerm },
     change,
     configuration: core.configuration,
+  };
+}
+
+/** The state after an input, for "raft.turn". */
+export function viewOf(core: RaftCore): RaftView {
+  const { log, configuration } = core;
+  return {
+    term: core.term,
+    vote: core.vote,
+    role: core.role,
+    leader: core.leader,
+    commit: core.commit,
+    baseIndex: log.baseIndex,
+    baseTerm: log.baseTerm,
+    lastIndex: log.lastIndex,
+    lastTerm: log.lastTerm,
+    durableTerm: core.durableTerm,
+    durableVote: core.durableVote,
+    durableIndex: core.durableIndex,
+    snapshotIndex: core.snapshot?.index ?? 0,
+    configuration,
+    isConfigurationCommitted: core.configurationAt(core.commit) === configuration,
   };
 }
 

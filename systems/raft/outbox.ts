@@ -62,6 +62,11 @@ export class Outbox {
     else this.#held.push({ sequence: this.#latest, message });
   }
 
+  /** What `take` would return. */
+  get ready(): readonly Message[] {
+    return this.#messages ?? NO_MESSAGES;
+  }
+
   take(): readonly Message[] {
     const messages = this.#messages ?? NO_MESSAGES;
     this.#messages = null;

@@ -51,6 +51,8 @@ export type StorageInit = {
   readonly isClusterFirst: boolean;
   /** What a new disk begins with, instead of an empty log. */
   readonly first?: Snapshot;
+  /** Called when the log or the snapshot is found damaged, before any repair. */
+  readonly onDamage?: (reason: string) => void;
   /** Fetches a snapshot that reaches `indexMin` from another member. Absent: a damaged disk is refused. */
   readonly repair?: (wanted: { readonly owner: NodeId; readonly indexMin: number }) => Promise<Donation>;
 };
@@ -111,6 +113,7 @@ async function recoverOrRepair(init: StorageInit, owner: NodeId, names: readonly
   try {
     return await recover(host, directory, names);
   } catch (error) {
+    if (error instanceof UntrustedDiskError) init.onDamage?.(error.message);
     if (!(error instanceof UntrustedDiskError) || repair === undefined) throw error;
     const left = await salvage(host, directory, names);
     if (left === null) throw error;

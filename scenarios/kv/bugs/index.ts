@@ -343,4 +343,32 @@ export const BUGS: readonly Bug[] = [
     checks: ["raft.keeps-promises", "linearizable"],
     difficulty: "medium",
   },
+  {
+    id: "RAFT-16",
+    title: "A new leader appends no entry of its own term",
+    source: "invented: based on Raft paper, section 8 (each leader commits a no-op at the start of its term)",
+    mechanism:
+      "A leader can commit the entries of earlier terms only together with one of its own. Without the no-op they stay uncommitted, and reads wait, until a client happens to write.",
+    invariant: "a leader commits its whole log without a further command",
+    scenario: "kv",
+    // The input checks would report the missing entry at the first election.
+    settings: { hasInputChecks: "false" },
+    checks: ["raft-applied"],
+    difficulty: "medium",
+    rule: 1,
+  },
+  {
+    id: "RAFT-17",
+    title: "A snapshot transfer never restarts after the follower has rebooted",
+    source: "reported: logcabin/logcabin#174, databendlabs/openraft PR 1113",
+    mechanism:
+      "A follower restarts in the middle of a transfer and asks for the first chunk. The leader takes that for a late response and repeats a later chunk, until another leader is elected.",
+    invariant: "every healthy node applies all committed entries without a further command",
+    scenario: "kv",
+    // The input checks would report the ignored response at once.
+    settings: { hasInputChecks: "false" },
+    checks: ["raft-applied"],
+    difficulty: "medium",
+    rule: 7,
+  },
 ];

@@ -1,0 +1,53 @@
+/**
+ * The responses and requests that a node owes to its peers. Each one must be sent exactly once: at once, or when the
+ * state that it depends on is durable. Only a new term cancels a debt.
+ */
+import type { RaftMessageRecord } from "../record.ts";
+import { describe, type Turn } from "./turn.ts";
+
+/** The fields that the message must have. */
+type Owed = { readonly kind: RaftMessageRecord["kind"]; readonly to: number; readonly [field: string]: unknown };
+
+/** A leader sends these unasked; other rules judge them. */
+const UNASKED: ReadonlySet<string> = new Set(["append", "heartbeat", "snapshot-chunk", "timeout-now"]);
+
+export class Debts {
+  readonly #now: Owed[] = [];
+  #whenDurable: Owed[] = [];
+
+  oweNow(message: Owed): void {
+    this.#now.push(message);
+  }
+
+  oweWhenDurable(message: Owed): void {
+    this.#whenDurable.push(message);
+  }
+
+  /** Call it last in each turn. */
+  settle(turn: Turn): void {
+    const { before, after, input, report } = turn;
+    if (after.term !== before.term) this.#whenDurable = this.#whenDurable.filter(({ term }) => term === after.term);
+    for (const message of turn.sent) {
+      if (UNASKED.has(message.kind) || pay(this.#now, message)) continue;
+      if (!pay(this.#whenDurable, message)) {
+        const owed = [...this.#now, ...this.#whenDurable].findLast(({ to }) => to === message.to);
+        const instead = owed === undefined ? "which nothing asked for" : `instead of ${describe(owed)}`;
+        report("raft.responses", `sent ${describe(message)} after ${describe(input)}, ${instead}`);
+      } else if (message.term > after.durableTerm)
+        report("raft.responses", `sent ${describe(message)} before that term was durable`);
+    }
+    const isDurable =
+      after.durableTerm === after.term && after.durableVote === after.vote && after.durableIndex === after.lastIndex;
+    const unpaid = this.#now[0] ?? (isDurable ? this.#whenDurable[0] : undefined);
+    if (unpaid !== undefined) report("raft.responses", `did not send ${describe(unpaid)} after ${describe(input)}`);
+  }
+}
+
+function pay(debts: Owed[], message: { readonly [field: string]: unknown }): boolean {
+  const at = debts.findIndex((owed) => {
+    for (const field in owed) if (owed[field] !== message[field]) return false;
+    return true;
+  });
+  if (at !== -1) debts.splice(at, 1);
+  return at !== -1;
+}

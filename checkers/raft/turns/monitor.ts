@@ -1,0 +1,131 @@
+/**
+ * Watches the inputs of each Raft node, and checks that the node does what each input requires and nothing else.
+ *
+ * Timeouts and retries hide a node that ignores a message, repeats work or gives up too early: clients only see a delay.
+ * These rules are local. They use one node's inputs and its own clock, so they hold under every fault.
+ */
+import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
+import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
+import { CompactionRules } from "./compaction.ts";
+import { Debts } from "./debts.ts";
+import { ElectionRules } from "./elections.ts";
+import { FollowerRules } from "./following.ts";
+import { LeadershipRules } from "./leadership.ts";
+import { ConfirmationRules, ReaderRules } from "./reads.ts";
+import { judgeRequestOfFollower, RequestRules } from "./requests.ts";
+import { TIMER_SLACK_US, type Turn, type TurnProperty } from "./turn.ts";
+
+export class RaftTurnsMonitor implements Monitor<RaftRecords> {
+  readonly name = "raft.turns";
+  readonly listens: Listeners<RaftRecords & { readonly "host.resumed": string }> = {
+    "raft.turn": (record, moment) => this.#onTurn(record, moment),
+    "raft.step": (record) => this.#nodes.get(record.host)?.onStep(record),
+    "raft.state": (record) => this.#nodes.get(record.host)?.onState(record),
+    "host.resumed": (host, { timeUs }) => void this.#resumedUs.set(host, timeUs),
+  };
+  readonly violations: Violation[] = [];
+  readonly #nodes: Map<string, NodeRules> = new Map();
+  readonly #resumedUs: Map<string, number> = new Map();
+  #judged = 0;
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  #onTurn(record: RaftTurnRecord, { host, timeUs, isQuarantined }: Moment): void {
+    // After a violation the rules no longer know the node's state. A quarantined node may have lost part of it.
+    if (this.violations.length > 0 || isQuarantined) {
+      this.#nodes.delete(host);
+      return;
+    }
+    this.#judged += 1;
+    const { input } = record;
+    if (input.kind !== "boot") {
+      const resumedUs = this.#resumedUs.get(host);
+      this.#nodes.get(host)?.onTurn(record, resumedUs !== undefined && timeUs <= resumedUs + TIMER_SLACK_US);
+      return;
+    }
+    const report = (property: TurnProperty, what: string): void => {
+      if (this.violations.length === 0) this.violations.push({ property, host, message: `${host} ${what}.` });
+    };
+    const { options } = input;
+    const rest = { before: record.after, options, message: null, steps: [], terms: [], isResuming: false, report };
+    this.#nodes.set(host, new NodeRules({ ...record, ...rest }));
+  }
+}
+
+type Leading = {
+  readonly leadership: LeadershipRules;
+  readonly requests: RequestRules;
+  readonly confirmations: ConfirmationRules;
+};
+
+/** The rules for one boot of one node. */
+class NodeRules {
+  readonly #debts = new Debts();
+  readonly #following = new FollowerRules(this.#debts);
+  readonly #reader = new ReaderRules(this.#debts);
+  readonly #compaction = new CompactionRules();
+  readonly #elections: ElectionRules;
+  readonly #terms: number[] = [];
+  #leading: Leading | null = null;
+  #steps: RaftStepRecord[] = [];
+  #last: Turn;
+  #applied = 0;
+
+  constructor(boot: Turn) {
+    this.#last = boot;
+    this.#elections = new ElectionRules(boot, this.#debts);
+  }
+
+  onState({ change, applied }: RaftStateRecord): void {
+    this.#applied = applied;
+    if (change === null) return;
+    let index = change.kind === "suffix" ? change.from : change.baseIndex + 1;
+    for (const { term } of change.entries) this.#terms[index++] = term;
+  }
+
+  onStep(step: RaftStepRecord): void {
+    if (step.name === "serve-read" || step.name === "drop-read")
+      this.#reader.judgeOutcome(this.#last, step, this.#applied);
+    else this.#steps.push(step);
+  }
+
+  onTurn({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): void {
+    const { after: before, options, report } = this.#last;
+    const isMessage = "from" in input;
+    const message = isMessage && input.to === node && input.kind !== "repair-request" ? input : null;
+    const steps = this.#steps;
+    const terms = this.#terms;
+    const turn: Turn = { node, nowUs, input, sent, after, before, options, message, steps, terms, isResuming, report };
+    // The store may make a request in the middle of a turn, but a message arrives only between turns.
+    if (isMessage) this.#reader.judgeLeftovers(this.#last, this.#applied);
+    this.#last = turn;
+    this.#steps = [];
+    this.#elections.judge(turn, this.#following.isInstalling);
+    this.#following.judge(turn);
+    this.#reader.judge(turn);
+    this.#judgeLeader(turn);
+    this.#compaction.judge(turn, this.#leading?.leadership ?? null);
+    this.#debts.settle(turn);
+  }
+
+  #judgeLeader(turn: Turn): void {
+    const { before, after } = turn;
+    if (this.#leading === null && after.role === "leader") {
+      const leadership = new LeadershipRules(turn);
+      const confirmations = new ConfirmationRules(leadership, this.#reader, this.#debts);
+      this.#leading = { leadership, confirmations, requests: new RequestRules(leadership) };
+    }
+    const leading = this.#leading;
+    if (leading === null) judgeRequestOfFollower(turn, this.#debts);
+    else if (after.term === before.term) {
+      leading.leadership.judge(turn);
+      leading.requests.judge(turn);
+      leading.confirmations.judge(turn);
+    }
+    if (after.role === "leader") return;
+    leading?.confirmations.end(turn);
+    this.#leading = null;
+  }
+}

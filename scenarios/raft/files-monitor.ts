@@ -1,0 +1,65 @@
+/**
+ * Inspects a node's files whenever it reports a new snapshot. The snapshot must be durable, since the node forgets
+ * entries on the strength of it. Nothing obsolete may remain, and the segments of the log must keep to their size.
+ */
+import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
+import type { RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
+import type { HostDisk } from "../../sim/disk/host-disk.ts";
+import { segmentOf } from "../../systems/raft/recovery.ts";
+import { snapshotIndexOf } from "../../systems/raft/snapshot-file.ts";
+import { decodeBatch, endOfBatch } from "../../systems/raft/wal-format.ts";
+
+type InspectedDisk = Pick<HostDisk, "hasLastingHarm" | "fileSizes" | "durableFiles">;
+
+export class RaftFilesMonitor implements Monitor<RaftRecords> {
+  readonly name = "raft.files";
+  readonly listens: Listeners<RaftRecords> = {
+    "raft.turn": (record, { host, isQuarantined }) => {
+      if (!isQuarantined) this.#observe(record, host);
+    },
+  };
+  readonly violations: Violation[] = [];
+  readonly #diskOf: (host: string) => InspectedDisk;
+  #segmentBytes = 0;
+
+  constructor(diskOf: (host: string) => InspectedDisk) {
+    this.#diskOf = diskOf;
+  }
+
+  #observe({ input, after }: RaftTurnRecord, host: string): void {
+    if (input.kind === "boot") this.#segmentBytes = input.options.segmentBytes;
+    else if (input.kind !== "snapshot-taken" && input.kind !== "snapshot-installed") return;
+    const disk = this.#diskOf(host);
+    const flaw = disk.hasLastingHarm ? null : this.#flawOf(disk, after.snapshotIndex);
+    if (flaw !== null)
+      this.violations.push({ host, message: `${host} reports snapshot ${after.snapshotIndex}, but ${flaw}.` });
+  }
+
+  #flawOf(disk: InspectedDisk, index: number): string | null {
+    const files = disk.fileSizes().map((file) => ({ ...file, name: file.path.slice(file.path.lastIndexOf("/") + 1) }));
+    const snapshot = files.find(({ name }) => snapshotIndexOf(name) === index);
+    if (index > 0 && (snapshot === undefined || snapshot.durableBytes < snapshot.bytes))
+      return "its file is not durable";
+    const leftover = files.find(({ name }) => name.endsWith(".tmp") || (snapshotIndexOf(name) ?? index) !== index);
+    if (leftover !== undefined) return `it keeps ${leftover.path}`;
+    const segments = files.filter(({ name }) => segmentOf(name) !== null);
+    const short = segments.slice(0, -1).find(({ bytes }) => bytes < this.#segmentBytes);
+    if (short !== undefined) return `it closed ${short.path} at ${short.bytes} bytes`;
+    const [oldest, next] = segments;
+    const newest = segments.at(-1);
+    if (oldest === undefined || newest === undefined) return "it has no log";
+    const durable = disk.durableFiles();
+    const read = (path: string): Uint8Array => durable.find((file) => file.path === path)?.bytes ?? new Uint8Array(0);
+    const first = next === undefined ? null : decodeBatch(read(next.path), 0);
+    if (first !== null && first.batch.lastIndexBefore <= index) return `it keeps ${oldest.path}, which that covers`;
+    if (newest.bytes <= this.#segmentBytes) return null;
+    const bytes = read(newest.path);
+    for (
+      let at: number | null = 0;
+      at !== null && at < bytes.length;
+      at = endOfBatch(bytes, segmentOf(newest.name)!, at)
+    )
+      if (at >= this.#segmentBytes) return `it appended to ${newest.path} at offset ${at}`;
+    return null;
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Watches the messages between the members of a group. A node may hear only what a member has sent, and every message
+ * must survive its codec: the simulator passes datagrams by reference, so most would never be encoded.
+ */
+import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
+import type { RaftMessageRecord, RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
+import { describe } from "../../checkers/raft/turns/turn.ts";
+import { DecodeError } from "../../systems/kit/decode-error.ts";
+import { raftCodec } from "../../systems/raft/codec.ts";
+import type { Message } from "../../systems/raft/message.ts";
+
+/** Of each kind, the first this many messages are encoded, and after them one in this many. */
+const SAMPLE = 16;
+const CLUSTER = 0x0102_0304;
+
+export class RaftWireMonitor implements Monitor<RaftRecords> {
+  readonly name = "raft.wire";
+  readonly listens: Listeners<RaftRecords> = { "raft.turn": (record, { host }) => this.#observe(record, host) };
+  readonly violations: Violation[] = [];
+  /** The highest term that each member has sent. */
+  readonly #terms: Map<number, number> = new Map();
+  readonly #counts: Map<string, number> = new Map();
+
+  #observe({ node, input, sent }: RaftTurnRecord, host: string): void {
+    // A node that repairs its disk has no turns yet, and a donor's chunks bypass its core.
+    const isHeard = "from" in input && input.to === node && !input.kind.startsWith("repair-");
+    if (isHeard && input.term > (this.#terms.get(input.from) ?? -1))
+      this.violations.push({ host, message: `${host} heard ${describe(input)}, which no member had sent.` });
+    for (const message of sent) {
+      this.#terms.set(node, Math.max(message.term, this.#terms.get(node) ?? 0));
+      const count = this.#counts.get(message.kind) ?? 0;
+      this.#counts.set(message.kind, count + 1);
+      const flaw = count < SAMPLE || count % SAMPLE === 0 ? flawOfEncoding(message) : null;
+      if (flaw !== null) this.violations.push({ host, message: `${host} sent ${describe(message)}, which ${flaw}` });
+    }
+  }
+}
+
+function flawOfEncoding(message: RaftMessageRecord): string | null {
+  const envelope = { cluster: CLUSTER, message: message as Message }; // the record is the message itself
+  const bytes = raftCodec.encode(envelope);
+  const size = raftCodec.sizeOf?.(envelope);
+  if (size !== bytes.length) return `has ${bytes.length} bytes, not the announced ${size}.`;
+  try {
+    return isEqual(raftCodec.decode(bytes), envelope) ? null : "decodes to another message.";
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return `cannot be decoded: ${error.message}`;
+  }
+}
+
+function isEqual(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (a instanceof Uint8Array && b instanceof Uint8Array) return a.length === b.length && a.every((x, i) => x === b[i]);
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  const fields = Object.entries(a);
+  return (
+    fields.length === Object.keys(b).length && fields.every(([name, value]) => isEqual(value, Reflect.get(b, name)))
+  );
+}
