@@ -1,4 +1,5 @@
 /** The campaign without any mutant: it must pass, and it shows which runs reach which mutants. */
+import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Bench } from "./bench.ts";
 import type { Outcome } from "./protocol.ts";
@@ -14,6 +15,9 @@ const REACHING_RUNS_ENOUGH = 20;
 /** … and every scenario has had this many. */
 const SCENARIO_RUNS_ENOUGH = 5;
 
+/** Hits are recorded for at most this many runs of a mutant, which bounds the memory and the store. */
+const REACHING_RUNS_MAX = 500;
+
 export class Baseline {
   readonly runs: Map<number, BaselineEntry> = new Map();
   /** The numbers of the files that were loaded. */
@@ -21,17 +25,20 @@ export class Baseline {
   /** The numbers of the mutants that are executed while modules load, and so can affect every run. */
   readonly statics: Set<number> = new Set();
   cpuMs = 0;
+  /** The slowest of any scenario: the one that came first has paid for a cold process, as any may with a mutant. */
+  readonly slowest: { loadMs: number; runMs: number } = { loadMs: 0, runMs: 0 };
   readonly #reaching: { readonly run: BaselineEntry; readonly hits: number }[][];
-  readonly #scenarios: Map<string, { runs: number; held: number; slowestMs: number }>;
+  readonly #scenarios: Map<string, { runs: number; held: number }>;
 
   constructor(scenarios: readonly string[], mutants: number) {
     this.#reaching = Array.from({ length: mutants }, () => []);
-    this.#scenarios = new Map(scenarios.map((name) => [name, { runs: 0, held: 0, slowestMs: 0 }]));
+    this.#scenarios = new Map(scenarios.map((name) => [name, { runs: 0, held: 0 }]));
   }
 
   add(entry: BaselineEntry): void {
     const scenario = this.#scenarios.get(entry.scenario)!;
-    scenario.slowestMs = Math.max(scenario.slowestMs, entry.cpuMs);
+    const step = entry.index === null ? "loadMs" : "runMs";
+    this.slowest[step] = Math.max(this.slowest[step], entry.cpuMs);
     for (const file of entry.loaded) this.loaded.add(file);
     if (entry.index === null) {
       for (const [mutant] of entry.hits) this.statics.add(mutant);
@@ -52,13 +59,15 @@ export class Baseline {
     return this.statics.has(mutant) ? [...new Set([...runs, ...this.runs.values()])] : runs;
   }
 
-  runsOf(scenario: string): number {
-    return this.#scenarios.get(scenario)!.runs;
+  /** The entry without the hits of mutants that enough runs have reached. */
+  trimmed(entry: BaselineEntry): BaselineEntry {
+    const isNeeded = (mutant: number): boolean =>
+      entry.index === null || this.#reaching[mutant]!.length < REACHING_RUNS_MAX;
+    return { ...entry, hits: entry.hits.filter(([mutant]) => isNeeded(mutant)) };
   }
 
-  /** The most processor time that a run of the scenario, or loading it, has taken. */
-  slowestMs(scenario: string): number {
-    return this.#scenarios.get(scenario)!.slowestMs;
+  runsOf(scenario: string): number {
+    return this.#scenarios.get(scenario)!.runs;
   }
 
   /** Whatever the budget, every scenario runs once. */
@@ -126,8 +135,9 @@ export async function extendBaseline(
   count: number = Number.POSITIVE_INFINITY,
 ): Promise<void> {
   const add = (entry: BaselineEntry): void => {
-    baseline.add(entry);
-    onEntry(entry);
+    const kept = baseline.trimmed(entry);
+    baseline.add(kept);
+    onEntry(kept);
   };
   for (let done = 0; done < count && !baseline.isEnough(bench.budgetMs); done++) {
     const next = pending.next();
@@ -135,6 +145,18 @@ export async function extendBaseline(
     const entry = await runUnmutated(bench, subject, next.value, add);
     if (entry.verdict !== "held" && entry.verdict !== "unknown") throw new BaselineError(bench, next.value, entry);
     add(entry);
+  }
+}
+
+/** Repeats one run of each scenario. It notices changes that no hash of the sources covers, such as a guest's files. */
+export async function demandSameRuns(bench: Bench, baseline: Baseline, subject: Subject): Promise<void> {
+  const samples = new Map([...baseline.runs.values()].toReversed().map((run) => [run.scenario, run]));
+  for (const { scenario, index, digest, programs } of samples.values()) {
+    const again = await runUnmutated(bench, subject, index!);
+    if (again.digest === digest && isDeepStrictEqual(again.programs, programs)) continue;
+    throw new UsageError(
+      `--resume: the code of ${scenario} has changed since this mutation test began. Start a new one.`,
+    );
   }
 }
 

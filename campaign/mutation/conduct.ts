@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
 import { jobOf } from "../job.ts";
-import { Baseline, type BaselineEntry, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";
+import { Baseline, type BaselineEntry, demandSameRuns, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";
 import { type Bench, inParallel } from "./bench.ts";
 import type { Mutant } from "./mutant.ts";
 import { demandUnedited, listed, type Prepared } from "./prepare.ts";
@@ -119,7 +119,7 @@ class MutationTest {
     const pending = runsBeyond(bench, baseline);
     // The first process builds what all share. That is no part of a mutant's budget, also when a test is resumed.
     if (baseline.runs.size === 0) await extendBaseline(bench, baseline, { subject: first, pending, onEntry }, 1);
-    else if (this.#trials.size < this.#prepared.mutants.length) await runUnmutated(bench, first, 0);
+    else if (this.#trials.size < this.#prepared.mutants.length) await demandSameRuns(bench, baseline, first);
     const idle = [first];
     const work = async (): Promise<void> => {
       const subject = idle.pop() ?? bench.subject(null);

@@ -41,8 +41,11 @@ function matching(pattern: string, excluded: readonly string[], globSync: Glob):
       excluded.length > 0 && globSync(excluded, { absolute: true }).includes(portable(path.resolve(pattern)));
     return CODE.test(pattern) && !isExcluded ? [pattern] : [];
   }
-  const ignore = [...excluded, ...(pattern.includes("node_modules") ? [] : ["**/node_modules/**"])];
-  return globSync(pattern, { ignore }).filter((file) => CODE.test(file) && !TEST.test(file));
+  const hasPackages = pattern.includes("node_modules");
+  const ignore = [...excluded, ...(hasPackages ? [] : ["**/node_modules/**"])];
+  // `ignore` spares the walk, but its globs match nothing outside the working directory.
+  const isOwn = (file: string): boolean => hasPackages || !file.includes("node_modules/");
+  return globSync(pattern, { ignore }).filter((file) => CODE.test(file) && !TEST.test(file) && isOwn(file));
 }
 
 /** Throws UsageError. */

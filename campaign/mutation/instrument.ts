@@ -47,7 +47,7 @@ export async function instrument(sources: SourceTexts, chosen: readonly Mutant[]
   for (const [file, text] of sources) {
     const own = chosen.filter((mutant) => mutant.file === file);
     const switched = own.length === 0 ? text : await withSwitches(file, text, own, numbers);
-    const report = `;${SWITCH_NAME}.loaded[${texts.size}] = 1;`;
+    const report = `;${SWITCH_NAME}.loaded[${texts.size}] = 1;\n`;
     texts.set(file, switched.replace(PROLOGUE, `$&${report}`));
   }
   return texts;

@@ -1,5 +1,5 @@
 /** What a mutation test and its runner processes say to each other; all of it JSON. */
-import type { RunVerdict } from "../../run/result.ts";
+import type { RunResult, RunVerdict } from "../../run/result.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { Job } from "../protocol.ts";
 
@@ -12,6 +12,8 @@ export type Outcome = {
   /** Besides the verdicts of a run: something was thrown outside of it, or the process ended or was killed. */
   readonly verdict: RunVerdict | "error" | "timeout" | "memory";
   readonly digest: string | null;
+  /** The hash of each guest's bundle. */
+  readonly programs?: RunResult["programs"];
   /** The properties that decided a verdict other than "held", each with the start of its reason. */
   readonly properties: readonly { readonly name: string; readonly reason: string }[];
   /** Processor time of the runner since its previous outcome. */

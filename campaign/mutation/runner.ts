@@ -3,7 +3,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import type { FromRunner, Outcome, Request } from "./protocol.ts";
 import { installSwitch, SWITCH_VARIABLE, type SwitchOptions } from "./switch.ts";
 
-type Judged = Pick<Outcome, "verdict" | "digest" | "properties">;
+type Judged = Pick<Outcome, "verdict" | "digest" | "programs" | "properties">;
 
 const REASON_LINES_MAX = 2;
 const REASON_LENGTH_MAX = 300;
@@ -29,9 +29,15 @@ async function judge(request: Request): Promise<Judged> {
     return { verdict: "held", digest: null, properties: [] };
   }
   const { scenario, input, ...options } = request.job;
-  const { verdict, digest, properties } = (await execute(scenarios.get(scenario.name)!, input, options)).result;
+  const { verdict, digest, programs, properties } = (await execute(scenarios.get(scenario.name)!, input, options))
+    .result;
   const deciding = properties.filter((each) => each.verdict === (verdict === "failed" ? "invalid" : "unknown"));
-  return { verdict, digest, properties: deciding.map(({ name, reason }) => ({ name, reason: shortened(reason) })) };
+  return {
+    verdict,
+    digest,
+    programs,
+    properties: deciding.map(({ name, reason }) => ({ name, reason: shortened(reason) })),
+  };
 }
 
 function thrown(error: unknown): Judged {

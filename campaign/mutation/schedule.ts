@@ -4,7 +4,8 @@ import type { Bench } from "./bench.ts";
 
 /**
  * First the runs of the baseline that reach the mutant, a scenario at a time in turn. Then new seeds of those scenarios,
- * in proportion to how often their runs reach it. The other runs of the baseline cannot differ, and are left out.
+ * in proportion to how often their runs reach it. The other runs of their baseline come only when the seeds run out:
+ * they can differ if the mutant is executed once in a process, as in filling a cache.
  */
 export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, mutant: number): Generator<number> {
   const known = new Map<string, number[]>();
@@ -27,4 +28,7 @@ export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, muta
     if (next.done === true) sources = sources.filter((each) => each !== source);
     else yield next.value;
   }
+
+  const tried = new Set(lists.flat());
+  for (const [index, { scenario }] of baseline.runs) if (known.has(scenario) && !tried.has(index)) yield index;
 }

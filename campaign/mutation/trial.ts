@@ -34,7 +34,7 @@ export type Trial = {
 /** Gives the outcome of a run without any mutant. */
 export type Unmutated = (index: number) => Promise<Outcome>;
 
-/** A run with a mutant may take this long, plus so many times the slowest run of its scenario without one. */
+/** A run with a mutant may take this long, plus so many times the slowest run without one. */
 const GRACE_MS = 3_000;
 const SLOWDOWN_MAX = 5;
 /** Properties that fail because code threw or ended, whatever the scenario checks. */
@@ -52,14 +52,14 @@ export async function tryMutant(
   const counts = { runs: 0, reachingRuns: 0, unknownRuns: 0, comparedRuns: 0, changedRuns: 0, isStatic, cpuMs: 0 };
   const subject = bench.subject(mutant);
   const attempt = async (index: number, usualMs: number): Promise<Outcome> => {
-    const outcome = await loadAndRun(subject, bench.jobAt(index), GRACE_MS + SLOWDOWN_MAX * usualMs);
+    const outcome = await loadAndRun(subject, bench.jobAt(index), baseline.slowest.loadMs, usualMs);
     counts.cpuMs += outcome.cpuMs;
     return outcome;
   };
   try {
     for (const index of scheduleOf(bench, baseline, mutant)) {
       const { scenario, input } = bench.jobAt(index);
-      const usualMs = baseline.slowestMs(scenario.name);
+      const usualMs = baseline.slowest.runMs;
       let outcome = await attempt(index, usualMs);
       const without = baseline.runs.get(index) ?? (causeOf(outcome) === null ? undefined : await unmutated(index));
       // This seed is slow by itself.
@@ -86,10 +86,15 @@ export async function tryMutant(
   }
 }
 
-async function loadAndRun(subject: Subject, job: ReturnType<Bench["jobAt"]>, cpuMsMax: number): Promise<Outcome> {
-  const loading = await subject.load(job.scenario, cpuMsMax);
+async function loadAndRun(
+  subject: Subject,
+  job: ReturnType<Bench["jobAt"]>,
+  loadMs: number,
+  runMs: number,
+): Promise<Outcome> {
+  const loading = await subject.load(job.scenario, GRACE_MS + SLOWDOWN_MAX * loadMs);
   if (loading !== null && loading.verdict !== "held") return loading;
-  const outcome = await subject.run(job, cpuMsMax);
+  const outcome = await subject.run(job, GRACE_MS + SLOWDOWN_MAX * runMs);
   return { ...outcome, cpuMs: outcome.cpuMs + (loading?.cpuMs ?? 0) };
 }
 

@@ -27,6 +27,8 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
   const shown = path.relative(process.cwd(), store.folder) || ".";
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
+  // A runner in an endless loop would outlive a closed terminal.
+  process.once("SIGHUP", () => interrupt.abort());
   const progress = mutationProgress(prepared, shown, terminal);
   try {
     const report = await conductMutation(prepared, {

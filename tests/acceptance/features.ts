@@ -62,6 +62,7 @@ export type FeatureName =
   | "postgresFromWorkspaceRoot"
   | "builtInGuest"
   | "vitest"
+  | "mutate"
   | "dashboard"
   | "queue";
 
@@ -108,6 +109,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     );
     project.write({ "mocked.test.mjs": project.read("mocked.vitest.mjs") });
     expect(await project.expect("npx --no-install vitest run mocked.test", 1)).toContain("which vi.mock replaces");
+  },
+  mutate: async (project) => {
+    const command =
+      "seedbed mutate register.scenario.mjs --files register.scenario.mjs --only register.scenario.mjs:12 --seeds 1 -j 1";
+    expect(await project.expect(`${command} --min-score 50`)).toMatch(/killed by a check +[1-9]/);
   },
   dashboard: async (project) => {
     await project.expect("seedbed campaign register.scenario.mjs --seeds 1 --workers 1");

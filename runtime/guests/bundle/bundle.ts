@@ -82,6 +82,8 @@ function cacheFileOf(entry: string, first: readonly string[]): string {
 function recordOf(entry: string, file: string, first: readonly string[]): BundleRecord {
   if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)} to run as a guest.`);
   const cached = read(file);
+  // All processes of an overlay run its first bundle.
+  if (cached !== null && overlayFolder() !== null) return cached;
   if (cached !== null && isCurrent(cached, first) && fs.existsSync(mapFileOf(file))) return cached;
   make(entry, file, first);
   const made = read(file);
