@@ -2,6 +2,7 @@
  * A campaign from start to end: choose the runs, open or resume the store, run, write the report, shrink the failures.
  * It prints nothing and handles no process signal: the caller passes an AbortSignal and receives events.
  */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, worstExit } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
@@ -103,6 +104,8 @@ function openStore({ choice, flags, out, resume, onNotice }: CampaignRequest, ch
   if (choice.base !== undefined && chosen.base === null) onNotice("--base has no effect: the seeds are given exactly.");
   const config = configOf(flags, chosen);
   if (resume === undefined) return { store: Store.create(outputFolder(out), config), lines: [] };
+  if (fs.existsSync(path.join(resume, COVERAGE_FOLDER)))
+    onNotice(`${path.join(resume, COVERAGE_FOLDER)} is not updated: it covers only the runs before the interruption.`);
   return Store.resume(resume, onNotice, (stored) => {
     demandSameConfig(stored, config, resume);
     const demandKnown = demandKnownLines(chosen.runs, resume);

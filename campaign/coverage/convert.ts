@@ -9,7 +9,8 @@ import * as fs from "node:fs";
 import { pathToFileURL } from "node:url";
 import { loadEsbuild } from "../../runtime/esbuild.ts";
 import type { Range } from "./counts.ts";
-import type { FileCoverage, Libraries, Location, SyntaxNode } from "./libraries.ts";
+import { makeIgnore, type SyntaxNode } from "./ignored.ts";
+import type { FileCoverage, Libraries, Location } from "./libraries.ts";
 import { parseMap, type Script } from "./script.ts";
 
 /** The file with all counts 0; undefined if a comment excludes it. Throws if it cannot be parsed. */
@@ -21,7 +22,8 @@ export async function emptyCoverage(file: string, libraries: Libraries): Promise
 }
 
 async function asScript(file: string): Promise<Script> {
-  if (/\.[cm]?js$/.test(file)) return { files: [file], code: fs.readFileSync(file, "utf8"), map: null };
+  const text = fs.readFileSync(file, "utf8");
+  if (/\.[cm]?js$/.test(file)) return { files: [file], code: text, map: null };
   // Unlike `transform`, `build` reads tsconfig.json. Nothing is written.
   const { outputFiles } = await (await loadEsbuild()).build({
     entryPoints: [file],
@@ -33,7 +35,9 @@ async function asScript(file: string): Promise<Script> {
     logLevel: "silent",
   });
   const [map, code] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
-  return { files: [file], code: code!, map: parseMap(map!, pathToFileURL(file).href) };
+  const parsed = parseMap(map!, pathToFileURL(file).href);
+  // The library finds the ranges to ignore in the content.
+  return { files: [file], code: code!, map: { ...parsed, sourcesContent: parsed.sources.map(() => text) } };
 }
 
 /** By source file. */
@@ -56,8 +60,7 @@ export async function coverageOf(
     ast,
     sourceMap: map ?? undefined,
     coverage: { url: pathToFileURL(files[0]!).href, functions: [{ ranges }] },
-    // V8 has no counter for a default value, so it would count as taken whenever its function is called.
-    ignoreNode: ({ type }, kind) => kind === "branch" && type === "AssignmentPattern",
+    ignoreNode: makeIgnore(),
   });
   return new Map(Object.entries(converted));
 }

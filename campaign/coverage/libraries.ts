@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 import type { PackageName } from "../../runtime/package-table.ts";
 import { type InstalledPackage, importPackage, requirePackages } from "../../runtime/packages.ts";
 import type { Range } from "./counts.ts";
+import type { Ignore, SyntaxNode } from "./ignored.ts";
 import type { SourceMap } from "./script.ts";
 
 export type Location = { readonly start: { readonly line: number; readonly column: number } };
@@ -19,8 +20,6 @@ export type FileCoverage = {
   readonly b: ById<number[]>;
 };
 
-export type SyntaxNode = { readonly type: string };
-
 export type Libraries = {
   readonly glob: (patterns: readonly string[], options: object) => Promise<string[]>;
   readonly parse: (code: string, options: object) => SyntaxNode;
@@ -29,7 +28,7 @@ export type Libraries = {
     readonly ast: SyntaxNode;
     readonly sourceMap?: SourceMap | undefined;
     readonly coverage: { readonly url: string; readonly functions: readonly { readonly ranges: readonly Range[] }[] };
-    readonly ignoreNode: (node: SyntaxNode, kind: "function" | "statement" | "branch") => boolean;
+    readonly ignoreNode: Ignore;
   }) => Promise<{ readonly [file: string]: FileCoverage }>;
   readonly createCoverageMap: (files: { readonly [file: string]: FileCoverage }) => unknown;
   readonly createContext: (options: object) => unknown;

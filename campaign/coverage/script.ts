@@ -8,6 +8,7 @@ import type { Steps } from "./counts.ts";
 export type SourceMap = {
   readonly version: 3;
   readonly sources: readonly string[];
+  readonly sourcesContent?: readonly string[];
   readonly names: readonly string[];
   readonly mappings: string;
 };

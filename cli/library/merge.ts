@@ -1,4 +1,6 @@
 /** Merges the shards of a campaign: `mergeShards` of the package, and the work of `seedbed merge`. */
+import * as fs from "node:fs";
+import * as path from "node:path";
 import { z } from "zod";
 import { type CampaignReport, conclude } from "../../campaign/campaign-report.ts";
 import type { ScenarioRef } from "../../campaign/catalog.ts";
@@ -6,6 +8,7 @@ import { chooseRuns } from "../../campaign/choose.ts";
 import { demandWhole, mergeInto, type Part, partsOf } from "../../campaign/merge.ts";
 import { configOf, demandSameConfig } from "../../campaign/resume.ts";
 import { outputFolder, Store } from "../../campaign/store.ts";
+import { COVERAGE_FOLDER } from "../../campaign/store-files.ts";
 import { storeReport } from "../../campaign/store-report.ts";
 import type { CampaignConfig, StoredFlags } from "../../campaign/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
@@ -49,6 +52,8 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   for (const part of parts) demandPartOf(config, part, parts[0].folder);
   const merging = { parts, whole, isPartial, isPlanGiven: campaign.flags["plan"] !== undefined };
   demandWhole(merging);
+  if (parts.some(({ folder }) => fs.existsSync(path.join(folder, COVERAGE_FOLDER))))
+    onNotice?.({ kind: "info", message: "Code coverage is not merged: each shard keeps its own (docs/coverage.md)." });
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
     const { report, exitCode } = conclude(mergeInto(store, merging));

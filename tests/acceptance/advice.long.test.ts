@@ -52,6 +52,11 @@ test("the dashboard uses a second React from that directory", async () => {
   await FEATURES.dashboard(project);
 });
 
+test("--coverage names all its packages in one command", async () => {
+  await project.follow(await project.expect("seedbed campaign kv --coverage", 64));
+  await FEATURES.coverage(project);
+});
+
 test("entry points that must share the project's copy refuse it by name", async () => {
   const load = (name: string): Promise<string> => project.expect(`node -e 'import("seedbed/${name}")'`, 1);
   expect(await load("fast-check")).toMatch(/needs fast-check .* \(found 2\.25\.0\)\. To keep this version, /);

@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished } from "vitest";
+import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
@@ -55,6 +56,7 @@ main();
 
 export type FeatureName =
   | "campaign"
+  | "coverage"
   | "entries"
   | "library"
   | "lua"
@@ -71,6 +73,19 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(
       await project.expect("npx --no-install seedbed campaign kv --seeds 5 --base acceptance --workers 1"),
     ).toMatch(/held/);
+  },
+  coverage: async (project) => {
+    const own = project.at("measured");
+    own.write(PROJECT);
+    const campaign = "seedbed campaign measured.scenario.mjs --seeds 1..2 --workers 1 --coverage --out out";
+    expect(await own.expect(campaign)).toContain("code coverage of 9 files in 2 runs");
+    const unexecuted = unexecutedIn(own.read("out/coverage/lcov.info"));
+    for (const [file, lines] of Object.entries(unexecuted)) expect(lines, file).toEqual(markedGaps(file).never);
+    expect(own.has("out/coverage/index.html")).toBe(true);
+    const builtIn = await project.expect(
+      "seedbed campaign lesson-stale-read --seed 1 --workers 1 --coverage --json; true",
+    );
+    expect(builtIn).toMatch(/"file": ".*seedbed\/dist\/systems\/lessons\//);
   },
   entries: async (project) => {
     // Vitest 3 cannot be imported outside of a test run.

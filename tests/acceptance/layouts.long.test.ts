@@ -19,6 +19,8 @@ type Layout = {
 
 const PNPM = "npx --yes --prefer-offline pnpm@12.30.1";
 const PGLITE = "@electric-sql/pglite";
+const COVERAGE =
+  "acorn@8 ast-v8-to-istanbul@1 istanbul-lib-coverage@3 istanbul-lib-report@3 istanbul-reports@3 tinyglobby@0.2";
 const WITH_PACKAGES: readonly FeatureName[] = [
   "entries",
   "lua",
@@ -61,10 +63,10 @@ const LAYOUTS: readonly Layout[] = [
         "pnpm-workspace.yaml": "hoist: false\nallowBuilds:\n  esbuild: false\n  msgpackr-extract: false\n",
       });
       const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 ${PGLITE}@0.6.4 pg@8.23.1`;
-      await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${tarball()}`);
+      await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
-    features: WITH_PACKAGES,
+    features: [...WITH_PACKAGES, "coverage"],
   },
   {
     name: "in an npm workspace, next to the oldest versions, which are not hoisted",

@@ -1,0 +1,43 @@
+/** The syntax nodes that coverage does not count. */
+
+/** The fields of ESTree nodes that are read here. */
+export type SyntaxNode = {
+  readonly type: string;
+  readonly name?: string;
+  readonly id?: SyntaxNode | null;
+  readonly init?: SyntaxNode | null;
+  readonly callee?: SyntaxNode;
+  readonly expression?: SyntaxNode;
+  readonly arguments?: readonly SyntaxNode[];
+  readonly properties?: readonly SyntaxNode[];
+};
+
+export type Ignore = (
+  node: SyntaxNode,
+  kind: "function" | "statement" | "branch",
+) => boolean | "ignore-this-and-nested-nodes";
+
+/**
+ * For one walk over one script. esbuild maps its own code to the nearest source, mostly to the first line of a file,
+ * where it would lend its counts to a real statement or function.
+ */
+export function makeIgnore(): Ignore {
+  const wrappers = new Set<SyntaxNode>();
+  return (node, kind) => {
+    // V8 has no counter for a default value, so it would count as taken whenever its function is called.
+    if (kind === "branch") return node.type === "AssignmentPattern";
+    if (kind === "function") return wrappers.has(node);
+    if (node.type === "ExpressionStatement")
+      return isCallOf(node.expression, /^__(export|name)$/) && "ignore-this-and-nested-nodes";
+    if (node.type !== "VariableDeclarator") return false;
+    if (isCallOf(node.init, /^__(commonJS|esm)$/)) {
+      for (const method of node.init?.arguments?.[0]?.properties ?? []) wrappers.add(method);
+      return true;
+    }
+    return /_exports\d*$/.test(node.id?.name ?? "") && node.init?.properties?.length === 0;
+  };
+}
+
+function isCallOf(node: SyntaxNode | null | undefined, callee: RegExp): boolean {
+  return callee.test(node?.callee?.name ?? "");
+}
