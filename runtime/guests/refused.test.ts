@@ -40,8 +40,8 @@ test("output beyond a limit is cut once, and the program goes on", async () => {
 });
 
 test("a program that cannot be bundled is an error that names the file and the place", () => {
-  expect(() => guest("./fixtures/missing.js")).toThrow(
-    'The guest missing.js cannot be bundled: Could not resolve "a-package-that-is-not-installed" (missing.js:1)',
+  expect(() => guest("./fixtures/missing.mjs")).toThrow(
+    'The guest missing.mjs cannot be bundled: Could not resolve "a-package-that-is-not-installed" (missing.mjs:1)',
   );
   expect(() => guest("./fixtures/syntax.js")).toThrow(
     'The guest syntax.js cannot be bundled: Unexpected ";" (syntax.js:1)',

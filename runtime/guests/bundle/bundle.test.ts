@@ -30,3 +30,10 @@ test("a program in node_modules keeps that part of its path, and is bundled agai
     expect(code).toContain(`${version} version`);
   }
 });
+
+test("a program is bundled again when a file that it lacked has been written", async () => {
+  write("lacking.js", 'exports.load = () => require("./later");');
+  await bundle("lacking.js");
+  write("later.js", 'exports.text = "written later";');
+  expect((await bundle("lacking.js")).code).toContain("written later");
+});

@@ -43,11 +43,13 @@ export type BundleRecord = {
    * version, so the inputs alone would look unchanged.
    */
   readonly packages: readonly (readonly [importer: string, name: string, folder: string | null])[];
+  /** Files that would resolve an import if they existed. */
+  readonly absent: readonly string[];
   readonly lines: LineTable;
 };
 
 /** Part of the key: a cache that another way of bundling has written is not read. */
-const FORMAT = 9;
+const FORMAT = 10;
 const known = new Map<string, Bundle>();
 
 /** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
@@ -91,9 +93,10 @@ function recordOf(entry: string, file: string, first: readonly string[]): Bundle
   return made;
 }
 
-function isCurrent({ inputs, packages }: BundleRecord, first: readonly string[]): boolean {
+function isCurrent({ inputs, packages, absent }: BundleRecord, first: readonly string[]): boolean {
   return (
     Object.entries(inputs).every(([input, hash]) => hashOfFile(input) === hash) &&
+    !absent.some((file) => fs.existsSync(file)) &&
     packages.every(([importer, name, folder]) => importedFolder(importer, name, first) === folder)
   );
 }

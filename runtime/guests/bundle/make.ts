@@ -3,10 +3,11 @@ import * as fs from "node:fs";
 import { isBuiltin, SourceMap } from "node:module";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
-import type { BuildFailure, Metafile } from "esbuild";
+import type { BuildFailure, Message, Metafile } from "esbuild";
 import { loadEsbuild } from "../../esbuild.ts";
 import { type BundleRecord, hashOf, importedFolder, mapFileOf } from "./bundle.ts";
 import { type LineTable, makeLineTable } from "./lines.ts";
+import { absentFiles, deferMissing, isMissing, missingAtStart, unresolvedIn } from "./missing.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
 import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
 import { GUEST_ROOT, keepPlaces, placeIn } from "./places.ts";
@@ -18,10 +19,11 @@ type Built = {
   readonly map: string;
   readonly files: readonly string[];
   readonly packages: BundleRecord["packages"];
+  readonly absent: readonly string[];
 };
 
 /** One text, with the files that went into it. */
-async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
+async function build(entry: string, format: "cjs" | "esm", unresolved: ReadonlyMap<string, Message>): Promise<Built> {
   const esbuild = await loadEsbuild();
   const { outputFiles, metafile } = await esbuild.build({
     entryPoints: [entry],
@@ -40,24 +42,52 @@ async function build(entry: string, format: "cjs" | "esm"): Promise<Built> {
     metafile: true,
     logLevel: "silent",
     legalComments: "none",
-    plugins: [keepPlaces, ...(isOwnProgram(entry) ? [resolveOptional(first)] : [])],
+    plugins: [
+      keepPlaces,
+      ...(isOwnProgram(entry) ? [resolveOptional(first)] : []),
+      ...(unresolved.size > 0 ? [deferMissing(unresolved)] : []),
+    ],
   });
-  const files = Object.keys(metafile.inputs).map((file) => path.resolve(path.dirname(entry), file));
+  const { entryPoint } = Object.values(metafile.outputs).find((output) => output.entryPoint !== undefined)!;
+  const errors = missingAtStart(metafile, entryPoint!).map((specifier) => unresolved.get(specifier));
+  if (errors.length > 0) throw new Error(describe({ errors }));
+  const base = path.dirname(entry);
+  const files = Object.keys(metafile.inputs)
+    .filter((input) => !isMissing(input))
+    .map((input) => path.resolve(base, input));
   const [map, text] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
-  const packages = packagesOf(metafile, files);
+  const packages = packagesOf(metafile, base);
   // The text becomes the body of a function, where the line of the interpreter is a syntax error.
-  return { text: text!.replace(/^#!.*/, ""), map: map!, files, packages };
+  return { text: text!.replace(/^#!.*/, ""), map: map!, files, packages, absent: absentFiles(metafile, base) };
+}
+
+/** Builds again for as long as the errors are ones that another way of building avoids. */
+async function buildAnyhow(entry: string): Promise<Built & { readonly isModule: boolean }> {
+  let isModule = false;
+  const unresolved = new Map<string, Message>();
+  for (;;) {
+    try {
+      return { ...(await build(entry, isModule ? "esm" : "cjs", unresolved)), isModule };
+    } catch (error) {
+      const more = [...unresolvedIn(error)].filter(([specifier]) => !unresolved.has(specifier));
+      const awaits: boolean = !isModule && /Top-level await/.test(describe(error));
+      if (more.length === 0 && !awaits) throw error;
+      for (const [specifier, message] of more) unresolved.set(specifier, message);
+      isModule ||= awaits;
+    }
+  }
 }
 
 /** Each package once for each directory that imports it. */
-function packagesOf({ inputs }: Metafile, files: readonly string[]): BundleRecord["packages"] {
+function packagesOf({ inputs }: Metafile, base: string): BundleRecord["packages"] {
   const found = new Map<string, readonly [string, string]>();
-  for (const [i, { imports }] of Object.values(inputs).entries()) {
+  for (const [input, { imports }] of Object.entries(inputs)) {
+    const file = path.resolve(base, input);
     for (const { original, path: resolved } of imports) {
       const specifier = original ?? resolved;
       if (!/^[@\w]/.test(specifier) || isBuiltin(specifier)) continue;
       const name = packageNameOf(specifier);
-      found.set(`${path.dirname(files[i]!)}\0${name}`, [files[i]!, name]);
+      found.set(`${path.dirname(file)}\0${name}`, [file, name]);
     }
   }
   return [...found.values()].map(([importer, name]) => [importer, name, importedFolder(importer, name, first)]);
@@ -94,20 +124,16 @@ function mapOf({ map }: Built, entry: string, linesBefore: number): object {
 }
 
 async function make(entry: string): Promise<{ record: BundleRecord; map: object }> {
-  let linesBefore = 0;
-  const built = await build(entry, "cjs").catch(async (error: unknown) => {
-    if (!/Top-level await/.test(describe(error))) throw error;
-    linesBefore = LINES_BEFORE;
-    return build(entry, "esm");
-  });
-  const { files, packages } = built;
-  const text = linesBefore === 0 ? built.text : asFunction(built.text);
+  const built = await buildAnyhow(entry);
+  const { files, packages, absent, isModule } = built;
+  const linesBefore = isModule ? LINES_BEFORE : 0;
+  const text = isModule ? asFunction(built.text) : built.text;
   const root = rootOf(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
   const code = placeIn(text, root);
   const lines = linesOf(built, entry, linesBefore, root);
   return {
-    record: { name: guestPath(root, entry), root, code, inputs, packages, lines },
+    record: { name: guestPath(root, entry), root, code, inputs, packages, absent, lines },
     map: mapOf(built, entry, linesBefore),
   };
 }

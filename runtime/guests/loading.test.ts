@@ -1,0 +1,45 @@
+/** Programs load as they do under Node. */
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { guest } from "./guest.ts";
+import { simulate } from "./run.fixture.ts";
+
+const root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-loading-")));
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+/** Writes a project, and runs its first file for a moment. */
+async function printedBy(files: { readonly [name: string]: string }): Promise<readonly string[]> {
+  const folder = fs.mkdtempSync(path.join(root, "project "));
+  fs.mkdirSync(path.join(folder, "node_modules"));
+  const [entry] = Object.keys(files);
+  for (const [name, text] of Object.entries(files)) {
+    fs.mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
+    fs.writeFileSync(path.join(folder, name), name === entry ? `${text}\nsetInterval(() => {}, 1000);` : text);
+  }
+  return (await simulate({ n1: guest(path.join(folder, entry!)) }, (control) => control.run(100_000))).lines;
+}
+
+test("an unresolved require or import() throws when it runs, each time", async () => {
+  const lines = await printedBy({
+    "main.mjs": `import drivers from "drivers";
+      const loads = [drivers.absent, drivers.absent, drivers.relative, () => import("nowhere"), () => import("./lazy.mjs")];
+      for (const load of loads) await (async () => load())().catch((error) => console.log(error.code, error.message));
+      console.log(drivers.nested());`,
+    "lazy.mjs": 'import { name } from "elsewhere"; console.log(name);',
+    "node_modules/drivers/index.js": `exports.absent = () => require("driver");
+      exports.relative = () => require("./build/driver");
+      exports.nested = () => require("owner");`,
+    "node_modules/owner/index.js": 'module.exports = require("driver");',
+    "node_modules/owner/node_modules/driver/index.js": 'module.exports = "found by its owner";',
+  });
+  expect(lines).toEqual([
+    "MODULE_NOT_FOUND Cannot find module 'driver'",
+    "MODULE_NOT_FOUND Cannot find module 'driver'",
+    "MODULE_NOT_FOUND Cannot find module './build/driver'",
+    "ERR_MODULE_NOT_FOUND Cannot find module 'nowhere'",
+    "ERR_MODULE_NOT_FOUND Cannot find module 'elsewhere'",
+    "found by its owner",
+  ]);
+});
