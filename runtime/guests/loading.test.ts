@@ -43,3 +43,15 @@ test("an unresolved require or import() throws when it runs, each time", async (
     "found by its owner",
   ]);
 });
+
+test("the folders of the program's own files exist and are writable", async () => {
+  const lines = await printedBy({
+    "todo/server.js":
+      'require("./store/save.js"); require("library"); console.log(require("fs").readdirSync("/app").join());',
+    "todo/store/save.js": `const fs = require("fs");
+      fs.writeFileSync(__dirname + "/db.json", "saved");
+      console.log(__dirname, fs.readFileSync("/app/todo/store/db.json", "utf8"));`,
+    "node_modules/library/index.js": "exports.name = 1;",
+  });
+  expect(lines).toEqual(["/app/todo/store saved", "todo"]);
+});

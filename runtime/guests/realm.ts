@@ -38,7 +38,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
   const boot = makeBoot(host, { ...options, dns }, internals, bundle);
   const process = makeProcess(boot, bundle.name);
-  systemCallsOf(host.disk).install(foldersOf(process.cwd()));
+  systemCallsOf(host.disk).install(foldersOf(bundle.folders, process.cwd()));
   shareBuiltIns();
   scrutinize(host);
   const timers = makeTimers(boot);

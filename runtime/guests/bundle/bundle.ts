@@ -15,6 +15,7 @@ import { findPackage, packageFolder, searchPath } from "../../packages.ts";
 import { ownProgram } from "../../spawn.ts";
 import type { LineTable } from "./lines.ts";
 import { firstBasesOf, isOwnProgram } from "./optional.ts";
+import { ownFolders } from "./places.ts";
 
 export type Bundle = {
   /** Where the guest believes its program to be: "/app/server.ts". */
@@ -26,6 +27,8 @@ export type Bundle = {
   readonly hash: string;
   /** The real files that went into it. */
   readonly files: readonly string[];
+  /** The folders that hold the program's own files, not those of packages, as the guest sees them. */
+  readonly folders: readonly string[];
   readonly lines: LineTable;
   /** The file that holds the source map of the code. */
   readonly mapFile: string;
@@ -60,7 +63,17 @@ export function bundleOf(entry: string): Bundle {
   if (bundle === undefined) {
     const file = runAs(null, () => cacheFileOf(entry, first));
     const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, file, first));
-    bundle = { name, root, code, hash: hashOf(code), files: Object.keys(inputs), lines, mapFile: mapFileOf(file) };
+    const files = Object.keys(inputs);
+    bundle = {
+      name,
+      root,
+      code,
+      hash: hashOf(code),
+      files,
+      folders: ownFolders(root, files),
+      lines,
+      mapFile: mapFileOf(file),
+    };
     known.set(key, bundle);
   }
   return bundle;

@@ -10,7 +10,7 @@ import { type LineTable, makeLineTable } from "./lines.ts";
 import { absentFiles, deferMissing, isMissing, missingAtStart, unresolvedIn } from "./missing.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
 import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
-import { GUEST_ROOT, keepPlaces, placeIn } from "./places.ts";
+import { guestPath, keepPlaces, placeIn } from "./places.ts";
 
 const [entry, out, ...first] = process.argv.slice(2) as [string, string, ...string[]];
 
@@ -106,10 +106,6 @@ function linesOf({ text, map, files }: Built, entry: string, linesBefore: number
     },
     (file) => guestPath(root, file),
   );
-}
-
-function guestPath(root: string, file: string): string {
-  return path.posix.join(GUEST_ROOT, path.relative(root, file).split(path.sep).join("/"));
 }
 
 /** The source map of the final text, with absolute sources. */

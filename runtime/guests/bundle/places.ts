@@ -54,6 +54,15 @@ export const keepPlaces: Plugin = {
   },
 };
 
+export function guestPath(root: string, file: string): string {
+  return path.posix.join(GUEST_ROOT, path.relative(root, file).split(path.sep).join("/"));
+}
+
+export function ownFolders(root: string, files: readonly string[]): string[] {
+  const folders = new Set(files.map((file) => guestPath(root, path.dirname(file))));
+  return [...folders].filter((folder) => !folder.includes("/node_modules")).sort();
+}
+
 /** Puts the paths that were marked below the root of the guest. */
 export function placeIn(code: string, root: string): string {
   const inText = (folder: string): string => JSON.stringify(folder).slice(1, -1);

@@ -239,8 +239,7 @@ function handles(binding: Internal, kUsePromises: unknown): Internal {
 }
 
 /** The folders that every machine has: the program's own, its working folder, and those for temporary files. */
-export function foldersOf(cwd: string): readonly string[] {
-  const folders: string[] = [];
-  for (let folder = cwd; folder !== "/"; folder = parentOf(folder)) folders.unshift(folder);
-  return ["/app", "/tmp", "/root", ...folders];
+export function foldersOf(own: readonly string[], cwd: string): readonly string[] {
+  const withParents = (folder: string): string[] => (folder === "/" ? [] : [...withParents(parentOf(folder)), folder]);
+  return ["/app", "/tmp", "/root", ...[cwd, ...own].flatMap(withParents)];
 }
