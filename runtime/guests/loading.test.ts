@@ -55,3 +55,24 @@ test("the folders of the program's own files exist and are writable", async () =
   });
   expect(lines).toEqual(["/app/todo/store saved", "todo"]);
 });
+
+test("a frame names the file of a package that runs, and the source of the program's own compiled file", async () => {
+  const map = (source: string): string => JSON.stringify({ version: 3, sources: [source], mappings: "AAQA" });
+  const lines = await printedBy({
+    "main.js": 'require("earlier");\nrequire("mapped").call(require("./my dist/own.js").stack);',
+    "my dist/own.js": "exports.stack = () => console.log(new Error().stack);\n//# sourceMappingURL=own.js.map",
+    "my dist/own.js.map": map("../my src/own.ts"),
+    "node_modules/earlier/index.js": 'require("./throws.js");',
+    "node_modules/earlier/throws.js": "console.log(new Error().stack);",
+    "node_modules/mapped/index.js": "exports.call = (f) => f();\n//# sourceMappingURL=index.js.map\n",
+    "node_modules/mapped/index.js.map": map("src/index.ts"),
+  });
+  expect(lines.join("\n").match(/\/app\/[^)\n]*/g)).toEqual([
+    "/app/node_modules/earlier/throws.js:1",
+    "/app/node_modules/earlier/index.js:1",
+    "/app/main.js:1",
+    "/app/my src/own.ts:9",
+    "/app/node_modules/mapped/index.js:1",
+    "/app/main.js:2",
+  ]);
+});

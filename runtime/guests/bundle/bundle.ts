@@ -52,7 +52,7 @@ export type BundleRecord = {
 };
 
 /** Part of the key: a cache that another way of bundling has written is not read. */
-const FORMAT = 10;
+const FORMAT = 11;
 const known = new Map<string, Bundle>();
 
 /** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */

@@ -21,3 +21,7 @@ test("what no file has stays as it is", () => {
     "/app/main.js:1:1 and /app/other.js:3",
   );
 });
+
+test("a place is translated only once", () => {
+  expect(withOwnLines("at /app/main.js:3", "/app/main.js", table)).toBe("at /app/main.js:3");
+});

@@ -43,18 +43,17 @@ const FRAME = "\n    at ";
 /** A text with places of the bundle `name` in it, such as a stack, with those of the program's files instead. */
 export function withOwnLines(text: string, name: string, { files, runs }: LineTable): string {
   if (!text.includes(`${name}:`) && !text.includes(FRAME)) return text;
+  // With a column: a place that has been translated has none, and must not be translated again.
+  const place = new RegExp(`${name.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")}:(\\d+):\\d+`, "g");
   const isBelow = (line: string): boolean =>
-    /^\s+at /.test(line) && LAYERS_BELOW.some((folder) => line.includes(folder)) && !line.includes(EMULATORS);
-  const lines = text.includes(FRAME) ? text.split("\n").filter((line) => !isBelow(line)) : [text];
-  return lines
-    .join("\n")
-    .replaceAll(
-      new RegExp(`${name.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")}:(\\d+)(:\\d+)?`, "g"),
-      (all, found: string) => {
-        const line = Number(found);
-        let at = -1;
-        for (let i = 0; i < runs.length && runs[i]! <= line; i += 3) at = i;
-        return at === -1 ? all : `${files[runs[at + 1]!]}:${runs[at + 2]! + line - runs[at]!}`;
-      },
-    );
+    LAYERS_BELOW.some((folder) => line.includes(folder)) && !line.includes(EMULATORS);
+  const isOfBundler = (line: string): boolean => [...line.matchAll(place)].some(([, at]) => Number(at) < runs[0]!);
+  const isHidden = (line: string): boolean => /^\s+at /.test(line) && (isBelow(line) || isOfBundler(line));
+  const lines = text.includes(FRAME) ? text.split("\n").filter((line) => !isHidden(line)) : [text];
+  return lines.join("\n").replaceAll(place, (all, found: string) => {
+    const line = Number(found);
+    let at = -1;
+    for (let i = 0; i < runs.length && runs[i]! <= line; i += 3) at = i;
+    return at === -1 ? all : `${files[runs[at + 1]!]}:${runs[at + 2]! + line - runs[at]!}`;
+  });
 }

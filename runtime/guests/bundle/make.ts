@@ -1,8 +1,8 @@
 /** The process that bundles one guest: `make.ts ENTRY OUT [BASE...]`. Writes a BundleRecord; errors go to stderr. */
 import * as fs from "node:fs";
-import { isBuiltin, SourceMap } from "node:module";
+import { isBuiltin, SourceMap, type SourceMapPayload } from "node:module";
 import * as path from "node:path";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import type { BuildFailure, Message, Metafile } from "esbuild";
 import { loadEsbuild } from "../../esbuild.ts";
 import { type BundleRecord, hashOf, importedFolder, mapFileOf } from "./bundle.ts";
@@ -93,23 +93,21 @@ function packagesOf({ inputs }: Metafile, base: string): BundleRecord["packages"
   return [...found.values()].map(([importer, name]) => [importer, name, importedFolder(importer, name, first)]);
 }
 
-function linesOf({ text, map, files }: Built, entry: string, linesBefore: number, root: string): LineTable {
-  const found = new SourceMap(JSON.parse(map));
-  const known = new Set(files);
+function linesOf(code: string, map: SourceMapPayload, root: string): LineTable {
+  const found = new SourceMap(map);
   return makeLineTable(
-    text.split("\n").length + linesBefore,
+    code.split("\n").length,
     (line) => {
-      const place = found.findEntry(line - linesBefore, Number.MAX_SAFE_INTEGER);
+      const place = found.findEntry(line, Number.MAX_SAFE_INTEGER);
       if (!("originalSource" in place) || place.originalSource === undefined) return null;
-      const file = path.resolve(path.dirname(entry), place.originalSource);
-      return known.has(file) ? { file, line: place.originalLine } : null;
+      return { file: place.originalSource, line: place.originalLine };
     },
-    (file) => guestPath(root, file),
+    (url) => (url.startsWith("file:") ? guestPath(root, fileURLToPath(url)) : url),
   );
 }
 
 /** The source map of the final text, with absolute sources. */
-function mapOf({ map }: Built, entry: string, linesBefore: number): object {
+function mapOf({ map }: Built, entry: string, linesBefore: number): SourceMapPayload {
   const { sources, mappings } = JSON.parse(map) as { sources: string[]; mappings: string };
   const base = pathToFileURL(entry);
   return {
@@ -127,10 +125,11 @@ async function make(entry: string): Promise<{ record: BundleRecord; map: object 
   const root = rootOf(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
   const code = placeIn(text, root);
-  const lines = linesOf(built, entry, linesBefore, root);
+  const map = mapOf(built, entry, linesBefore);
+  const lines = linesOf(code, map, root);
   return {
     record: { name: guestPath(root, entry), root, code, inputs, packages, absent, lines },
-    map: mapOf(built, entry, linesBefore),
+    map,
   };
 }
 

@@ -16,6 +16,10 @@ const MARK = "seedbed-place:";
 /** Counts only while nothing but comments stands before it. */
 const USE_STRICT = /^(?:\s|\/\/.*\r?\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*["']use strict["']/;
 
+/** As under Node, a frame in a package names the file that runs: the sources in its map are often not installed. */
+const MAP_COMMENT = /\/\/[#@] sourceMappingURL=[^\s"'`]+\s*$/;
+const PACKAGES = `${path.sep}node_modules${path.sep}`;
+
 const LOADERS: { readonly [extension: string]: Loader } = {
   ".ts": "ts",
   ".mts": "ts",
@@ -35,24 +39,29 @@ export const keepPlaces: Plugin = {
     build.onLoad({ filter: /\.[cm]?[jt]sx?$/ }, ({ path: file }) => {
       const overlaid = overlaidText(file);
       const text = overlaid ?? fs.readFileSync(file, "utf8");
-      const loader = LOADERS[path.extname(file)] ?? "js";
-      if (!/\b__dirname\b|\b__filename\b|\bimport\.meta\b/.test(text))
-        return overlaid === undefined ? undefined : { contents: overlaid, loader };
-      const name = JSON.stringify(`${MARK}${file}`);
-      const folder = JSON.stringify(`${MARK}${path.dirname(file)}`);
-      const isModule = /^\s*(?:import|export)\b/m.test(text);
-      const isDeclared = /\b(?:const|let|var)\s+__(?:dir|file)name\b/.test(text);
-      const placed = text
-        .replace(/^#!.*/, "")
-        .replace(/\bimport\.meta\.url\b/g, `("file://" + ${name})`)
-        .replace(/\bimport\.meta\.dirname\b/g, folder)
-        .replace(/\bimport\.meta\.filename\b/g, name);
-      const names = isModule || isDeclared ? "" : `var __dirname = ${folder}, __filename = ${name};`;
-      const strict = USE_STRICT.test(placed) ? '"use strict";' : "";
-      return { contents: `${strict}${names}${placed}`, loader };
+      const contents = withPlaces(file.includes(PACKAGES) ? text.replace(MAP_COMMENT, "") : text, file);
+      if (contents === text && overlaid === undefined) return undefined;
+      return { contents, loader: LOADERS[path.extname(file)] ?? "js" };
     });
   },
 };
+
+/** Every line stays where it is. */
+function withPlaces(text: string, file: string): string {
+  if (!/\b__dirname\b|\b__filename\b|\bimport\.meta\b/.test(text)) return text;
+  const name = JSON.stringify(`${MARK}${file}`);
+  const folder = JSON.stringify(`${MARK}${path.dirname(file)}`);
+  const isModule = /^\s*(?:import|export)\b/m.test(text);
+  const isDeclared = /\b(?:const|let|var)\s+__(?:dir|file)name\b/.test(text);
+  const placed = text
+    .replace(/^#!.*/, "")
+    .replace(/\bimport\.meta\.url\b/g, `("file://" + ${name})`)
+    .replace(/\bimport\.meta\.dirname\b/g, folder)
+    .replace(/\bimport\.meta\.filename\b/g, name);
+  const names = isModule || isDeclared ? "" : `var __dirname = ${folder}, __filename = ${name};`;
+  const strict = USE_STRICT.test(placed) ? '"use strict";' : "";
+  return `${strict}${names}${placed}`;
+}
 
 export function guestPath(root: string, file: string): string {
   return path.posix.join(GUEST_ROOT, path.relative(root, file).split(path.sep).join("/"));
