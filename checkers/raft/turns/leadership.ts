@@ -23,6 +23,7 @@ export class LeadershipRules {
   readonly firstIndex: number;
   #beatUs: number;
   #checkedUs: number;
+  #wasChanged = false;
 
   /** `election` is the turn in which the node became leader. Pass it to `judge` too. */
   constructor(election: Turn) {
@@ -40,17 +41,17 @@ export class LeadershipRules {
 
   judge(turn: Turn): void {
     const { before, after } = turn;
+    // Members that leave get the entry that removes them, and nothing after that turn.
+    if (this.#wasChanged)
+      for (const id of this.followers.keys())
+        if (!membersIn(before.configuration).includes(id)) this.followers.delete(id);
+    this.#wasChanged = after.configuration !== before.configuration;
     const hasCounted = this.#hear(turn);
     this.#judgeCommit(turn, hasCounted);
     this.#judgeResignation(turn);
     if (after.role !== "leader") return;
-    const isChanged = after.configuration !== before.configuration;
-    if (isChanged) this.#admit(turn, after.lastIndex);
+    if (this.#wasChanged) this.#admit(turn, after.lastIndex);
     for (const { replication } of this.followers.values()) replication.judge(turn);
-    // Members that leave get the entry that removes them, and nothing after it.
-    if (isChanged)
-      for (const id of this.followers.keys())
-        if (!membersIn(after.configuration).includes(id)) this.followers.delete(id);
     this.#judgeHeartbeats(turn);
   }
 

@@ -109,7 +109,8 @@ export class ConfirmationRules {
     if (input.kind === "read") this.#early.push({ from: node, context: input.context });
     if (message?.kind === "read-index") this.#early.push({ from: message.from, context: message.context });
     const isReady = this.#early.length > 0 && after.commit >= this.#leadership.firstIndex;
-    const isCounting = isReady || input.kind === "heartbeat-reply";
+    const isAnswer = message?.kind === "heartbeat-reply" && message.term === after.term;
+    const isCounting = isReady || (isAnswer && this.#leadership.followers.has(message.from));
     let unbegun = isReady ? this.#early.length : 0;
     for (const { name, args } of turn.steps) {
       if (name === "start-round") {
