@@ -121,7 +121,8 @@ export class OpLog {
       const next = known.get(actor) + 1;
       if (next > count) return false;
       const range = this.#firsts.get(actor);
-      return range === undefined || next < range.first;
+      // Beyond the range lies what came here in a whole state.
+      return range === undefined || next < range.first || next > range.last;
     });
   }
 

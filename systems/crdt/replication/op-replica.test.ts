@@ -286,6 +286,13 @@ describe("the log of operations", () => {
     log.forget("p");
     expect(log.needsState("p", clock("a", 5))).toBe(true);
   });
+
+  it("knows that it cannot bring what came in a whole state after its newest operation", () => {
+    const log = new OpLog({ peers: ["p", "unreachable"], own: "a", countMax: 4 });
+    log.append(record("b", 1), 10);
+    log.acknowledge("p", clock("b", 1));
+    expect([log.needsState("p", clock("b", 1)), log.needsState("p", clock("b", 3))]).toEqual([false, true]);
+  });
 });
 
 describe("messages of operations mode", () => {
