@@ -15,3 +15,16 @@ it("rejects a name that is given twice, by another boot or by the same", () => {
     "boot 1 of c1 reused the id of request c1/2, which boot 1 of c1 had already issued.",
   ]);
 });
+
+it("rejects an update without a request of its own", () => {
+  const monitor = new NameMonitor();
+  monitor.given("request c1/1", "boot 1 of c1");
+  monitor.used("request c1/1", "n1");
+  expect(monitor.violations).toEqual([]);
+  monitor.used("request c1/1", "n2");
+  monitor.used("request c1/2", "n2");
+  expect(sentencesOf(monitor)).toEqual([
+    "n2 made an update for request c1/1, which had already been executed.",
+    "n2 made an update for request c1/2, which nobody issued.",
+  ]);
+});

@@ -7,11 +7,19 @@ import type { Violation } from "../monitor.ts";
 export class NameMonitor {
   readonly violations: Violation[] = [];
   readonly #givers: Map<string, string> = new Map();
+  readonly #used: Set<string> = new Set();
 
   /** Records that `giver` ("boot 2 of c1") issued an id. `name` includes its kind: "request c1#2/7". */
   given(name: string, giver: string): void {
     const before = this.#givers.get(name);
     if (before === undefined) this.#givers.set(name, giver);
     else this.violations.push({ message: `${giver} reused the id of ${name}, which ${before} had already issued.` });
+  }
+
+  /** `user` makes an update for this request, which must have been issued, and not have been executed before. */
+  used(name: string, user: string): void {
+    const wrong = this.#used.has(name) ? "had already been executed" : this.#givers.has(name) ? null : "nobody issued";
+    this.#used.add(name);
+    if (wrong !== null) this.violations.push({ message: `${user} made an update for ${name}, which ${wrong}.` });
   }
 }

@@ -3,14 +3,18 @@ import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
+import type { Episodes } from "../../nemesis/episodes.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS, WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
+import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
 import { StoreClient } from "../../systems/crdt-store/client.ts";
 import type { StoreKind } from "../../systems/crdt-store/kind.ts";
 import type { StoreOptions } from "../../systems/crdt-store/server.ts";
 import { unknownVerdict } from "../../run/checks.ts";
 import { StoreProcess } from "./client.ts";
 import { type StoreRequest, historyOfClients } from "./history.ts";
+import { converged, type Replication, withProtocolMonitor } from "./protocol-watch.ts";
+import { Tap } from "./tap.ts";
 import { withTrimMonitor } from "./trim-watch.ts";
 import { STORE_TARGETS, watchStores } from "./watch.ts";
 import { type CrdtContext, crdtSettings } from "./settings.ts";
@@ -60,6 +64,8 @@ export type CrdtType<S extends SettingsSpec = NoSettings> = {
   resolve?(value: PlainJson, shown: PlainJson): PlainJson;
   /** A call that every replica can take at any time: what must succeed after healing. */
   always(serial: number): PlannedCall;
+  /** It rejects a delta whose causes have not arrived. */
+  readonly hasPreconditions?: boolean;
   /** How often it is drawn among the types of its family; default 1. */
   readonly weight?: number;
 };
@@ -95,8 +101,11 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     name: family.name,
     title: family.title,
     settings: { ...crdtSettings(names), ...family.settings },
-    node: (name, context) => (host) =>
-      typeOf(context).kind.start(host, { ...storeOptions(name, context), trimming: trimmingOf(context.settings) }),
+    node: (name, context) => (host) => {
+      const tap = new Tap(host, REPLICA_PORT);
+      const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
+      return typeOf(context).kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend) });
+    },
     client: (host, context) => {
       const client = new StoreClient(host, {
         stores: context.nodes,
@@ -132,18 +141,30 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
         message: ["delta", "operations", "digest", "have", "want", "part"],
         mark: ["crdt.delta-gap", "crdt.held-back"],
       },
+      episodes: (settings) => episodesOf(family.types[settings.type]!.kind, settings.mode),
     },
     targets: STORE_TARGETS,
     watch: (control, context, options) => {
       const { spec } = typeOf(context);
-      const watch = watchStores(spec)(control, context, options);
-      const isTrimmed = (trimmingOf(context.settings) ?? null) !== null;
-      return isTrimmed ? withTrimMonitor(watch, spec, control, context, options) : watch;
+      const trimming = trimmingOf(context.settings);
+      const stores = watchStores(spec)(control, context, options);
+      const trims = trimming === null ? stores : withTrimMonitor(stores, spec, control, context, options);
+      const replication = replicationOf(context, typeOf(context), trimming);
+      const watch = withProtocolMonitor(trims, spec, control, replication, options);
+      const eventually = [converged(control, context.nodes), ...(watch.eventually ?? [])];
+      return { ...watch, silently: eventually, eventually };
     },
     checks: [{ name: "crdt-spec", check: (run) => judgeClients(run, typeOf(run).spec) }],
     floors: floorsOf(15),
     limits: { livenessUsMax: 5_000_000 },
   });
+}
+
+/** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
+function episodesOf({ isKeyed }: StoreKind, mode: StoreOptions["mode"]): Episodes {
+  const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
+  const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
+  return { recovery: { disk: ["write", "sync", "rename"], message: [...transfers, updates] }, transfers };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {
@@ -158,6 +179,16 @@ function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<Stor
     logCountMax: settings.logCountMax,
     holdBackCountMax: settings.holdBackCountMax,
   };
+}
+
+function replicationOf(
+  { nodes, settings }: CrdtContext,
+  { kind, hasPreconditions = false }: CrdtType<SettingsSpec>,
+  trimming: StoreOptions["trimming"],
+): Replication {
+  const single = { ...settings, nodes, trimming, hasPreconditions };
+  if (!kind.isKeyed) return single;
+  return { ...single, mode: "keyed", roundBytesMax: Math.max(KEYED_ROUND_BYTES_MIN, settings.roundBytesMax) };
 }
 
 /** Each process has a replica of its own that it usually asks, so that there are always concurrent updates. */

@@ -28,6 +28,7 @@ export const crdtCounters: Scenario = crdtScenario({
     "bounded-counter": {
       kind: COUNTER_KINDS["bounded-counter"]!,
       spec: counterSpec("bounded-counter", { isBounded: true }),
+      hasPreconditions: true,
       ...increments,
       call: (random) => ({
         f: random.pick(["increment", "increment", "decrement", "decrement", "decrement", "transfer"]),

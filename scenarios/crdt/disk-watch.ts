@@ -4,6 +4,7 @@
  */
 import { type Contents, nameOf, uniteInto, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { type DiskImage, DiskMonitor } from "../../checkers/crdt/disk-monitor.ts";
+import type { Sent } from "../../checkers/crdt/protocol/step.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
@@ -11,6 +12,7 @@ import { DurableImageReader } from "../../systems/crdt/replication/durable-image
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { contentsOf, contentsOfCounts } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
+import { type Message, TAP_KIND } from "./tap.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { CrdtContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
@@ -28,6 +30,7 @@ export function withDiskMonitor(watch: Watch, control: Control, context: CrdtCon
     violations: disks.monitor.violations,
     listens: {
       "crdt-store": (record, { host }) => disks.store(host, record),
+      [TAP_KIND]: (record, { host }) => void ("step" in record && disks.sent(host, record.step.sent)),
       // Every step costs an encoding of the whole state.
       ...(context.settings.isWatchedClosely ? steps : {}),
     },
@@ -68,6 +71,16 @@ class DiskWatch {
     if (taken.copies === 0) return;
     const others = this.#nodes.filter((node) => node !== host).map((node) => this.#diskOf(node));
     this.monitor.copied(host, id, taken.copies, others);
+  }
+
+  /** A keyed replica has no public count of what is durable, so its acknowledgements are compared with its disk. */
+  sent(host: string, sent: readonly Sent[]): void {
+    for (const { to, message } of sent as readonly Sent<Message>[]) {
+      const disk = "acks" in message ? this.#diskOf(host) : null;
+      if (disk === null || !("acks" in message)) continue;
+      for (const { key, count } of message.acks.filter((ack) => ack.count > 0))
+        this.monitor.claimed(host, `told ${to} of`, contentsOfCounts(key, { [`${to}#${message.of}`]: count }), disk);
+    }
   }
 
   step(host: string, { key, seen, durable, stateHash }: ReplicaRecord): void {

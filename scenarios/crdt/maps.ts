@@ -14,11 +14,13 @@ import { KEYED_COUNTER_KINDS } from "../../systems/crdt-store/counters.ts";
 import { MAP_KINDS } from "../../systems/crdt-store/maps.ts";
 import { KEYED_SET_KINDS } from "../../systems/crdt-store/sets.ts";
 import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } from "./base.ts";
+import { CROWDED_KEYS } from "./crowded-keys.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 const SETTINGS = {
   keys: { kind: "integer", min: 1, max: 4, about: "keys of the map" },
+  isCrowded: { kind: "boolean", about: "objects by key: long keys that share one bucket of the Merkle tree" },
   deletePerMille: { kind: "integer", min: 50, max: 400, about: "share of key deletions among updates" },
 } as const;
 
@@ -41,7 +43,7 @@ function onObjects(
 ): CrdtType<typeof SETTINGS>["call"] {
   return (random, serial, { settings }) => ({
     ...update(random, serial),
-    key: `k${random.below(settings.keys)}`,
+    key: settings.isCrowded ? random.pick(CROWDED_KEYS) : `k${random.below(settings.keys)}`,
   });
 }
 

@@ -1,4 +1,4 @@
-/** Watches that no update of a store and no request of a client takes the name of an earlier one. */
+/** Watches that no update or request takes the name of an earlier one, and that each update has a request of its own. */
 import { nameOf } from "../../checkers/crdt/contents.ts";
 import { NameMonitor } from "../../checkers/crdt/name-monitor.ts";
 import type { Moment, Monitor } from "../../checkers/monitor.ts";
@@ -20,6 +20,7 @@ export function withNameMonitor(watch: Watch, control: Control, options: WatchOp
       "crdt-store": (record, moment) => {
         if (record.kind !== "update") return;
         const { actor, sequence } = record.id;
+        monitor.used(`request ${record.command}`, giver(moment));
         monitor.given(`update ${nameOf({ actor, counter: sequence })}`, giver(moment));
       },
     },

@@ -16,6 +16,7 @@ import {
   violation,
   WHOLE,
 } from "../crdt/index.ts";
+import { encodeRecord } from "../crdt/replication/record.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import type { PreparedOperation, Service, StoreCall } from "./kind.ts";
 
@@ -44,14 +45,28 @@ export type Refusal = { readonly actor: Actor; readonly held: Clock; readonly er
 /** What becomes of a call is told at once, within `update`. */
 export type Outcomes = { made(made: PreparedUpdate): void; declined(declined: Refusal): void };
 
+/** The public counters of a replica. */
+export type ReplicaStatus = {
+  /** The updates of each object; the key of a single one is "". */
+  readonly objects: ReadonlyMap<string, Clock>;
+  readonly durable: Clock | null;
+  readonly trimmedAt: number;
+  readonly unacknowledgedCount: number;
+  readonly heldBackCount: number;
+  readonly refusedCount: number;
+};
+
 export type Backend = {
+  status(): ReplicaStatus;
+  /** For objects by key: the replica's digest, and the size of an object's record. */
+  readonly keyed?: { digest(): string; sizeOf(key: string): number };
   /** For each actor how many of its updates are held. Objects have actors of their own: "<key>|<actor>". */
   held(): Clock;
   /**
-   * Resolves once the update is durable here and at `copies` peers; to false when there was nothing to do. Throws
+   * Resolves to its id once the update is durable here and at `copies` peers; to null when there was nothing to do. Throws
    * CrdtError to refuse.
    */
-  update(call: StoreCall, copies: number, outcomes: Outcomes): Promise<boolean>;
+  update(call: StoreCall, copies: number, outcomes: Outcomes): Promise<UpdateId | null>;
   show(): PlainData;
   /** What a call hands back that speaks about what is shown now; null where the type has no contexts. */
   context(): PlainData | null;
@@ -66,7 +81,10 @@ export type Backend = {
 };
 
 /** The smallest budget that a replica of objects takes. */
-const KEYED_ROUND_BYTES_MIN = 1000;
+export const KEYED_ROUND_BYTES_MIN = 1000;
+
+/** The record of the store has the call, so that of the replica needs no details. */
+const describe = (): PlainData => "update";
 
 /** One object. */
 export async function singleBackend<S, O>(
@@ -77,14 +95,22 @@ export async function singleBackend<S, O>(
   const { type } = service;
   const { peers, replicaPort: port, roundUs, roundBytesMax, journalBytesMax, logCountMax, holdBackCountMax } = options;
   const trimming = options.trimming === null ? {} : { trimming: options.trimming };
-  const common = { type, peers, port, roundUs, roundBytesMax, journalBytesMax, ...trimming };
+  const common = { type, peers, port, roundUs, roundBytesMax, journalBytesMax, describe, ...trimming };
   const replica: Replica<S, O> | OpReplica<S, O> =
     options.mode === "deltas"
       ? await Replica.start(host, { ...common, deltaCountMax: logCountMax })
       : await OpReplica.start(host, { ...common, operationCountMax: logCountMax, holdBackCountMax });
   return {
+    status: () => ({
+      objects: new Map<string, Clock>().set("", replica.seen.copy()),
+      durable: replica.durable.copy(),
+      trimmedAt: type.trimming?.trimmedAt(replica.state) ?? 0,
+      unacknowledgedCount: replica.unacknowledgedCount,
+      heldBackCount: replica.heldBackCount,
+      refusedCount: replica.refusedCount,
+    }),
     held: () => replica.seen.copy(),
-    update: async (call, copies, outcomes) => {
+    update: (call, copies, outcomes) => {
       const prepare = (state: S, actor: Actor): O | null => {
         const held = replica.seen.copy();
         return decide({ actor, held, sequence: held.get(actor) + 1 }, outcomes, () => {
@@ -95,7 +121,7 @@ export async function singleBackend<S, O>(
           return prepared;
         });
       };
-      return (await replica.update(prepare, copies)) !== null;
+      return replica.update(prepare, copies);
     },
     show: () => service.show(replica.state),
     context: () => plainContext(service, replica.state),
@@ -118,11 +144,32 @@ export async function keyedBackend<S, O>(
   const { type } = service;
   const { peers, replicaPort: port, roundUs, journalBytesMax } = options;
   const roundBytesMax = Math.max(KEYED_ROUND_BYTES_MIN, options.roundBytesMax);
-  const replica = await KeyedReplica.start(host, { type, peers, port, roundUs, roundBytesMax, journalBytesMax });
+  const replica = await KeyedReplica.start(host, {
+    type,
+    peers,
+    port,
+    roundUs,
+    roundBytesMax,
+    journalBytesMax,
+    describe,
+  });
   const named = (key: string, clock: Clock): Clock =>
     Clock.of(clock.dots().map(({ actor, counter }) => ({ actor: nameWithin(key, actor), counter })));
   const stateOf = (key: string): S => replica.get(key) ?? type.create();
   return {
+    status: () => ({
+      objects: new Map(replica.keys().map((key) => [key, replica.seenOf(key)])),
+      durable: null,
+      trimmedAt: 0,
+      unacknowledgedCount: replica.pendingCount,
+      heldBackCount: 0,
+      refusedCount: replica.refusedCount,
+    }),
+    keyed: {
+      digest: () => replica.digest,
+      sizeOf: (key) =>
+        encodeRecord({ kind: "state", key, seen: replica.seenOf(key), bytes: encodeState(type, stateOf(key)) }).length,
+    },
     held: () => {
       const held = new Clock();
       for (const key of replica.keys()) held.merge(named(key, replica.seenOf(key)));
@@ -143,7 +190,8 @@ export async function keyedBackend<S, O>(
           return prepared;
         });
       };
-      return (await replica.update(key, prepare, copies)) !== null;
+      const id = await replica.update(key, prepare, copies);
+      return id === null ? null : { ...id, actor: nameWithin(key, id.actor) };
     },
     show: () => replica.keys().map((key) => [key, service.show(stateOf(key))]),
     context: () => {

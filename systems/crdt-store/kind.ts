@@ -41,19 +41,20 @@ export type Service<S, O> = {
 };
 
 /** A kind of store: `start` serves one on a host. */
-export type StoreKind = { start(host: Host, options: StoreOptions): Promise<void> };
+export type StoreKind = { readonly isKeyed: boolean; start(host: Host, options: StoreOptions): Promise<void> };
 
 /** A store of one object. `make` is called at each boot: a type may read the clock of its host. */
 export function storeKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
   return {
-    start: async (host, options) =>
-      serveStore(host, await singleBackend(host, make(host), options), options.clientPort),
+    isKeyed: false,
+    start: async (host, options) => serveStore(host, await singleBackend(host, make(host), options), options),
   };
 }
 
 /** A store of an object for each key. */
 export function keyedKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
   return {
-    start: async (host, options) => serveStore(host, await keyedBackend(host, make(host), options), options.clientPort),
+    isKeyed: true,
+    start: async (host, options) => serveStore(host, await keyedBackend(host, make(host), options), options),
   };
 }

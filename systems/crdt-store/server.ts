@@ -11,7 +11,11 @@ import { type Backend, type PreparedUpdate, type Outcomes, plainContents, type R
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";
 
-export type StoreOptions = ReplicationOptions & { readonly clientPort: number };
+export type StoreOptions = ReplicationOptions & {
+  readonly clientPort: number;
+  /** Called when the replica runs, before any client is served. */
+  readonly onStart?: (backend: Backend) => void;
+};
 
 /** Observed as "crdt-store": every step that says what is held, what was promised and what was shown. */
 export type StoreRecord =
@@ -19,6 +23,8 @@ export type StoreRecord =
   | {
       readonly kind: "update";
       readonly id: UpdateId;
+      /** The request that asked for it. */
+      readonly command: string;
       readonly call: StoreCall;
       readonly told: unknown;
       /** What the context of the call had seen: the update takes away nothing else. Null: all that was held. */
@@ -51,7 +57,8 @@ export type StoreRecord =
 type Answer = (reply: Omit<StoreReply, "request" | "boot" | "client">) => void;
 
 /** Serves what a backend holds to clients. */
-export function serveStore(host: Host, backend: Backend, clientPort: number): void {
+export function serveStore(host: Host, backend: Backend, { clientPort, onStart }: StoreOptions): void {
+  onStart?.(backend);
   observe(host, () => ({ kind: "boot", held: backend.held(), join: backend.join }));
   new Store(host, backend, clientPort);
 }
@@ -97,17 +104,19 @@ class Store {
     const outcomes: Outcomes = {
       made: (update) => {
         made = { ...update, command };
-        observe(this.#host, () => ({ kind: "update", ...update, call, observed, copies }));
+        observe(this.#host, () => ({ kind: "update", ...update, command, call, observed, copies }));
       },
       declined: (declined) => observe(this.#host, () => ({ kind: "declined", ...declined, call, observed })),
     };
+    let id: UpdateId | null;
     try {
-      if (!(await this.#backend.update(call, copies, outcomes))) return answer({ type: "nothing", command, id: null });
+      id = await this.#backend.update(call, copies, outcomes);
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       return answer({ type: "refused", command, error: error.code });
     }
-    const { id, told, held, ...rest } = made as unknown as PreparedUpdate & { readonly command: string }; // it resolved to true, so the update was made
+    if (id === null) return answer({ type: "nothing", command, id: null });
+    const { told, held, ...rest } = made as unknown as PreparedUpdate & { readonly command: string }; // it has an id, so the update was made
     observe(this.#host, () => ({ kind: "acknowledged", id }));
     answer({ type: "done", ...rest, id: [id.actor, id.sequence], told, held: plainContents(held) });
   }

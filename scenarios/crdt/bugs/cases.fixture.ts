@@ -13,6 +13,7 @@ import {
   witnessRcrdt5,
   witnessRcrdt6,
 } from "./merges.fixture.ts";
+import { witnessRelay1, witnessTrim2 } from "./partitions.fixture.ts";
 import { witnessPub23, witnessPub24 } from "./replicas.fixture.ts";
 import { witnessReq1 } from "./requests.fixture.ts";
 import { witnessTrim1 } from "./trimming.fixture.ts";
@@ -41,4 +42,6 @@ export const CASES: { readonly [id: string]: Case } = {
   "TRIM-1": { witness: witnessTrim1, breaks: ["trimmed-is-final"] },
   "REQ-1": { witness: witnessReq1, breaks: ["request-answered"] },
   "ACK-1": { witness: witnessAck1, breaks: ["acknowledged"] },
+  "TRIM-2": { witness: witnessTrim2, breaks: ["trimmed-is-final"] },
+  "RELAY-1": { witness: witnessRelay1, breaks: ["relayed"] },
 };

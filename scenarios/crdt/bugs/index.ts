@@ -1,24 +1,10 @@
 /**
  * Catalogued bugs of the CRDT library. Id prefixes: RCRDT, fixed in rust-crdt; CTX, updates with an old context;
- * DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM, trimming; ACK, missing acknowledgements.
+ * DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM, trimming; ACK, missing acknowledgements;
+ * RELAY, relaying.
  */
 import type { Bug } from "../../bug.ts";
-
-/** The checks of the CRDT stores. */
-const CHECKS: Bug["checks"] = [
-  "crdt-spec",
-  "crdt-replicas",
-  "crdt-declined",
-  "crdt-durability",
-  "crdt-disks",
-  "crdt-names",
-  "crdt-acknowledged",
-  "crdt-trimming",
-  "crdt-steps",
-  "crdt-answer-of-own-command",
-  "liveness",
-  "no-uncaught-error",
-];
+import { CHECKS } from "./checks.ts";
 
 export const BUGS: readonly Bug[] = [
   {
@@ -270,5 +256,31 @@ export const BUGS: readonly Bug[] = [
     settings: { type: "keyed-sets", copies: "2" },
     checks: CHECKS,
     difficulty: "medium",
+  },
+  {
+    id: "TRIM-2",
+    title: "A replica trims on reports that disagree about which boots have ended",
+    source: "invented",
+    mechanism:
+      "A peer that has not heard of a restart still accepts delayed updates of the ended boot. Its report counts all the same, so such an update can appear below the trimmed time.",
+    invariant: "a trim needs a report from every peer, all about the same boots",
+    scenario: "crdt-tree",
+    settings: { trimEveryRounds: "1" },
+    checks: CHECKS,
+    difficulty: "hard",
+    rule: 2,
+  },
+  {
+    id: "RELAY-1",
+    title: "Operations are relayed only after their maker has restarted",
+    source: "invented",
+    mechanism:
+      "The replica leaves it to a live maker to send its operations. While the maker cannot reach a peer, that peer gets neither them nor any that depend on them. Healing hides the outage.",
+    invariant: "an update reaches every replica that a holder can reach, within a bound of rounds",
+    scenario: "crdt-counters",
+    settings: { mode: "operations" },
+    checks: CHECKS,
+    difficulty: "medium",
+    rule: 6,
   },
 ];

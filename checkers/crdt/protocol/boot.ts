@@ -1,0 +1,170 @@
+/** What the rules of all modes know about one boot of a replica, and how they report. */
+import { type Counts, isSame, textOf } from "./counts.ts";
+import { type Header, type Input, type Probe, type Sent, type Status, seenOf } from "./step.ts";
+
+/** Timers of the protocol, in rounds. A paused replica counts none, so its own pause expires nothing. */
+export const RETRY_ROUNDS = 3;
+export const RELAY_ROUNDS = 4;
+export const IDLE_ROUNDS_MAX = 8;
+
+export type Property =
+  /** Every valid input takes effect, and nothing else does. */
+  | "crdt-inputs"
+  /** What a peer is known to lack is sent or requested within a bound of rounds, whatever fails elsewhere. */
+  | "crdt-progress"
+  /** Nothing is acknowledged, dropped, trimmed or given up without evidence. */
+  | "crdt-releases"
+  /** Every message has a cause, tells the truth and fits the budget. */
+  | "crdt-traffic"
+  /** Public counters and observations agree with what happened. */
+  | "crdt-status";
+
+export type ProtocolOptions = {
+  readonly nodes: readonly string[];
+  readonly mode: "deltas" | "operations" | "keyed";
+  readonly roundUs: number;
+  readonly roundBytesMax: number;
+  readonly logCountMax: number;
+  readonly holdBackCountMax: number;
+  readonly trimming: { readonly everyRounds: number; readonly catchUpPeers: number } | null;
+  /** The type rejects a delta whose causes have not arrived, as a bounded counter does. */
+  readonly hasPreconditions: boolean;
+  bucketOf(key: string): number;
+};
+
+/** What is known of all replicas. */
+export type Shared = {
+  /** The status that a message speaks about: its sender's, when it was sent or its transfer began. */
+  readonly origins: WeakMap<object, Status>;
+  /** The encoded size and the logical time of updates, by `<actor>/<sequence>`, as far as known. */
+  readonly sizes: Map<string, number>;
+  readonly times: Map<string, number>;
+  violate(property: Property, host: string, message: string): void;
+};
+
+/** The rules of one mode of replication. */
+export type ModeRules<M extends Header> = {
+  /** The type of message that acknowledges updates. */
+  readonly answer: M["type"];
+  /** The replica makes an update; `before` does not contain it. */
+  made(key: string, sequence: number, before: Status): void;
+  /** An own update has become durable. */
+  stored(key: string): void;
+  /** A new boot of the peer was heard. */
+  forget(peer: string): void;
+  round(turn: Turn<M>): void;
+  /** Only for messages that are meant for this boot, from the peer's newest. */
+  message(turn: Turn<M>, input: Input<M>): void;
+  /** Whether the message says no more about the disk than `status`, and if `isExact`, no less. */
+  isTruthful(sent: Sent<M>, status: Status, isExact: boolean): boolean;
+  /** Checks the public counters. */
+  status(status: Status): void;
+};
+
+export class Boot {
+  readonly host: string;
+  readonly incarnation: number;
+  readonly actor: string;
+  readonly peers: readonly string[];
+  readonly options: ProtocolOptions;
+  readonly shared: Shared;
+  readonly probe: Probe;
+  /** The newest boot from which a message has arrived. */
+  readonly heard: Map<string, number> = new Map();
+  readonly #spent: Map<string, number> = new Map();
+  rounds = 0;
+
+  constructor(host: string, incarnation: number, probe: Probe, options: ProtocolOptions, shared: Shared) {
+    this.host = host;
+    this.incarnation = incarnation;
+    this.actor = `${host}#${incarnation}`;
+    this.peers = options.nodes.filter((node) => node !== host);
+    this.options = options;
+    this.shared = shared;
+    this.probe = probe;
+  }
+
+  /** `what` continues a sentence about the replica. */
+  violate(property: Property, what: string): void {
+    this.shared.violate(property, this.host, `${this.host} ${what}.`);
+  }
+
+  actorOf(peer: string): string {
+    return `${peer}#${this.heard.get(peer) ?? 0}`;
+  }
+
+  beginRound(): void {
+    this.rounds += 1;
+    this.#spent.clear();
+  }
+
+  /** Every second round leaves room for pieces of states and for comparing. */
+  get isForPieces(): boolean {
+    return this.rounds % 2 === 0;
+  }
+
+  bytesLeft(peer: string): number {
+    return Math.max(0, this.options.roundBytesMax - (this.#spent.get(peer) ?? 0));
+  }
+
+  /** `mayExceed`: a single item that cannot be split. */
+  spend(peer: string, bytes: number, mayExceed: boolean): void {
+    const left = this.bytesLeft(peer);
+    if (bytes > left && !mayExceed)
+      this.violate("crdt-traffic", `sent ${peer} ${bytes} bytes when ${left} were left of the round's budget`);
+    this.#spent.set(peer, (this.#spent.get(peer) ?? 0) + bytes);
+  }
+
+  demandCount(what: string, told: number, real: number): void {
+    if (told !== real) this.violate("crdt-status", `counts ${told} ${what}, but there are ${real}`);
+  }
+}
+
+/** An answer that is due when the handler of a message ends, and the updates that must be durable by then. */
+export type Owed<M> = { isAnswer(message: M): boolean; readonly durable?: Counts };
+
+/** One step. The rules claim the messages and the changes that they have a cause for; whatever is left has none. */
+export class Turn<M extends Header> {
+  readonly before: Status;
+  readonly after: Status;
+  readonly unclaimed: Sent<M>[];
+  /** The objects that the input changes, with their new contents. */
+  readonly #changed: Map<string, Counts> = new Map();
+  refusedCount = 0;
+  trimmedAt: number;
+  owed: Owed<M> | null = null;
+
+  constructor(step: { readonly before: Status; readonly after: Status; readonly sent: readonly Sent<M>[] }) {
+    this.before = step.before;
+    this.after = step.after;
+    this.unclaimed = [...step.sent];
+    this.trimmedAt = step.before.trimmedAt;
+  }
+
+  /** Takes the first message of this type to the peer, or to anybody. */
+  claim<T extends M["type"]>(type: T, to?: string): Sent<Extract<M, { readonly type: T }>> | undefined {
+    const at = this.unclaimed.findIndex((sent) => sent.message.type === type && (to ?? sent.to) === sent.to);
+    return at < 0 ? undefined : (this.unclaimed.splice(at, 1)[0] as Sent<Extract<M, { readonly type: T }>>);
+  }
+
+  /** What the object must contain after the inputs so far. */
+  seen(key = ""): Counts {
+    return this.#changed.get(key) ?? seenOf(this.before, key);
+  }
+
+  bring(seen: Counts, key = ""): void {
+    this.#changed.set(key, seen);
+  }
+
+  /** Describes an object that does not contain what its inputs make of it. */
+  wrongContents(): string | null {
+    for (const keys of [this.after.objects.keys(), this.#changed.keys()]) {
+      for (const key of keys) {
+        const [found, due] = [seenOf(this.after, key), this.seen(key)];
+        if (isSame(found, due)) continue;
+        return `contains ${textOf(found)}${key === "" ? "" : ` of ${key}`}, but its inputs give ${textOf(due)}`;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,38 @@
+/** Version vectors as the protocol monitor reads them. It shares no code with the clocks of the library. */
+export type Counts = { readonly entries: readonly { readonly actor: string; readonly counter: number }[] };
+
+export const NONE: Counts = { entries: [] };
+
+export function countOf({ entries }: Counts, actor: string): number {
+  for (const entry of entries) if (entry.actor === actor) return entry.counter;
+  return 0;
+}
+
+export function covers(whole: Counts, part: Counts): boolean {
+  for (const { actor, counter } of part.entries) if (counter > countOf(whole, actor)) return false;
+  return true;
+}
+
+export function isSame(a: Counts, b: Counts): boolean {
+  const [mine, theirs] = [a.entries, b.entries];
+  if (mine.length !== theirs.length) return false;
+  for (let i = 0; i < mine.length; i++) {
+    const entry = mine[i]!;
+    if (entry !== theirs[i] && entry.counter !== countOf(b, entry.actor)) return false;
+  }
+  return true;
+}
+
+export function raised(counts: Counts, actor: string, counter: number): Counts {
+  if (counter <= countOf(counts, actor)) return counts;
+  return { entries: [...counts.entries.filter((entry) => entry.actor !== actor), { actor, counter }] };
+}
+
+export function joined(a: Counts, b: Counts): Counts {
+  return b.entries.reduce((all, { actor, counter }) => raised(all, actor, counter), a);
+}
+
+export function textOf({ entries }: Counts): string {
+  const names = entries.map(({ actor, counter }) => `${actor}/${counter}`);
+  return `{${names.sort((a, b) => (a < b ? -1 : 1)).join(" ")}}`;
+}

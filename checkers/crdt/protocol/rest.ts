@@ -1,0 +1,23 @@
+/** What replicas must come to by themselves when no more updates are made. */
+import { isSame, textOf } from "./counts.ts";
+import { type Status, seenOf } from "./step.ts";
+
+/** Describes a replica that is not running (null), differs from the first, or has work left. */
+export function findUnrest(replicas: ReadonlyMap<string, Status | null>): string | null {
+  let first: { readonly name: string; readonly status: Status } | null = null;
+  for (const [name, status] of replicas) {
+    if (status === null) return `${name} has not started`;
+    first ??= { name, status };
+    for (const key of [...first.status.objects.keys(), ...status.objects.keys()]) {
+      const [mine, theirs] = [seenOf(status, key), seenOf(first.status, key)];
+      if (!isSame(mine, theirs))
+        return `${name} contains ${textOf(mine)}${key === "" ? "" : ` of ${key}`}, and ${first.name} ${textOf(theirs)}`;
+    }
+  }
+  for (const [name, status] of replicas as ReadonlyMap<string, Status>) {
+    if (status.durable !== null && !isSame(status.durable, seenOf(status))) return `${name} has not stored all updates`;
+    if (status.unacknowledgedCount > 0) return `${name} keeps ${status.unacknowledgedCount} updates for its peers`;
+    if (status.heldBackCount > 0) return `${name} holds back ${status.heldBackCount} operations`;
+  }
+  return null;
+}

@@ -1,0 +1,73 @@
+/**
+ * Rules for trimming. A trim releases a replica from keeping history, so it needs evidence that has arrived: a report
+ * from every peer, all about the same boots, of contents that are durable here. Reports must be true in turn.
+ */
+import type { Boot, Turn } from "./boot.ts";
+import { type Counts, covers, isSame, NONE, raised, textOf } from "./counts.ts";
+import { type Report, type SharedMessage, type Status, seenOf } from "./step.ts";
+
+export class Trimming {
+  readonly #boot: Boot;
+  readonly #reports: Map<string, Report> = new Map();
+  /** What each peer has reported to this boot, until the first update. */
+  readonly #offers: Map<string, Counts[]> = new Map();
+  #isCaughtUp: boolean;
+
+  constructor(boot: Boot) {
+    this.#boot = boot;
+    this.#isCaughtUp = boot.incarnation === 1;
+  }
+
+  take(peer: string, report: Report): void {
+    this.#reports.set(peer, report);
+    if (!this.#isCaughtUp) this.#offers.set(peer, [...(this.#offers.get(peer) ?? []), report.seen]);
+  }
+
+  made({ durable }: Status): void {
+    const needed = this.#boot.options.trimming?.catchUpPeers ?? 0;
+    if (this.#isCaughtUp) return;
+    this.#isCaughtUp = true;
+    const count = [...this.#offers.values()].filter((all) => all.some((seen) => covers(durable ?? NONE, seen))).length;
+    if (count < needed)
+      this.#boot.violate("crdt-releases", `made an update when it had caught up with ${count} of ${needed} peers`);
+  }
+
+  round(turn: Turn<SharedMessage>): void {
+    const boot = this.#boot;
+    const { trimming } = boot.options;
+    if (trimming === null) return;
+    const durable = turn.before.durable ?? NONE;
+    const time = Math.max(0, ...durable.entries.map(({ actor, counter }) => this.#timeOf(actor, counter)));
+    let boots = raised(NONE, boot.host, boot.incarnation);
+    for (const [peer, incarnation] of boot.heard) boots = raised(boots, peer, incarnation);
+    for (const peer of boot.rounds % trimming.everyRounds === 0 ? boot.peers : []) {
+      const report = turn.claim("report", peer)?.message;
+      if (report === undefined) boot.violate("crdt-progress", `sent ${peer} no report in round ${boot.rounds}`);
+      else if (report.time !== time || !isSame(report.boots, boots) || !isSame(report.seen, seenOf(turn.before))) {
+        const truth = `${textOf(seenOf(turn.before))}, the boots ${textOf(boots)} and the durable time ${time}`;
+        boot.violate("crdt-releases", `sent ${peer} a report that differs from its contents ${truth}`);
+      }
+    }
+    const obstacle = this.#obstacle(durable, boots);
+    const stable = obstacle === null ? Math.min(time, ...[...this.#reports.values()].map((it) => it.time)) : 0;
+    turn.trimmedAt = Math.max(turn.trimmedAt, stable);
+    if (turn.after.trimmedAt <= turn.trimmedAt) return;
+    const why = obstacle ?? `only ${stable} is stable`;
+    boot.violate("crdt-releases", `trimmed its history up to time ${turn.after.trimmedAt}, though ${why}`);
+  }
+
+  #timeOf(actor: string, sequence: number): number {
+    return this.#boot.shared.times.get(`${actor}/${sequence}`) ?? 0;
+  }
+
+  #obstacle(durable: Counts, boots: Counts): string | null {
+    for (const peer of this.#boot.peers) {
+      const report = this.#reports.get(peer);
+      if (report === undefined) return `${peer} has not reported`;
+      if (!isSame(report.boots, boots))
+        return `${peer} reported the boots ${textOf(report.boots)}, not ${textOf(boots)}`;
+      if (!covers(durable, report.seen)) return `${peer} reported updates that are not durable here`;
+    }
+    return null;
+  }
+}
