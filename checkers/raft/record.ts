@@ -161,6 +161,7 @@ export type RaftOptionsRecord = {
   readonly batchEntriesMax: number;
   readonly batchBytesMax: number;
   readonly uncommittedBytesMax: number;
+  readonly readsMax: number;
   readonly snapshotThresholdEntries: number;
   readonly snapshotKeepEntries: number;
   readonly segmentBytes: number;

@@ -163,7 +163,12 @@ function serverSettings(settings: KvContext["settings"], hasLeaseReads = false):
     sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED : 1)),
     sessionsMax: settings.sessions === "few" ? Math.max(1, settings.clients - 1) : KV_SERVER_DEFAULTS.sessionsMax,
     hasFollowerReads: settings.hasFollowerReads,
-    raft: { ...raftOptions(settings), hasLeaseReads, batchBytesMax: settings.batchBytesMax },
+    raft: {
+      ...raftOptions(settings),
+      hasLeaseReads,
+      batchBytesMax: settings.batchBytesMax,
+      readsMax: settings.readsMax,
+    },
   };
 }
 

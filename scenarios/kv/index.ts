@@ -80,6 +80,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     load: async () => (await import("./lease-reads.ts")).kvLeaseReads,
   },
+  {
+    name: "kv-storage",
+    title: "Raft's storage alone: crashes, disk errors, and recovery from damaged files",
+    default: false,
+    load: async () => (await import("./storage.ts")).kvStorage,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

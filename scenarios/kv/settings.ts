@@ -42,6 +42,7 @@ const OWN_SETTINGS = {
     of: [65_536, 65_536, 65_536, 120, 20],
     about: "maximum bytes of commands per append message",
   },
+  readsMax: { kind: "choice", of: [4_096, 4_096, 4_096, 4_096, 2], about: "maximum reads that wait at one node" },
   bufferBytes: { kind: "choice", of: [65_536, 65_536, 1_024], about: "send and receive buffers of a connection" },
   hasLoyalClients: {
     kind: "boolean",

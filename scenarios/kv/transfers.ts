@@ -28,6 +28,7 @@ const SETTINGS: KvSettingsOverride = {
   },
   transferEveryUs: { kind: "choice", of: [150_000, 400_000], about: "mean interval between leadership transfers" },
   ...LASTING_SESSIONS,
+  readsMax: { kind: "choice", of: [4_096], about: "more than there are clients, so that no read is refused" },
   hasFaults: { kind: "choice", of: [false], about: "no faults are injected" },
   healing: { kind: "choice", of: ["all"], about: "there are no faults to heal" },
 };

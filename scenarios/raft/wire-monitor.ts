@@ -22,6 +22,7 @@ export class RaftWireMonitor implements Monitor<RaftRecords> {
   readonly #counts: Map<string, number> = new Map();
 
   #observe({ node, input, sent }: RaftTurnRecord, host: string): void {
+    if (this.violations.length > 0) return;
     // A node that repairs its disk has no turns yet, and a donor's chunks bypass its core.
     const isHeard = "from" in input && input.to === node && !input.kind.startsWith("repair-");
     if (isHeard && input.term > (this.#terms.get(input.from) ?? -1))

@@ -35,9 +35,6 @@ import { ReadLease } from "./read-lease.ts";
 import { partOf } from "./snapshot-assembly.ts";
 import type { StepListener } from "./step.ts";
 
-/** Reads that may wait at one leader; more are refused, and asked again by their clients. */
-export const READS_PENDING_MAX: number = 4_096;
-
 /** The most that a log keeps beyond its usual length, for a follower that catches up. As many as etcd always keeps. */
 export const CATCH_UP_ENTRIES_MAX: number = 5_000;
 
@@ -396,7 +393,7 @@ export class Leadership {
 
   /** Confirms that this node still leads, after the request came; then the commit index of now is safe to read at. */
   requestRead(read: DeferredRead, nowUs: number): void {
-    if (this.#pendingReads.length + this.#deferredReads.length >= READS_PENDING_MAX) {
+    if (this.#pendingReads.length + this.#deferredReads.length >= this.#context.options.readsMax) {
       this.#refuseRead(read);
       return;
     }

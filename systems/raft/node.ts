@@ -117,7 +117,7 @@ export class RaftNode {
     this.#options = options;
     this.#applier = opened.applier;
     this.#snapshotIndex = opened.applier.index;
-    this.#reads = new Reads(2 * options.electionTimeoutUsMax, host.boot.incarnation, this.#step);
+    this.#reads = new Reads(options, host.boot.incarnation, this.#step);
     const founders = members.map((member) => member.id);
     const configuration =
       opened.configuration ?? (founders.includes(id) ? configurationOf(founders) : NO_CONFIGURATION);

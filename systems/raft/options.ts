@@ -33,6 +33,8 @@ export type RaftOptions = {
   readonly batchBytesMax: number;
   /** Bytes of its own commands that a leader may hold uncommitted; it refuses more. */
   readonly uncommittedBytesMax: number;
+  /** Reads that may wait at one node, and for confirmation at a leader; more are refused. */
+  readonly readsMax: number;
   /** A node that finds its log or snapshot damaged fetches what is lost from the others (repair.ts). */
   readonly hasRepair: boolean;
   /** A snapshot is taken once this many entries were applied since the last one. */
@@ -59,6 +61,7 @@ export const RAFT_DEFAULTS: RaftOptions = {
   batchEntriesMax: 64,
   batchBytesMax: 65_536,
   uncommittedBytesMax: 1_073_741_824,
+  readsMax: 4_096,
   hasRepair: false,
   snapshotThresholdEntries: 1_000,
   snapshotKeepEntries: 100,
@@ -88,6 +91,7 @@ export function checkRaftOptions(options: RaftOptions): void {
     "batchEntriesMax",
     "batchBytesMax",
     "uncommittedBytesMax",
+    "readsMax",
     "snapshotThresholdEntries",
     "segmentBytes",
     "chunkBytes",

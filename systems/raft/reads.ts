@@ -4,6 +4,7 @@
  * A context is used for one attempt only: a retried read asks for a new index, because an answer to the first attempt
  * may have been decided by a leader that has since been replaced (etcd issue 20418).
  */
+import type { RaftOptions } from "./options.ts";
 import type { StepListener } from "./step.ts";
 
 type WaitingRead = {
@@ -13,22 +14,21 @@ type WaitingRead = {
   index: number;
 };
 
-/** Reads that may wait; more are refused. */
-const READS_MAX = 4_096;
-
 /** Contexts of one boot. They differ from those of all others: an answer on its way outlives the node that asked. */
 const CONTEXTS_MAX = 0x1000_0000;
 
 export class Reads {
   readonly #timeoutUs: number;
+  readonly #readsMax: number;
   readonly #step: StepListener;
   #nextContext: number;
   // In the order of their deadlines, since all have the same timeout.
   readonly #waiting: Map<number, WaitingRead> = new Map();
 
   /** `incarnation` numbers the boots of this node. */
-  constructor(timeoutUs: number, incarnation: number, step: StepListener) {
-    this.#timeoutUs = timeoutUs;
+  constructor(options: RaftOptions, incarnation: number, step: StepListener) {
+    this.#timeoutUs = 2 * options.electionTimeoutUsMax;
+    this.#readsMax = options.readsMax;
     this.#nextContext = incarnation * CONTEXTS_MAX;
     this.#step = step;
   }
@@ -39,7 +39,7 @@ export class Reads {
 
   /** The context for a new attempt; 0 when there are too many. `done` is called once. */
   add(nowUs: number, done: (isConfirmed: boolean) => void): number {
-    if (this.#waiting.size >= READS_MAX) return 0;
+    if (this.#waiting.size >= this.#readsMax) return 0;
     const context = this.#nextContext++;
     this.#waiting.set(context, { done, deadlineUs: nowUs + this.#timeoutUs, index: -1 });
     return context;

@@ -12,6 +12,7 @@ const OPTIONS = {
   batchEntriesMax: 4,
   batchBytesMax: 100,
   uncommittedBytesMax: 100,
+  readsMax: 1,
   snapshotThresholdEntries: 2,
   snapshotKeepEntries: 1,
 };
@@ -82,7 +83,10 @@ function play(changes = {}) {
     if (turn.isResumed) listens["host.resumed"]("n1", moment);
     turn.steps.forEach(tell);
     listens["raft.turn"]({ node: 1, nowUs, input: turn.input, sent: turn.sent, after }, moment);
-    listens["raft.state"]({ host: "n1", change: null, applied: after.commit }, moment);
+    listens["raft.state"](
+      { host: "n1", ...after, base: { index: after.baseIndex }, change: null, applied: after.commit, ...turn.state },
+      moment,
+    );
     turn.outcomes.forEach(tell);
   }
   return violations.map(({ property, message }) => `${property}: ${message}`);
@@ -118,6 +122,7 @@ test.each([
   ["a read without a quorum", { confirm: { input: heard("heartbeat-reply", { round: 0 }) } }, /reads: n1 confirmed/],
   ["a dropped read", { read: { outcomes: [["drop-read", 7]] } }, /reads: n1 dropped read 7 without cause/],
   ["a forgotten read", { confirm: { outcomes: [] } }, /reads: n1 has applied 1, but not served read 7/],
+  ["an outdated report", { save: { state: { durableIndex: 0 } } }, /reports: n1 has not reported its durableIndex, 2/],
   ["too much compaction", { compact: { after: { snapshotIndex: 2, baseIndex: 2 } } }, /compaction: .* instead of 1/],
 ])("rejects %s", (_what, changes, expected) => {
   expect(play(changes)).toEqual([expect.stringMatching(expected)]);

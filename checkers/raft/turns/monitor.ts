@@ -54,6 +54,17 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   }
 }
 
+const REPORTED = [
+  "term",
+  "vote",
+  "role",
+  "commit",
+  "durableTerm",
+  "durableVote",
+  "durableIndex",
+  "snapshotIndex",
+] as const;
+
 type Leading = {
   readonly leadership: LeadershipRules;
   readonly requests: RequestRules;
@@ -71,15 +82,20 @@ class NodeRules {
   #leading: Leading | null = null;
   #steps: RaftStepRecord[] = [];
   #last: Turn;
-  #applied = 0;
+  #state: RaftStateRecord | null = null;
 
   constructor(boot: Turn) {
     this.#last = boot;
     this.#elections = new ElectionRules(boot, this.#debts);
   }
 
-  onState({ change, applied }: RaftStateRecord): void {
-    this.#applied = applied;
+  get #applied(): number {
+    return this.#state?.applied ?? 0;
+  }
+
+  onState(state: RaftStateRecord): void {
+    const { change } = state;
+    this.#state = state;
     if (change === null) return;
     let index = change.kind === "suffix" ? change.from : change.baseIndex + 1;
     for (const { term } of change.entries) this.#terms[index++] = term;
@@ -99,7 +115,10 @@ class NodeRules {
     const terms = this.#terms;
     const turn: Turn = { node, nowUs, input, sent, after, before, options, message, steps, terms, isResuming, report };
     // The store may make a request in the middle of a turn, but a message arrives only between turns.
-    if (isMessage) this.#reader.judgeLeftovers(this.#last, this.#applied);
+    if (isMessage) {
+      this.#reader.judgeLeftovers(this.#last, this.#applied);
+      this.#judgeReport(this.#last);
+    }
     this.#last = turn;
     this.#steps = [];
     this.#elections.judge(turn, this.#following.isInstalling);
@@ -108,6 +127,14 @@ class NodeRules {
     this.#judgeLeader(turn);
     this.#compaction.judge(turn, this.#leading?.leadership ?? null);
     this.#debts.settle(turn);
+  }
+
+  /** The safety monitors see only "raft.state" records, so no change may be missing from those. */
+  #judgeReport({ after, report }: Turn): void {
+    const state = this.#state;
+    const field =
+      state?.base?.index === after.baseIndex ? REPORTED.find((each) => state[each] !== after[each]) : "baseIndex";
+    if (field !== undefined) report("raft.reports", `has not reported its ${field}, ${after[field]}`);
   }
 
   #judgeLeader(turn: Turn): void {

@@ -42,11 +42,12 @@ export class ReaderRules {
     }
   }
 
-  judge({ input, message, after, nowUs, options }: Turn): void {
+  judge({ input, message, after, nowUs, options, report }: Turn): void {
     const { term, leader } = after;
     const isLeader = after.role === "leader";
     if (input.kind === "read") {
       const { context } = input;
+      if (this.#open.size >= options.readsMax) report("raft.reads", `accepted more than ${options.readsMax} reads`);
       const untilUs = nowUs + TIMEOUTS * options.electionTimeoutUsMax;
       this.#open.set(context, { untilUs, index: null, isRefused: leader === 0 });
       if (!isLeader && leader !== 0) this.#debts.oweNow({ kind: "read-index", to: leader, term, context });
@@ -106,8 +107,8 @@ export class ConfirmationRules {
 
   judge(turn: Turn): void {
     const { node, input, message, before, after, report } = turn;
-    if (input.kind === "read") this.#early.push({ from: node, context: input.context });
-    if (message?.kind === "read-index") this.#early.push({ from: message.from, context: message.context });
+    if (input.kind === "read") this.#admit(turn, { from: node, context: input.context });
+    if (message?.kind === "read-index") this.#admit(turn, { from: message.from, context: message.context });
     const isReady = this.#early.length > 0 && after.commit >= this.#leadership.firstIndex;
     const isAnswer = message?.kind === "heartbeat-reply" && message.term === after.term;
     const isCounting = isReady || (isAnswer && this.#leadership.followers.has(message.from));
@@ -128,6 +129,13 @@ export class ConfirmationRules {
     if (isCounting) this.#judgeWaiting(turn);
     this.#isLeaseInDoubt ||= after.configuration !== before.configuration;
     this.#hasHandedOver ||= turn.sent.some(({ kind }) => kind === "timeout-now");
+  }
+
+  #admit({ node, after, options }: Turn, request: Request): void {
+    const { from: to, context } = request;
+    if (this.#early.length + this.#waiting.length < options.readsMax) this.#early.push(request);
+    else if (to === node) this.#reader.refuse(context);
+    else this.#debts.oweNow({ kind: "read-index-reply", to, term: after.term, context, isConfirmed: false });
   }
 
   #answeredRound({ node, before }: Turn): number {

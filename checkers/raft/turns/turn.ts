@@ -8,7 +8,8 @@ export type TurnProperty =
   | "raft.leadership"
   | "raft.requests"
   | "raft.reads"
-  | "raft.compaction";
+  | "raft.compaction"
+  | "raft.reports";
 
 export type MessageOf<Kind extends RaftMessageRecord["kind"]> = RaftMessageRecord & { readonly kind: Kind };
 
