@@ -100,7 +100,7 @@ function watchedOf(operation: Operation, watch: Fields): Watched {
   };
 }
 
-function eventOf({ type, kv, prev_kv }: Fields): WatchedEvent {
+export function eventOf({ type, kv, prev_kv }: Fields): WatchedEvent {
   const made = keyValueOf(kv as Fields);
   const previous = prev_kv === undefined ? null : keyValueOf(prev_kv as Fields);
   if (type === "DELETE") return { type, kv: deleted(made.key, made.mod_revision), previous };

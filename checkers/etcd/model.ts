@@ -32,6 +32,17 @@ export function execute(method: string, request: Fields, view: View, revision: n
   return { answer, changes: run.changes, refused: run.refused };
 }
 
+/** The operations that a transaction's comparisons select, those of nested transactions included. */
+export function selectedBy(txn: Fields, view: View): readonly Fields[] {
+  const keysOf = (compare: Fields): ReadonlySet<string> => new Set([textOf(compare["key"]), ...view.keys()]);
+  const succeeded = listOf(txn["compare"]).every((compare) =>
+    holds(compare, present(compare, keysOf(compare), view.get)),
+  );
+  return listOf(txn[succeeded ? "success" : "failure"]).flatMap((operation) =>
+    operation["request_txn"] === undefined ? [operation] : selectedBy(operation["request_txn"] as Fields, view),
+  );
+}
+
 class Execution {
   readonly changes: Change[] = [];
   refused: string | null = null;

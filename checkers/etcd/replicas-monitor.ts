@@ -6,7 +6,7 @@
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
 
-const FIELDS = ["kind", "refused", "revision", "compacted", "hash"] as const;
+const FIELDS = ["kind", "refused", "revision", "compacted", "size", "hash"] as const;
 
 export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
   readonly name: string = "etcd.replicas-agree";

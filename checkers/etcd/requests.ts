@@ -85,6 +85,25 @@ export function textOf(value: PlainJson | undefined): string {
   return typeof value === "string" ? value : "";
 }
 
+export function numberOf(value: PlainJson | undefined): number {
+  return Number(value ?? 0);
+}
+
+/** An absent record has no fields. */
+export function fieldsIn(value: PlainJson | undefined): Fields {
+  return (value ?? {}) as Fields;
+}
+
+/** Deep equality of two values, whatever the order of their fields. */
+export function isEqual(one: PlainJson | undefined, other: PlainJson | undefined): boolean {
+  if (typeof one !== "object" || typeof other !== "object" || one === null || other === null) return one === other;
+  const names = Object.keys(one);
+  return (
+    names.length === Object.keys(other).length &&
+    names.every((name) => isEqual((one as Fields)[name], (other as Fields)[name]))
+  );
+}
+
 export function listOf(value: PlainJson | undefined): readonly Fields[] {
   return Array.isArray(value) ? (value as readonly Fields[]) : [];
 }

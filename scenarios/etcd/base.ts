@@ -4,16 +4,15 @@ import { linkOf } from "../../run/phases.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
-import { EtcdClient, type EtcdClientOptions } from "../../systems/etcd/client.ts";
-import type { EtcdMember } from "../../systems/etcd/cluster.ts";
 import { MemoryEngine, pausing } from "../../systems/etcd/memory-engine.ts";
-import { etcdServer, type EtcdServerSettings } from "../../systems/etcd/server.ts";
+import { etcdServer } from "../../systems/etcd/server.ts";
 import { instantQueue, type WorkQueue, waitingQueue } from "../../systems/etcd/work-queue.ts";
-import { raftOptions } from "../raft/options.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { etcdLeases, etcdLinearizable, etcdMembersAgree, etcdWatches } from "./checks.ts";
 import { EtcdProcess, isRequest } from "./client.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
+import { ObservedClient } from "./observed-client.ts";
+import { clientOptions, membersOf, serverSettings } from "./options-of.ts";
 import { ETCD_SETTINGS, type EtcdContext } from "./settings.ts";
 import { etcdSpecification } from "./specification.ts";
 import type { EtcdStub } from "./stub.ts";
@@ -21,9 +20,12 @@ import { watchEtcd } from "./watch.ts";
 import { WATCHERS } from "./workload.ts";
 import { floorsOf } from "../floors.ts";
 
-const RAFT_PORT = 7000;
-const CLIENT_PORT = 7001;
 const WATCH_TO_END_US = 1_000_000;
+const BACKUP_US_MAX = 3_000_000;
+/** Of the leases that most workloads grant. */
+const TTL_US = 1_000_000;
+/** Clients compact several times meanwhile, and write more than small buffers hold. */
+const STALLED_US = 1_500_000;
 
 export type EtcdVariant = {
   readonly name: string;
@@ -36,8 +38,10 @@ export type EtcdVariant = {
   readonly client?: (host: Host, stub: EtcdStub) => Client;
   /** Members come and go: this many nodes form the group at its start. */
   readonly founders?: number;
-  /** Runs on the host of each client. */
-  readonly operate?: (host: Host, context: EtcdContext) => void;
+  /** Runs on the host of each client. What it returns is called at each operation of that client. */
+  readonly operate?: (host: Host, context: EtcdContext) => (() => void) | null;
+  /** The longest time to live of the workload's leases. Default: 1 s. */
+  readonly ttlUsMax?: number;
   readonly plan?: EtcdScenario["plan"];
   /** Instead of watchEtcd; to call it, and watch more. */
   readonly watch?: EtcdScenario["watch"];
@@ -59,18 +63,23 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
         engine: (host) => engineOf(host, context.settings.engineUsMax),
       }),
     client: (host, context) => {
-      variant.operate?.(host, context);
-      const own = variant.client?.(host, new EtcdClient(host, clientOptions(context)));
+      const onInvoke = variant.operate?.(host, context);
+      const own = variant.client?.(host, new ObservedClient(host, clientOptions(context)));
       const process = new EtcdProcess(host, clientOptions(context));
       const isOwn = ({ f }: PlannedOperation): boolean => own !== undefined && !isRequest(f);
-      return { invoke: (operation) => (isOwn(operation) ? own! : process).invoke(operation) };
+      return {
+        invoke: (operation) => {
+          onInvoke?.();
+          return (isOwn(operation) ? own! : process).invoke(operation);
+        },
+      };
     },
     operations: variant.operations,
     livenessOperations: livenessOf,
     finalOperations,
     faults: {
       // A clock that leaves its declared bound may end a lease early: no store can promise otherwise.
-      kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
+      kinds: [...FAULT_KINDS.filter((kind) => kind !== "clock-rho"), "reader-stall"],
       lastingHarmMax: ({ nodes }) => Math.floor(((variant.founders ?? nodes) - 1) / 2),
       // A member whose disk is empty at a later boot refuses to vote.
       selfQuarantined: ["wipe"],
@@ -80,10 +89,25 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken"],
         state: RAFT_STATES,
       },
+      episodes: ({ electionTimeoutUsMin }) => ({
+        recovery: {
+          message: ["append", "snapshot-chunk"],
+          mark: ["raft.repair-begun", "raft.snapshot-taken"],
+          state: ["snapshot-installed"],
+        },
+        transfers: ["snapshot-chunk"],
+        // An election, the grace that its winner gives to leases, and their time to live.
+        deposedUs: 4 * electionTimeoutUsMin + (variant.ttlUsMax ?? TTL_US),
+        stalledUs: STALLED_US,
+      }),
     },
     network: ({ settings }) => {
       const bytes = settings.windowBytes;
-      const stream = { sendBufferBytes: bytes, receiveBufferBytes: bytes, segmentBytesMax: Math.ceil(bytes / 8) };
+      const stream = {
+        sendBufferBytes: bytes,
+        receiveBufferBytes: bytes,
+        segmentBytesMax: Math.max(256, Math.ceil(bytes / 8)),
+      };
       return { link: linkOf(settings), stream };
     },
     targets: RAFT_TARGETS,
@@ -99,43 +123,6 @@ function engineOf(host: Host, pauseUsMax: number): WorkQueue {
   if (pauseUsMax === 0) return instantQueue(new MemoryEngine());
   const pause = (): Promise<void> => host.timers.sleep(host.random.between(1, pauseUsMax));
   return waitingQueue(host, pausing(new MemoryEngine(), pause));
-}
-
-export function membersOf({ nodes }: EtcdContext): EtcdMember[] {
-  return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
-}
-
-export function clientOptions(context: EtcdContext): EtcdClientOptions {
-  const { attemptTimeoutUs, operationTimeoutUs, sessionTtl } = context.settings;
-  return {
-    servers: membersOf(context).map(({ id, host }) => ({ id, address: { host, port: CLIENT_PORT } })),
-    settings: { attemptTimeoutUs, requestTimeoutUs: operationTimeoutUs, backoffUsMax: 20_000, sessionTtl },
-  };
-}
-
-function serverSettings(settings: EtcdContext["settings"]): EtcdServerSettings {
-  return {
-    hasForwarding: settings.hasForwarding,
-    quotaBytes: settings.quotaBytes,
-    hashCheckEveryUs: settings.hashCheckEveryUs,
-    requestTimeoutUs: settings.operationTimeoutUs,
-    pendingMax: settings.pendingMax,
-    leaseExtraUs: 2 * settings.electionTimeoutUsMin,
-    ttlMin: 1,
-    tickUs: 50_000,
-    checkpointEveryUs: settings.checkpointEveryUs,
-    // No compaction would make room in a store that a few values fill.
-    requestBytesMax: Math.min(settings.requestBytesMax, Math.floor(settings.quotaBytes / 3)),
-    operationsMax: 128,
-    eventsPerTurn: settings.eventsPerTurn,
-    responseBytesMax: settings.responseBytesMax,
-    progressEveryUs: settings.progressEveryUs,
-    raft: {
-      ...raftOptions(settings),
-      hasRepair: settings.hasRepair,
-      uncommittedBytesMax: settings.uncommittedBytesMax,
-    },
-  };
 }
 
 function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
@@ -157,11 +144,16 @@ function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
   return operations.map((operation) => ({ process, afterUs: 0, ...operation }));
 }
 
-/** The watchers see what is left, and the members show their hashes. */
+/** The watchers see what is left, the members show their hashes, and the client's longer tasks have to complete. */
 function finalOperations({ clients }: EtcdContext): PlannedOperation[] {
   const watch = { f: "watch", value: { forUs: WATCH_TO_END_US, isToEnd: true } };
+  const tasks = [
+    { f: "hashes", value: null },
+    { f: "maintenance/snapshot", value: { forUs: BACKUP_US_MAX } },
+    { f: "watch", value: { ...watch.value, isFollowed: true } },
+  ];
   return clients.map((_, process) => {
-    const read = process === WATCHERS ? { f: "hashes", value: null } : { f: "kv/range", value: ALL_KEYS };
+    const read = tasks[process - WATCHERS] ?? { f: "kv/range", value: ALL_KEYS };
     return { process, afterUs: 0, ...(process < WATCHERS ? watch : read) };
   });
 }

@@ -7,24 +7,32 @@ import { plain } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
-import { EtcdClient, type EtcdClientOptions } from "../../systems/etcd/client.ts";
+import type { EtcdClient, EtcdClientOptions } from "../../systems/etcd/client.ts";
 import { isMethod, METHODS, type Method } from "../../systems/etcd/handler.ts";
 import { isStreamMethod } from "../../systems/etcd/streams.ts";
+import { DIRECT, DirectClient } from "./direct.ts";
 import { Knowledge } from "./knowledge.ts";
 import { messageOf } from "./message-of.ts";
+import { ObservedClient } from "./observed-client.ts";
 import { keepAliveFor, observeFor, readBackup } from "./streaming.ts";
 import { followFor, watchFor, type WatchPlan } from "./watching.ts";
 
 /** True for what EtcdProcess can do. */
 export function isRequest(f: string): boolean {
-  return f === "watch" || f === "hashes" || f === "keep-alive" || isMethod(f) || isStreamMethod(f);
+  return ["watch", "hashes", "keep-alive", ...DIRECT].includes(f) || isMethod(f) || isStreamMethod(f);
 }
+
+/** An alarm is sometimes left raised until it refuses another request. */
+const LINGERS_PER_MILLION = 400_000;
+/** Revisions that the last `follow` of a run has to deliver. */
+const FOLLOWED_MAX = 10;
 
 type Planned = { readonly [name: string]: PlainJson };
 
 export class EtcdProcess implements Client {
   readonly #host: Host;
   readonly #client: EtcdClient;
+  readonly #direct: DirectClient;
   readonly #servers: number;
   readonly #knowledge: Knowledge = new Knowledge();
   /** Where the next watch goes on. */
@@ -33,17 +41,20 @@ export class EtcdProcess implements Client {
 
   constructor(host: Host, options: EtcdClientOptions) {
     this.#host = host;
-    this.#client = new EtcdClient(host, options);
+    this.#client = new ObservedClient(host, options);
+    this.#direct = new DirectClient(host, options, this.#knowledge);
     this.#servers = options.servers.length;
   }
 
   async invoke({ f, value }: PlannedOperation): Promise<Outcome> {
     const planned = value as Planned;
     if (f === "watch") return await this.#watch(planned);
+    if (DIRECT.includes(f)) return await this.#direct.invoke(f, planned);
     if (f === "hashes") return await this.#hashes();
     if (f === "keep-alive")
       return await keepAliveFor(this.#host, this.#client, this.#knowledge.lease, Number(planned["forUs"]));
-    if (f === "maintenance/snapshot") return await readBackup(this.#host, this.#client);
+    if (f === "maintenance/snapshot")
+      return await readBackup(this.#host, this.#client, planned["forUs"] as number | undefined);
     if (f === "election/observe")
       return await observeFor(this.#host, this.#client, String(planned["name"]), Number(planned["forUs"]));
     const method = f as Method;
@@ -53,7 +64,8 @@ export class EtcdProcess implements Client {
     if (outcome.kind === "unknown") return { type: "info", error: "no answer" };
     if (outcome.kind === "refused") {
       const reason = outcome.error?.reason;
-      if (reason === "no-space" || reason === "corrupt") await this.#clearAlarms();
+      const isAlarm = reason === "no-space" || reason === "corrupt";
+      if (isAlarm && !this.#host.random.chance(LINGERS_PER_MILLION)) await this.#clearAlarms();
       return { type: "fail", error: outcome.error?.message ?? "no answer in time" };
     }
     const answered = plain(outcome.response) as Planned;
@@ -98,11 +110,12 @@ export class EtcdProcess implements Client {
 
   /** Goes on where the last one ended. With `isToEnd` it is ok only once it has seen all that was there when it began. */
   async #watch(planned: Planned): Promise<Outcome> {
-    const from = this.#watchFrom;
+    let from = this.#watchFrom;
     let target = 0;
     if (planned["isToEnd"] === true) {
       target = await this.#newest();
       if (target === 0) return { type: "fail", error: "no answer in time" };
+      if (planned["isFollowed"] === true) from = Math.max(1, target - FOLLOWED_MAX);
     }
     const newest = planned["isRestless"] === true ? { newest: () => this.#newest() } : {};
     const watch = planned["isFollowed"] === true ? followFor : watchFor;

@@ -1,14 +1,16 @@
 /**
  * An operator who knows the group through etcd's API alone. It replaces members that have stopped answering, and during
  * the chaos phase healthy ones too: it adds a member on a free host, has it promoted, and only then removes a voter.
+ * It lingers between these steps, and is quiet from the end of the chaos phase until the clients resume.
  */
 import { MemberLists } from "../../checkers/etcd/member-lists.ts";
+import { chaosEndUs } from "../../run/resolve.ts";
 import type { Host } from "../../sim/host.ts";
-import { EtcdClient } from "../../systems/etcd/client.ts";
+import { EtcdClient, type Outcome } from "../../systems/etcd/client.ts";
 import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";
-import type { RequestOf } from "../../systems/etcd/handler.ts";
+import type { RequestOf, ResponseOf } from "../../systems/etcd/handler.ts";
 import type { Id, Message } from "../../systems/etcd/messages.ts";
-import { clientOptions, membersOf } from "./base.ts";
+import { clientOptions, membersOf } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
 /** The size of the group between two replacements. */
@@ -20,6 +22,8 @@ const SILENCE_US_MAX = 1_500_000;
 /** Of healthy members; the specification of a run has room for a few only. */
 const REPLACEMENTS_MAX = 5;
 const MISTAKES_PER_MILLION = 100_000;
+const LINGERS_PER_MILLION = 150_000;
+const LINGER_US_MAX = 1_200_000;
 
 type Member = Message<"Member">;
 
@@ -34,6 +38,10 @@ export class ClusterOperator {
   /** A removal whose fate is unknown may happen yet: until this voter is gone no other is removed. */
   #leaving: Id | null = null;
   #additions = 0;
+  /** Members that were added as voters: the group promotes them itself. */
+  readonly #leftToGroup: Set<Id> = new Set();
+  /** Null once the clients have resumed. */
+  #quietFromUs: number | null;
   readonly #lists = new MemberLists();
 
   constructor(host: Host, context: EtcdContext) {
@@ -41,14 +49,25 @@ export class ClusterOperator {
     this.#host = host;
     this.#hosts = membersOf(context);
     this.#chaosUs = context.settings.chaosUs;
+    this.#quietFromUs = chaosEndUs(context.settings);
     this.#client = new EtcdClient(host, options);
     this.#probe = new EtcdClient(host, { ...options, settings: PROBE });
+  }
+
+  /** The client on the operator's host begins an operation. */
+  notice(): void {
+    if (this.#isQuiet()) this.#quietFromUs = null;
+  }
+
+  #isQuiet(): boolean {
+    return this.#quietFromUs !== null && this.#host.clock.monotonicUs() >= this.#quietFromUs;
   }
 
   /** Never ends. */
   async run(): Promise<void> {
     for (;;) {
       await this.#host.timers.sleep(this.#host.random.between(1, PAUSE_US_MAX));
+      if (this.#isQuiet()) continue;
       const listed = await this.#client.call("cluster/member/list", {});
       if (listed.kind === "answered") await this.#takeTurn(listed.response.members);
     }
@@ -61,11 +80,15 @@ export class ClusterOperator {
     const learner = members.find(({ isLearner }) => isLearner);
     const isRestless = clock.monotonicUs() < this.#chaosUs && this.#additions < REPLACEMENTS_MAX;
     if (!members.some(({ ID }) => ID === this.#leaving)) this.#leaving = null;
-    if (learner !== undefined) {
+    for (const id of this.#leftToGroup) if (id !== learner?.ID) this.#leftToGroup.delete(id);
+    if (this.#isQuiet()) return;
+    if (isRestless && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
+      await this.#host.timers.sleep(random.between(PAUSE_US_MAX, LINGER_US_MAX));
+    else if (learner !== undefined) {
       // The group has to refuse this: the host has a member, or there is a learner already.
       if (isRestless && random.chance(MISTAKES_PER_MILLION)) await this.#add(random.pick(this.#hosts));
       else if (lost.includes(learner)) await this.#remove(learner.ID);
-      else await this.#change("cluster/member/promote", { ID: learner.ID });
+      else if (!this.#leftToGroup.has(learner.ID)) await this.#change("cluster/member/promote", { ID: learner.ID });
     } else if (members.length > VOTERS) await this.#remove((lost[0] ?? random.pick(members)).ID);
     else if (lost.length > 0 || isRestless) {
       const free = this.#hosts.filter((host) => !members.some((member) => this.#hostOf(member) === host));
@@ -88,28 +111,27 @@ export class ClusterOperator {
   }
 
   async #add(host: EtcdMember): Promise<void> {
-    await this.#change("cluster/member/add", {
-      peerURLs: [peerUrlOf(host)],
-      isLearner: this.#host.random.chance(500_000),
-    });
+    const isLearner = this.#host.random.chance(500_000);
+    const outcome = await this.#change("cluster/member/add", { peerURLs: [peerUrlOf(host)], isLearner });
+    if (outcome.kind === "answered" && !isLearner) this.#leftToGroup.add(outcome.response.member?.ID ?? "");
   }
 
   async #remove(wanted: Id): Promise<void> {
     const ID = this.#leaving ?? wanted;
     this.#lists.removing(ID);
-    if ((await this.#change("cluster/member/remove", { ID })) === "unknown") this.#leaving = ID;
+    if ((await this.#change("cluster/member/remove", { ID })).kind === "unknown") this.#leaving = ID;
   }
 
   async #change<M extends `cluster/member/${"add" | "promote" | "remove"}`>(
     method: M,
     request: RequestOf<M>,
-  ): Promise<string> {
+  ): Promise<Outcome<ResponseOf<M>>> {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind === "answered") {
       this.#host.mark(`etcd.operator.${method}`);
       this.#judge((outcome.response as Message<"MemberListResponse">).members);
     }
-    return outcome.kind;
+    return outcome;
   }
 
   #judge(members: readonly Member[]): void {

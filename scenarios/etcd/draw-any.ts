@@ -7,11 +7,10 @@ import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { type Draw, drawPut, drawRange, drawTxn } from "./draw.ts";
 import { ALL_KEYS } from "./keys.ts";
+import { OPERATIONS_MAX } from "./settings.ts";
 
 type Asked = Pick<PlannedOperation, "f" | "value">;
 
-/** More than a transaction may have. */
-const OPERATIONS_TOO_MANY = 129;
 /** More than a request may have where the setting `requestBytesMax` is small. */
 const LONG_VALUE_CHARACTERS = 3_000;
 const OBSERVE_US_MAX = 200_000;
@@ -96,7 +95,7 @@ function drawRefused({ random, keys, value }: Draw): Asked {
     { f: "kv/txn", value: { success: [{ request_put }, { request_put }] } },
     {
       f: "kv/txn",
-      value: { success: Array.from({ length: OPERATIONS_TOO_MANY }, () => ({ request_range: { key } })) },
+      value: { success: Array.from({ length: OPERATIONS_MAX + 1 }, () => ({ request_range: { key } })) },
     },
     { f: "lease/grant", value: { TTL: TTL_TOO_LARGE } },
     { f: "cluster/member/add", value: { peerURLs: ["nowhere"] } },

@@ -1,8 +1,13 @@
 /** The etcd store on Raft, under every fault that it must survive. */
-import type { Scenario } from "../../run/scenario.ts";
+import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
+import type { Random } from "../../sim/random.ts";
 import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
-import { etcdOperations } from "./workload.ts";
+import { drawAny } from "./draw-any.ts";
+import { drawEdge, drawWatches } from "./draw-edge.ts";
+import { etcdKeys } from "./keys.ts";
+import type { EtcdContext } from "./settings.ts";
+import { etcdOperations, WATCHERS } from "./workload.ts";
 
 export const kvEtcd: Scenario = etcdScenario({
   ...listed("kv-etcd"),
@@ -13,5 +18,17 @@ export const kvEtcd: Scenario = etcdScenario({
       about: "storage quota; exceeding it raises the NOSPACE alarm, and clients then compact",
     },
   },
-  operations: etcdOperations,
+  operations: wideOperations,
 });
+
+/** A share of the operations, which differs from run to run, is drawn from the whole API and its edges. */
+function wideOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+  const own = random.fork("edges");
+  const perMillion = own.pick([0, 150_000, 400_000, 600_000]);
+  const keys = etcdKeys(context);
+  return etcdOperations(random, context).map((operation, i) => {
+    if (operation.process < WATCHERS || !own.chance(perMillion)) return operation;
+    const draw = own.chance(50_000) ? drawWatches : own.pick([drawAny, drawEdge]);
+    return { ...operation, ...draw({ random: own, keys, value: `e${i}` }) };
+  });
+}

@@ -10,6 +10,7 @@ import { paced } from "../pace.ts";
 import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { etcdLocks } from "./checks.ts";
+import { drawAskAll } from "./draw-edge.ts";
 import { ALL_KEYS } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { watching, WATCHERS } from "./workload.ts";
@@ -22,6 +23,7 @@ const ELECTIONS_PER_MILLION = 250_000;
 const TTL_MAX = 3;
 /** Long, so that others lead and proclaim meanwhile. */
 const OBSERVE_US_MAX = 1_000_000;
+const ASK_ALL_PER_MILLION = 300_000;
 const STEPS_MAX = 8;
 /** A holder may think for longer than its lease lives. */
 const PAUSE_US_MAX = 1_500_000;
@@ -40,6 +42,7 @@ export const kvLease: Scenario = etcdScenario({
       about: "length of the chaos phase, in microseconds of simulation time",
     },
   },
+  ttlUsMax: TTL_MAX * 1_000_000,
   operations: lockOperations,
   checks: [etcdLocks()],
 });
@@ -47,12 +50,15 @@ export const kvLease: Scenario = etcdScenario({
 function lockOperations(random: Random, context: EtcdContext): PlannedOperation[] {
   const { settings, clients } = context;
   const operations: PlannedOperation[] = [];
+  const everywhere = random.fork("ask-all");
   for (let round = 0; round < ROUNDS_PER_PROCESS; round++) {
     for (let process = 0; process < clients.length; process++) {
       const steps = process < WATCHERS ? lookOf(random, process) : roundOf(random, `p${process}.${round}`);
       for (const step of steps) {
         const isPause = random.chance(100_000);
         operations.push({ process, afterUs: random.between(0, isPause ? PAUSE_US_MAX : settings.thinkUsMax), ...step });
+        if (step.f === "lease/keepalive" && everywhere.chance(ASK_ALL_PER_MILLION))
+          operations.push({ process, afterUs: 0, ...drawAskAll({ random: everywhere }) });
       }
     }
   }

@@ -30,7 +30,10 @@ export const kvOperator: Scenario = etcdScenario({
   founders: VOTERS,
   operations: etcdOperations,
   operate: (host, context) => {
-    if (host.name === context.clients[0]) host.spawn("operator", () => new ClusterOperator(host, context).run());
+    if (host.name !== context.clients[0]) return null;
+    const operator = new ClusterOperator(host, context);
+    host.spawn("operator", () => operator.run());
+    return () => operator.notice();
   },
   watch: (control, context, options) => {
     const watch = watchEtcd(control, context, options, VOTERS);
@@ -56,6 +59,8 @@ function votersReplaced(control: Control): Eventually {
     const voters = leader?.configuration?.voters ?? [];
     const lost = voters.find((id) => !isRunning(id));
     if (lost !== undefined) return `member ${lost} is lost, and still a voter`;
+    const learner = leader?.configuration?.learners.find(isRunning);
+    if (learner !== undefined) return `member ${learner} is still a learner`;
     return voters.length < VOTERS ? `the group has ${voters.length} voters` : null;
   };
   return { name: "voters-replaced", withinUs: REPLACED_US_MAX, pending };

@@ -2,6 +2,9 @@
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { RAFT_SETTINGS } from "../raft/settings.ts";
 
+/** In a transaction, as in etcd. */
+export const OPERATIONS_MAX = 128;
+
 const OWN_SETTINGS = {
   compactions: {
     kind: "choice",
@@ -67,8 +70,8 @@ const OWN_SETTINGS = {
   quotaBytes: { kind: "choice", of: [2_147_483_648], about: "storage quota; exceeding it raises the NOSPACE alarm" },
   windowBytes: {
     kind: "choice",
-    of: [65_536],
-    about: "buffer size of a connection (eight segments); small buffers split responses and cause backpressure",
+    of: [65_536, 65_536, 65_536, 1_024],
+    about: "buffer size of a connection; small buffers split responses and cause backpressure",
   },
   hasCoverage: {
     kind: "boolean",

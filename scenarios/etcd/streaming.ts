@@ -2,6 +2,7 @@
  * Operations that last: streams and renewals. They are recorded as the requests that they amount to, and judged as
  * such.
  */
+import { SECOND_US } from "../../checkers/etcd/renewals.ts";
 import { plain } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "../../run/scenario.ts";
@@ -11,7 +12,7 @@ import type { EtcdClient } from "../../systems/etcd/client.ts";
 import { fetchBackup, keepAlive } from "../../systems/etcd/client-tasks.ts";
 import { runNow } from "../../systems/etcd/engine.ts";
 import { MemoryEngine } from "../../systems/etcd/memory-engine.ts";
-import { make } from "../../systems/etcd/messages.ts";
+import { make, type Message } from "../../systems/etcd/messages.ts";
 import { answerRange } from "../../systems/etcd/range.ts";
 import { Store } from "../../systems/etcd/store.ts";
 import { ALL_KEYS } from "./keys.ts";
@@ -19,8 +20,8 @@ import { ALL_KEYS } from "./keys.ts";
 const BACKUP_US_MAX = 400_000;
 
 /** Restores a backup into a store of the client's own, and reads all keys there. */
-export async function readBackup(host: Host, client: EtcdClient): Promise<Outcome> {
-  const backup = await fetchBackup(host, client, BACKUP_US_MAX);
+export async function readBackup(host: Host, client: EtcdClient, forUs: number = BACKUP_US_MAX): Promise<Outcome> {
+  const backup = await fetchBackup(host, client, forUs);
   if (backup === null) return { type: "fail", error: "no answer in time" };
   const engine = new MemoryEngine();
   const store = new Store({ ttlMin: 1, nowUs: () => 0 });
@@ -48,12 +49,23 @@ export async function observeFor(host: Host, client: EtcdClient, name: string, f
 export async function keepAliveFor(host: Host, client: EtcdClient, ID: string, forUs: number): Promise<Outcome> {
   if (ID === "") return { type: "fail", error: "there is nothing to ask for yet" };
   const requests: PlainJson[] = [];
+  /** Of the last response, and when it came. */
+  let ttl: number | null = null;
+  let renewedUs: number | null = null;
   const call: EtcdClient["call"] = async (method, asked) => {
+    // Each renewal comes after a third of the time to live.
+    const share = renewedUs === null ? 1 / 3 : (host.clock.monotonicUs() - renewedUs) / (Number(ttl) * SECOND_US);
+    host.always(share > 0.3 && share < 0.4, "etcd.keeps-alive", () => ({ ttl, perMille: Math.round(1000 * share) }));
     const outcome = await client.call(method, asked);
-    if (outcome.kind === "answered") requests.push({ method, asked: plain(asked), answered: plain(outcome.response) });
+    renewedUs = outcome.kind === "answered" ? host.clock.monotonicUs() : null;
+    if (outcome.kind !== "answered") return outcome;
+    requests.push({ method, asked: plain(asked), answered: plain(outcome.response) });
+    ttl = (outcome.response as Message<"LeaseKeepAliveResponse">).TTL;
     return outcome;
   };
   const deadlineUs = host.clock.monotonicUs() + forUs;
-  await keepAlive(host, { call }, ID, () => host.clock.monotonicUs() < deadlineUs);
+  const isAlive = await keepAlive(host, { call }, ID, () => host.clock.monotonicUs() < deadlineUs);
+  const isRight = isAlive ? ttl !== 0 && host.clock.monotonicUs() >= deadlineUs : ttl === 0;
+  host.always(isRight, "etcd.keeps-alive", () => ({ isAlive, ttl }));
   return requests.length === 0 ? { type: "fail", error: "no answer in time" } : { type: "ok", value: { requests } };
 }

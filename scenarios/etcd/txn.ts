@@ -7,12 +7,15 @@ import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import { drawTxn } from "./draw.ts";
+import { drawEdgeTxn } from "./draw-edge.ts";
 import { etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { etcdOperations, WATCHERS } from "./workload.ts";
 
 /** Of the operations of those who do not watch, this share are transactions of any form. */
 const TXN_PER_MILLION = 700_000;
+/** Of those, this share is at a limit of the API, or beyond it. */
+const EDGE_PER_MILLION = 200_000;
 
 export const kvTxn: Scenario = etcdScenario({
   ...listed("kv-txn"),
@@ -22,9 +25,12 @@ export const kvTxn: Scenario = etcdScenario({
 
 function txnOperations(random: Random, context: EtcdContext): PlannedOperation[] {
   const own = random.fork("transactions");
+  const edges = random.fork("edges");
   const keys = etcdKeys(context);
   return etcdOperations(random, context).map((operation, i) => {
     if (operation.process < WATCHERS || !own.chance(TXN_PER_MILLION)) return operation;
-    return { ...operation, f: "kv/txn", value: drawTxn({ random: own, keys, value: `t${i}` }) };
+    const draw = { random: own, keys, value: `t${i}` };
+    const value = edges.chance(EDGE_PER_MILLION) ? drawEdgeTxn({ ...draw, random: edges }) : drawTxn(draw);
+    return { ...operation, f: "kv/txn", value };
   });
 }

@@ -8,16 +8,20 @@ import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
+import { drawWatches } from "./draw-edge.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { etcdOperations, watching, WATCHERS } from "./workload.ts";
+
+/** Of the watches of parts, this share has several on one connection. */
+const MANY_PER_MILLION = 350_000;
 
 export const kvWatch: Scenario = etcdScenario({
   ...listed("kv-watch"),
   settings: {
     windowBytes: {
       kind: "choice",
-      of: [65_536, 2_048],
+      of: [65_536, 2_048, 1_024],
       about: "buffer size of a connection; small buffers cause backpressure",
     },
     compactions: {
@@ -31,9 +35,13 @@ export const kvWatch: Scenario = etcdScenario({
 
 function watchOperations(random: Random, context: EtcdContext): PlannedOperation[] {
   const parts = random.fork("parts");
+  const many = random.fork("many");
   return etcdOperations(random, context).map((operation) => {
     const isAsItWas = operation.process < WATCHERS || operation.process % 2 === 0;
-    return isAsItWas ? operation : { ...operation, f: "watch", value: partOf(parts, context) };
+    if (isAsItWas) return operation;
+    if (many.chance(MANY_PER_MILLION))
+      return { ...operation, ...drawWatches({ random: many, keys: etcdKeys(context) }) };
+    return { ...operation, f: "watch", value: partOf(parts, context) };
   });
 }
 

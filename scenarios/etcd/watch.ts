@@ -1,17 +1,31 @@
 /** Watches the replicas of the etcd store, and the Raft group below them. */
+import { EtcdAnswersMonitor } from "../../checkers/etcd/answers-monitor.ts";
+import { EtcdClientsMonitor } from "../../checkers/etcd/clients-monitor.ts";
+import { EtcdCommandsMonitor } from "../../checkers/etcd/commands-monitor.ts";
+import { GroupView } from "../../checkers/etcd/group.ts";
+import { EtcdLeaseClockMonitor, isCorrupt } from "../../checkers/etcd/lease-clock-monitor.ts";
 import { EtcdLogMonitor } from "../../checkers/etcd/log-monitor.ts";
 import { EtcdNamesMonitor } from "../../checkers/etcd/names-monitor.ts";
 import { EtcdReplicasMonitor } from "../../checkers/etcd/replicas-monitor.ts";
 import type { EtcdRecords } from "../../checkers/etcd/record.ts";
+import { EtcdRequestedMonitor } from "../../checkers/etcd/requested-monitor.ts";
 import type { RevisionLog } from "../../checkers/etcd/revision-log.ts";
+import { EtcdStreamsMonitor } from "../../checkers/etcd/streams-monitor.ts";
+import type { Monitor } from "../../checkers/monitor.ts";
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import type { RunEnd, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Eventually, RunEnd, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { watchRaft } from "../raft/watch.ts";
 import { witnessVerdict } from "./checks.ts";
 import { coverageOf } from "./coverage.ts";
+import { clientLimitsOf, limitsOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
+
+/** An election, the promotion of its winner, and a slow log. */
+const EXPIRED_US_MAX = 20_000_000;
+/** Seconds. A run does not wait for the end of longer leases. */
+const AWAITED_TTL_MAX = 1;
 
 /** `founders`: where members come and go. */
 export function watchEtcd(
@@ -27,18 +41,49 @@ export function watchEtcd(
       "raft.state": ({ host }) => void spares.delete(host),
     });
   }
+  const ofRaft = watchRaft(control, context, options, founders, (host) => spares.has(host));
+  const ofLog = new EtcdLogMonitor();
+  const store = new EtcdCommandsMonitor(ofLog, serverSettings(context.settings).ttlMin);
+  // The model decides how long the silence lasts, so it follows the log in runs without monitors, too.
+  const all = options.hasMonitors
+    ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...monitorsOfCalls(control, context, store)]
+    : [ofLog, store];
+  const { monitors } = watchMonitors<EtcdRecords & RaftRecords>(control, context.nodes, options, all);
   const watch: Watch = {
-    ...watchRaft(control, context, options, founders, (host) => spares.has(host)),
+    ...ofRaft,
+    silently: [...(ofRaft.silently ?? []), leasesExpire(store)],
     sometimes: (run) => (context.settings.hasCoverage ? coverageOf(run, control.world.properties.marks.keys()) : {}),
   };
   if (!options.hasMonitors) return watch;
-  const ofLog = new EtcdLogMonitor();
-  const { monitors } = watchMonitors(control, context.nodes, options, [
-    new EtcdReplicasMonitor(),
-    new EtcdNamesMonitor(),
-    ofLog,
-  ]);
   const witness = (): RevisionLog | null => (ofLog.violations.length === 0 ? ofLog.log : null);
   const byWitness = { name: "etcd.witness", verdict: ({ history }: RunEnd) => witnessVerdict(history, ofLog) };
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors, byWitness], witness };
+}
+
+function monitorsOfCalls(
+  control: Control,
+  context: EtcdContext,
+  store: EtcdCommandsMonitor,
+): Monitor<EtcdRecords & RaftRecords>[] {
+  const limits = limitsOf(context);
+  const group = new GroupView((host) => control.quarantined.has(host));
+  listenTo(control, group.listens, context.nodes);
+  return [
+    new EtcdRequestedMonitor(limits),
+    new EtcdLeaseClockMonitor(store, group, limits),
+    new EtcdAnswersMonitor(store, group, limits),
+    new EtcdStreamsMonitor(store, group, limits),
+    new EtcdClientsMonitor(clientLimitsOf(context)),
+  ];
+}
+
+/** Leases that nobody renews end, although no request wakes the leader. */
+function leasesExpire(store: EtcdCommandsMonitor): Eventually {
+  const pending = (): string | null => {
+    const { alarms, leases } = store.last;
+    if (!store.isSound || isCorrupt(alarms)) return null;
+    const [id] = [...leases].find(([, { ttl }]) => ttl <= AWAITED_TTL_MAX) ?? [];
+    return id === undefined ? null : `lease ${id} has not expired`;
+  };
+  return { name: "leases-expire", withinUs: EXPIRED_US_MAX, pending };
 }

@@ -17,6 +17,8 @@ export type WatchPlan = {
   readonly progress_notify?: boolean;
   /** Its number on the connection; 0: the member gives it one. */
   readonly watch_id?: number;
+  /** At its end it waits for a connection that has stalled. */
+  readonly isPatient?: boolean;
   /** At its end it is cancelled before the connection is closed. */
   readonly isCanceled?: boolean;
   /**
@@ -30,6 +32,7 @@ type Response = Message<"WatchResponse">;
 
 /** How long a watch waits for the word that it has seen everything. */
 const PROGRESS_US = 150_000;
+const PATIENT_US = 3_000_000;
 /** Between two questions for the newest revision: a member that has not sent by now what was there before is behind. */
 const LOOK_US = 100_000;
 const BREAKS_PER_MILLION = 300_000;
@@ -67,6 +70,7 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
   watch.requestProgress();
   seen.asked["progress_request"] = {};
   await until(() => seen.isClosed || seen.progress > before, PROGRESS_US);
+  if (plan.isPatient === true) await until(() => seen.isClosed || seen.isConfirmed, PATIENT_US);
   if (plan.isCanceled === true && !seen.isClosed) {
     watch.cancel();
     seen.asked["cancel_request"] = { watch_id };
@@ -87,7 +91,7 @@ export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): 
     create,
     onEvents: (events) => seen.take(make("WatchResponse", { events })),
     lookEveryUs: LOOK_US,
-    isWanted: () => host.clock.monotonicUs() < deadlineUs,
+    isWanted: () => host.clock.monotonicUs() < deadlineUs && (plan.target === 0 || seen.last < plan.target),
   });
   if (cancelation !== null) seen.take(cancelation);
   return seen;
@@ -126,6 +130,8 @@ export class Seen {
   /** Where the log begins for whoever was overtaken by a compaction. */
   compacted = 0;
   isClosed = false;
+  /** The member has answered a request for progress. */
+  isConfirmed = false;
   /** What the member was asked for, each kind of request once. */
   readonly asked: { [request: string]: object };
   onChange: () => void = () => undefined;
@@ -144,6 +150,7 @@ export class Seen {
       this.last = Math.max(this.last, this.#parts.at(-1)?.kv?.mod_revision ?? 0);
     } else if (watch_id === -1 || (!created && !canceled)) this.progress = header?.revision ?? 0;
     this.#parts = [];
+    this.isConfirmed ||= watch_id === -1;
     if (canceled) this.compacted = compact_revision;
     this.isClosed = canceled;
     this.onChange();

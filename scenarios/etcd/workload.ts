@@ -9,6 +9,7 @@ import type { PlannedOperation } from "../../run/scenario.ts";
 import { paced } from "../pace.ts";
 import type { Draw } from "./draw.ts";
 import { drawAny } from "./draw-any.ts";
+import { drawAskAll } from "./draw-edge.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 
@@ -16,6 +17,7 @@ import type { EtcdContext } from "./settings.ts";
 export const WATCHERS = 2;
 const OPERATIONS_PER_PROCESS = 220;
 const HOT_KEY_PER_MILLION = 500_000;
+const ASK_ALL_PER_MILLION = 25_000;
 const WATCH_US_MAX = 600_000;
 
 /** Usual weights; a run doubles, keeps or drops each. */
@@ -43,6 +45,7 @@ export function etcdOperations(random: Random, context: EtcdContext): PlannedOpe
   const { settings, clients } = context;
   const kinds = drawKinds(random.fork("weights"), context);
   const keys = etcdKeys(context);
+  const everywhere = random.fork("ask-all");
   const operations: PlannedOperation[] = [];
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
     for (let process = 0; process < clients.length; process++) {
@@ -57,15 +60,17 @@ export function etcdOperations(random: Random, context: EtcdContext): PlannedOpe
               { random, keys, key, other, value: `p${process}.${turn}` },
               settings.compactions,
             );
-      operations.push({ process, afterUs, f: asked.f, value: asked.value });
+      const isForAll = process >= WATCHERS && everywhere.chance(ASK_ALL_PER_MILLION);
+      const { f, value } = isForAll ? drawAskAll({ random: everywhere }) : asked;
+      operations.push({ process, afterUs, f, value });
     }
   }
   return paced(operations, random, settings, { operationUs: 4 * settings.latencyUs, asRead: readInstead });
 }
 
-/** The first of the watchers stays at a member that is behind, the others leave it. */
+/** The first of the watchers stays at a member that is behind or slow, the others leave it. */
 export function watching(random: Random, process: number): Pick<PlannedOperation, "f" | "value"> {
-  const restless = process === 0 ? {} : { isRestless: true };
+  const restless = process === 0 ? { isPatient: true } : { isRestless: true };
   return { f: "watch", value: { forUs: random.between(1, WATCH_US_MAX), ...restless } };
 }
 

@@ -5,6 +5,7 @@
  * answer is lost may have happened, and is repeated only within a session (sessions.ts).
  * One request at a time, on one connection.
  */
+import type { EtcdAttempt } from "../../checkers/etcd/record.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
 import type { Bytes } from "./bytes.ts";
@@ -31,6 +32,8 @@ export type EtcdClientSettings = {
 export type EtcdClientOptions = {
   readonly servers: readonly { readonly id: NodeId; readonly address: Address }[];
   readonly settings: EtcdClientSettings;
+  /** Called after each attempt, for metrics and checks. */
+  readonly onAttempt?: (attempt: EtcdAttempt) => void;
 };
 
 export type Outcome<T> =
@@ -147,6 +150,14 @@ export class EtcdClient {
       const askedUs = clock.monotonicUs();
       const timeoutUs = Math.min(patienceUs, Math.max(1, deadlineUs - askedUs));
       const response = (await link?.ask({ id: this.#nextId++, method, body, session }, timeoutUs)) ?? null;
+      this.#options.onAttempt?.({
+        method,
+        server: this.#target + 1,
+        hasSession: session !== null,
+        waitedUs: link === null ? null : clock.monotonicUs() - askedUs,
+        error: response?.error ?? null,
+        leader: response?.leader ?? 0,
+      });
       if (isCommand && link !== null && (response === null || response.error === "")) {
         const neededUs = response === null ? this.#commandUs : clock.monotonicUs() - askedUs;
         this.#commandUs = Math.min(requestTimeoutUs, Math.max(attemptTimeoutUs, 2 * neededUs));

@@ -10,8 +10,8 @@ import type { Store } from "./store.ts";
  * image.
  */
 export function observingImages(host: Host, machine: StateMachine, store: Store): StateMachine {
-  const observed = (image: readonly Uint8Array[]): readonly Uint8Array[] => {
-    host.observe("etcd.image", () => ({ checksum: new Chunks(image).checksum(), state: summaryOf(store) }));
+  const observed = (image: readonly Uint8Array[], isRestored = false): readonly Uint8Array[] => {
+    host.observe("etcd.image", () => ({ checksum: new Chunks(image).checksum(), state: summaryOf(store), isRestored }));
     return image;
   };
   return {
@@ -22,7 +22,7 @@ export function observingImages(host: Host, machine: StateMachine, store: Store)
     },
     restore: async (image) => {
       await machine.restore(image);
-      observed(image);
+      observed(image, true);
     },
   };
 }

@@ -1,14 +1,19 @@
-/** The port for clients: frames on connections, each a request for the handler or for a stream of watches. */
+/**
+ * The port for clients: frames on connections, each a request for the handler or for a stream of watches.
+ *
+ * Observations: "etcd.asked", "etcd.answered", "etcd.watching" and "etcd.connection" (checkers/etcd/record.ts).
+ */
+import type { EtcdAskedRecord, EtcdRecords } from "../../checkers/etcd/record.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import type { Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
-import { type Handler, isMethod, METHODS, type Method } from "./handler.ts";
-import type { Message } from "./messages.ts";
+import { type Handler, isMethod, METHODS } from "./handler.ts";
+import type { Message, MessageName } from "./messages.ts";
 import type { Mvcc } from "./mvcc.ts";
 import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
-import { isStreamMethod, STREAMS, type StreamMethod } from "./streams.ts";
+import { isStreamMethod, STREAMS } from "./streams.ts";
 import { type WatchOptions, WatchStream } from "./watch.ts";
 import type { WorkQueue } from "./work-queue.ts";
 
@@ -24,7 +29,16 @@ export type PortInit = {
 
 type WireRequest = Message<"WireRequest">;
 
+/** A request, and how to respond to it. `answer` returns false when the connection takes no more for now. */
+type Call<Q extends MessageName, A extends MessageName> = {
+  readonly request: Message<Q>;
+  readonly answer: (response: Message<A>) => boolean;
+  readonly refuse: (error: unknown) => void;
+};
+
 type Caller = {
+  /** For observations. */
+  readonly name: { readonly connection: number; readonly client: string };
   readonly connection: Connection;
   readonly watches: Map<number, WatchStream>;
   /** Streams that wait until the connection takes more. */
@@ -36,6 +50,8 @@ export class ClientPort {
   readonly #init: PortInit;
   readonly #streams: Set<WatchStream> = new Set();
   #isSettleQueued = false;
+  #connections = 0;
+  #calls = 0;
 
   constructor(init: PortInit) {
     this.#init = init;
@@ -59,7 +75,8 @@ export class ClientPort {
 
   accept(connection: Connection): ConnectionHandlers {
     const frames = new StreamFrames();
-    const caller: Caller = { connection, watches: new Map(), stalled: [], isOpen: true };
+    const name = { connection: this.#connections++, client: connection.remote.host };
+    const caller: Caller = { name, connection, watches: new Map(), stalled: [], isOpen: true };
     return {
       onData: (bytes) => {
         try {
@@ -67,15 +84,18 @@ export class ClientPort {
         } catch (error) {
           if (!(error instanceof DecodeError)) throw error;
           this.#init.host.mark("etcd.damaged-request");
+          this.#tell(caller, "malformed");
           connection.reset();
         }
       },
       onDrain: () => {
+        this.#tell(caller, "drained");
         for (const stream of caller.watches.values()) void this.#init.queue.run(stream.resume());
         for (const resume of caller.stalled.splice(0)) resume();
       },
       onEnd: () => connection.end(),
       onClose: () => {
+        this.#tell(caller, "closed");
         caller.isOpen = false;
         for (const stream of caller.watches.values()) this.#streams.delete(stream);
         for (const resume of caller.stalled.splice(0)) resume();
@@ -84,47 +104,70 @@ export class ClientPort {
   }
 
   /** Throws DecodeError. */
-  #take(caller: Caller, request: WireRequest): void {
-    const { id, method, body } = request;
-    const refuse = (error: unknown): void => {
-      if (!(error instanceof EtcdError)) throw error;
-      reply(caller, { id, error: error.message, leader: this.#init.leader() });
+  #take(caller: Caller, wire: WireRequest): void {
+    const { id, method, body, session } = wire;
+    const { handler } = this.#init;
+    if (method === "watch") this.#watch(caller, id, decodeBytes("WatchRequest", body));
+    else if (isMethod(method)) {
+      const { request, answer, refuse } = this.#accept(caller, wire, METHODS[method]);
+      handler
+        .handle(method, request, session, () => caller.isOpen)
+        .then(answer)
+        .catch(refuse);
+    } else if (isStreamMethod(method)) {
+      const { request, answer, refuse } = this.#accept(caller, wire, STREAMS[method]);
+      const send = async (response: Parameters<typeof answer>[0]): Promise<void> => {
+        if (!answer(response) && caller.isOpen) await new Promise<void>((resume) => caller.stalled.push(resume));
+      };
+      handler.stream(method, request, { isOpen: () => caller.isOpen, send }).catch(refuse);
+    } else throw new DecodeError(0, `there is no method ${JSON.stringify(method)}.`);
+  }
+
+  #accept<Q extends MessageName, A extends MessageName>(
+    caller: Caller,
+    { id, method, body }: WireRequest,
+    [asked, answered]: readonly [Q, A],
+  ): Call<Q, A> {
+    const { host } = this.#init;
+    const request = decodeBytes(asked, body);
+    const call = this.#calls++;
+    host.observe("etcd.asked", (): EtcdAskedRecord => ({ call, ...caller.name, method, request, bytes: body.length }));
+    return {
+      request,
+      answer: (response) => {
+        host.observe("etcd.answered", () => ({ call, response }));
+        return reply(caller, { id, body: encodeBytes(answered, response) });
+      },
+      refuse: (error) => {
+        if (!(error instanceof EtcdError)) throw error;
+        const refusal = { error: error.message, leader: this.#init.leader() };
+        host.observe("etcd.answered", () => ({ call, ...refusal }));
+        reply(caller, { id, ...refusal });
+      },
     };
-    if (method === "watch") {
-      const stream = caller.watches.get(id) ?? this.#openWatches(caller, id);
-      void this.#init.queue.run(stream.request(decodeBytes("WatchRequest", body)));
-    } else if (isMethod(method)) this.#answer(caller, method, request).catch(refuse);
-    else if (isStreamMethod(method)) this.#stream(caller, method, request).catch(refuse);
-    else throw new DecodeError(0, `there is no method ${JSON.stringify(method)}.`);
+  }
+
+  #watch(caller: Caller, id: number, request: Message<"WatchRequest">): void {
+    this.#init.host.observe("etcd.watching", () => ({ connection: caller.name.connection, stream: id, request }));
+    const stream = caller.watches.get(id) ?? this.#openWatches(caller, id);
+    void this.#init.queue.run(stream.request(request));
   }
 
   #openWatches(caller: Caller, id: number): WatchStream {
-    const { mvcc, watching, handler } = this.#init;
-    const stream = new WatchStream(mvcc, watching, (response) => {
-      const header = handler.headerOf(response.header);
-      return reply(caller, { id, body: encodeBytes("WatchResponse", { ...response, header }) });
+    const { host, mvcc, watching, handler } = this.#init;
+    const stream = new WatchStream(mvcc, watching, (fields) => {
+      const response = { ...fields, header: handler.headerOf(fields.header) };
+      const takesMore = reply(caller, { id, body: encodeBytes("WatchResponse", response) });
+      host.observe("etcd.watching", () => ({ connection: caller.name.connection, stream: id, response, takesMore }));
+      return takesMore;
     });
     caller.watches.set(id, stream);
     this.#streams.add(stream);
     return stream;
   }
 
-  #answer(caller: Caller, method: Method, { id, body, session }: WireRequest): Promise<unknown> {
-    const [asked, answered] = METHODS[method];
-    return this.#init.handler
-      .handle(method, decodeBytes(asked, body), session, () => caller.isOpen)
-      .then((response) => reply(caller, { id, body: encodeBytes(answered, response) }));
-  }
-
-  #stream(caller: Caller, method: StreamMethod, { id, body }: WireRequest): Promise<void> {
-    const [asked, answered] = STREAMS[method];
-    return this.#init.handler.stream(method, decodeBytes(asked, body), {
-      isOpen: () => caller.isOpen,
-      send: async (response) => {
-        const takesMore = reply(caller, { id, body: encodeBytes(answered, response) });
-        if (!takesMore && caller.isOpen) await new Promise<void>((resume) => caller.stalled.push(resume));
-      },
-    });
+  #tell({ name }: Caller, change: EtcdRecords["etcd.connection"]["change"]): void {
+    this.#init.host.observe("etcd.connection", () => ({ ...name, change }));
   }
 }
 

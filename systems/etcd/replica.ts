@@ -3,6 +3,8 @@
  *
  * Raft calls from inside synchronous handlers. So whoever waits for an answer is woken by an event of its own, right
  * after the present one.
+ *
+ * Observations: "etcd.proposed", "etcd.forwarded" and "etcd.promoted" (checkers/etcd/record.ts).
  */
 import type { Host } from "../../sim/host.ts";
 import type { MembershipChange } from "../raft/changes.ts";
@@ -15,6 +17,7 @@ import { CHANGE_ERRORS } from "./cluster.ts";
 import type { Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Group, GroupStatus } from "./handler.ts";
+import { NO_NONCE } from "./lessor.ts";
 import type { Command, Id, Message } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
 import type { Answer, Answers, CommandKind, Store } from "./store.ts";
@@ -153,10 +156,15 @@ export class Replica implements Group, StateMachine {
     return { clusterId, memberId: `${id}`, leaderId: `${leader}`, term, index: commit, applied };
   }
 
-  propose<K extends CommandKind>(_kind: K, command: Command): Promise<Message<Answers[K]>> {
+  propose<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>> {
     return new Promise((resolve, reject) => {
       const node = this.#node;
       if (node === null || !node.isLeader) return reject(new EtcdError("not-the-leader"));
+      this.#host.observe("etcd.proposed", () => ({
+        kind,
+        request: command[kind],
+        isExpiry: kind === "lease_revoke" && command.nonce !== NO_NONCE,
+      }));
       if (this.#waiting.size >= this.#options.pendingMax) return reject(new EtcdError("too-many-requests"));
       const deadlineUs = this.#host.clock.monotonicUs() + this.#options.requestTimeoutUs;
       const { term } = node;
@@ -239,6 +247,7 @@ export class Replica implements Group, StateMachine {
     await this.confirm();
     if (!node.isLeader || node.term !== term) throw new EtcdError("not-the-leader");
     if (this.#leadTerm === term) return;
+    this.#host.observe("etcd.promoted", () => ({ term }));
     this.#leadTerm = term;
     this.#store.lessor.promote(this.#host.clock.monotonicUs(), this.#options.leaseExtraUs);
   }

@@ -4,7 +4,7 @@
  * Any member answers reads, which are linearizable unless the client says otherwise; the time of leases and changes of
  * the members are the leader's. Only Raft's log and snapshots have to be durable: each boot fills the engine from them.
  *
- * Observations: "etcd.applied" for each command (checkers/etcd/record.ts).
+ * Observations: "etcd.applied" for each command, and those of port.ts and replica.ts (checkers/etcd/record.ts).
  */
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
 import type { Address, Host, Program } from "../../sim/host.ts";
@@ -14,6 +14,7 @@ import { startRaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";
 import { imageOfBackup } from "./backup.ts";
 import type { EtcdMember } from "./cluster.ts";
+import { ask } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Handler } from "./handler.ts";
 import { observingImages } from "./images.ts";
@@ -193,7 +194,9 @@ class EtcdServer {
       const request = command[kind] ?? {};
       const session = command.session === null ? undefined : `${command.session.lease}/${command.session.sequence}`;
       const expiredIn = kind === "lease_revoke" && command.nonce !== NO_NONCE ? term : undefined;
-      return { host: this.#host.name, index, kind, request, session, expiredIn, refused, revision, compacted, hash };
+      const size = this.#queue.isInstant ? (this.#queue.run(ask("size")) as number) : null;
+      const done = { nonce: command.nonce, answer: refused === null ? outcome : undefined, refused, size };
+      return { host: this.#host.name, index, kind, request, session, expiredIn, ...done, revision, compacted, hash };
     });
   }
 }

@@ -1,6 +1,7 @@
 /** The witnesses of the etcd store's bugs, by id, with what each breaks. */
 import type { Host } from "../../../sim/host.ts";
-import type { Command } from "../../../systems/etcd/messages.ts";
+import { runNow } from "../../../systems/etcd/engine.ts";
+import { type Command, make } from "../../../systems/etcd/messages.ts";
 import { MemoryEngine } from "../../../systems/etcd/memory-engine.ts";
 import type { ReplicaOptions } from "../../../systems/etcd/replica.ts";
 import { instantQueue } from "../../../systems/etcd/work-queue.ts";
@@ -167,6 +168,33 @@ async function witnessEtcd2(root: string): Promise<Verdict> {
   return judged(answer === "timeout" ? null : "refused-and-done", `the client of the first command is told: ${answer}`);
 }
 
+/** ETCD-34: a lease has expired by the clock of a leader that no quorum confirms any more. */
+async function witnessDeposedVerdict(root: string): Promise<Verdict> {
+  const { handler, make, store, group } = await openHandler(root);
+  store.lessor.promote(0, 0);
+  store.lessor.grant("7", 1, -2_000_000);
+  group.confirmLead = () => Promise.reject(new Error("no quorum"));
+  const answer = await handler.handle("lease/keepalive", make("LeaseKeepAliveRequest", { ID: "7" })).catch(() => null);
+  return judged(answer === null ? null : "lease", `the client is told ${answer === null ? "to ask again" : "TTL 0"}`);
+}
+
+/** ETCD-35: the store is compacted while a watch's connection is full. */
+async function witnessBlockedWatch(root: string): Promise<Verdict> {
+  const { WatchStream } = await load<typeof import("../../../systems/etcd/watch.ts")>(root, "systems/etcd/watch.ts");
+  const member = await openMember(root);
+  let isCanceled = false;
+  const stream = new WatchStream(member.store.mvcc, { responseBytesMax: 999, eventsPerTurn: 9 }, ({ canceled }) => {
+    isCanceled ||= canceled;
+    return false;
+  });
+  const create_request = make("WatchCreateRequest", { key: "a" });
+  runNow(member.engine, stream.request(make("WatchRequest", { create_request })));
+  for (const key of ["a", "a", "a"]) member.put(key);
+  member.compact(4);
+  runNow(member.engine, stream.resume());
+  return judged(isCanceled ? null : "reliable", `the watch ${isCanceled ? "is cancelled" : "skips revisions 2 and 3"}`);
+}
+
 export const CASES: { readonly [id: string]: Case } = {
   "PUB-13": { witness: witnessPub13, breaks: ["replicas-agree"] },
   "PUB-14": { witness: witnessPub14, breaks: ["revision-given-twice"] },
@@ -180,4 +208,6 @@ export const CASES: { readonly [id: string]: Case } = {
   ...ETCD_PLANTED_CASES,
   ...ETCD_OPERATIONS_CASES,
   ...ETCD_BLIND_CASES,
+  "ETCD-34": { witness: witnessDeposedVerdict, breaks: ["lease"] },
+  "ETCD-35": { witness: witnessBlockedWatch, breaks: ["reliable"] },
 };

@@ -334,4 +334,28 @@ export const BUGS: readonly Bug[] = [
     difficulty: "easy",
   },
   ...ETCD_BLIND_BUGS,
+  {
+    id: "ETCD-34",
+    title: "A deposed leader tells a client that its lease has expired",
+    source: "invented",
+    mechanism:
+      "A renewal of a lease that has expired by the member's own clock is refused without confirming the leadership. A leader that is cut off for longer than the TTL thus ends sessions that its successor keeps alive.",
+    invariant: "only the current leader decides whether a lease has expired",
+    scenario: "kv-lease",
+    checks: ["etcd.lease-clock"],
+    difficulty: "medium",
+    rule: 8,
+  },
+  {
+    id: "ETCD-35",
+    title: "A blocked watch resumes after a compaction without being cancelled",
+    source: "invented",
+    mechanism:
+      "When a full connection drains, its watchers continue at the oldest revision that is left. The client is not told that a compaction removed events in between.",
+    invariant: "a watch delivers every event, or is cancelled with the compacted revision",
+    scenario: "kv-watch",
+    checks: ["etcd.watch-streams", "watches"],
+    difficulty: "medium",
+    rule: 9,
+  },
 ];

@@ -1,0 +1,273 @@
+/**
+ * Judges every request that reaches a member. A response fits the log, a refusal has a cause, and a running member
+ * responds in time, also during faults.
+ */
+import type { Moment, Monitor, Violation } from "../monitor.ts";
+import { CONFIRMED, ENVELOPE_BYTES, type Exchange, isCommand, isOfGroup, keepsQuota, LOCAL, TIMED } from "./call.ts";
+import { CLUSTER_RULES } from "./cluster-rules.ts";
+import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
+import { DRIFT, type EtcdLimits, type GroupView, hostOfMember, type MemberView, slackUsOf } from "./group.ts";
+import type { EtcdAnsweredRecord, EtcdAskedRecord, EtcdRecords } from "./record.ts";
+import { flawsOf, type Refusal, refusalIn, TRANSIENT } from "./refusals.ts";
+import { type Fields, fieldsIn, isEqual, type KeyValue, numberOf, plain } from "./requests.ts";
+import { followsEntry, holderOf, placeOf, STORE_RULES } from "./store-rules.ts";
+
+type Call = Omit<EtcdAskedRecord, "request"> & {
+  readonly request: Fields;
+  readonly member: MemberView;
+  readonly askedUs: number;
+  /** The member executes it in the state at this index, or in a later one. */
+  readonly index: number;
+  /** What the member had applied then. */
+  readonly applied: number;
+  /** Since when a response is due within `withinUs`. Infinite: none is. */
+  dueFromUs: number;
+  readonly withinUs: number;
+  /** Of the last response of a stream. */
+  revision?: number;
+};
+
+const RULES = { ...STORE_RULES, ...CLUSTER_RULES };
+const STREAMING: readonly string[] = ["maintenance/snapshot", "election/observe"];
+const WAITING: readonly string[] = ["lock/lock", "election/campaign"];
+const SWEEP_US = 50_000;
+
+export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
+  readonly name: string = "etcd.answers";
+  readonly listens: Monitor<EtcdRecords>["listens"] = {
+    "etcd.asked": (record, moment) => this.#asked(record, moment),
+    "etcd.answered": (record, moment) => this.#answered(record, moment),
+    "etcd.applied": (_, { timeUs }) => this.#applied(timeUs),
+    "etcd.connection": ({ connection, change }, { host }) => {
+      if (change !== "closed") return;
+      for (const [name, call] of this.#open)
+        if (call.member.host === host && call.connection === connection && STREAMING.includes(call.method))
+          this.#open.delete(name);
+    },
+  };
+  readonly violations: Violation[] = [];
+  readonly #store: EtcdCommandsMonitor;
+  readonly #group: GroupView;
+  readonly #limits: EtcdLimits;
+  readonly #open: Map<string, Call> = new Map();
+  /** The keys by which any lock or campaign has waited. */
+  readonly #places: Set<string> = new Set();
+  /** By member: when it was last asked to change the group or its leader. */
+  readonly #reconfiguredUs: Map<MemberView, number> = new Map();
+  /** What each hash of the keys stands for. */
+  readonly #hashes: Map<number, string> = new Map();
+  /** A slow engine shows a part of an entry before the entry is observed: these responses get a second look. */
+  #doubts: { readonly index: number; readonly judge: () => void }[] = [];
+  #sweptUs = 0;
+  #judged = 0;
+
+  constructor(store: EtcdCommandsMonitor, group: GroupView, limits: EtcdLimits) {
+    this.#store = store;
+    this.#group = group;
+    this.#limits = limits;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  finish(timeUs: number): void {
+    this.#sweep(timeUs);
+  }
+
+  #asked(record: EtcdAskedRecord, { host, timeUs }: Moment): void {
+    const member = this.#group.at(host);
+    if (member === undefined) return;
+    const { method } = record;
+    const request = fieldsIn(plain(record.request));
+    const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isCommand(method, request));
+    const isCurrent = !LOCAL.includes(method) && !(isRead && /"serializable"/.test(JSON.stringify(request)));
+    const index = isCurrent ? this.#store.last.index : member.applied;
+    const withinUs = this.#patienceOf(method, request, isRead);
+    const dueFromUs = WAITING.includes(method) ? Infinity : timeUs;
+    this.#open.set(`${host} ${record.call}`, {
+      ...record,
+      request,
+      member,
+      askedUs: timeUs,
+      applied: member.applied,
+      index,
+      dueFromUs,
+      withinUs,
+    });
+    if (WAITING.includes(method)) this.#places.add(placeOf(request));
+    if (isOfGroup(method)) this.#reconfiguredUs.set(member, timeUs);
+    if (timeUs >= this.#sweptUs + SWEEP_US) this.#sweep(timeUs);
+  }
+
+  #patienceOf(method: string, request: Fields, isRead: boolean): number {
+    const { requestTimeoutUs, confirmTimeoutUs } = this.#limits;
+    // A member notices an overdue confirmation at its next Raft timer.
+    const confirmUs = 2 * confirmTimeoutUs;
+    if (LOCAL.includes(method)) return 0;
+    if (isRead || method === "lease/timetolive") return confirmUs;
+    // One that is under way when the turn comes, and another one.
+    if (WAITING.includes(method))
+      return this.#places.has(placeOf(request)) || !("lease" in request) ? Infinity : 2 * confirmUs;
+    return isCommand(method, request) ? confirmUs + requestTimeoutUs : Infinity;
+  }
+
+  #applied(timeUs: number): void {
+    const doubts = this.#doubts;
+    if (doubts.length > 0) {
+      const { index } = this.#store.last;
+      this.#doubts = doubts.filter((doubt) => doubt.index === index);
+      for (const doubt of doubts) if (doubt.index < index && this.#store.isSound) doubt.judge();
+    }
+    if (timeUs >= this.#sweptUs + SWEEP_US) this.#sweep(timeUs);
+  }
+
+  #sweep(timeUs: number): void {
+    this.#sweptUs = timeUs;
+    if (!this.#store.isSound) return;
+    for (const [name, call] of this.#open) {
+      const { member, request, method, withinUs } = call;
+      if (WAITING.includes(method) && call.dueFromUs === Infinity) {
+        const holder = holderOf(request, this.#store.at(member.applied));
+        const isTurn = holder?.key === placeOf(request) && holder.create_revision > this.#store.at(call.index).revision;
+        if (isTurn) call.dueFromUs = timeUs;
+      }
+      const waitedUs = timeUs - Math.max(call.dueFromUs, member.runningSinceUs);
+      const isLate = waitedUs > withinUs * (1 + DRIFT) + slackUsOf(this.#limits);
+      if (isLate || !this.#group.has(member)) this.#open.delete(name);
+      if (isLate && this.#group.has(member)) this.#object(call, `has had no response for ${waitedUs / 1000} ms`);
+    }
+  }
+
+  #answered(record: EtcdAnsweredRecord, { host, timeUs }: Moment): void {
+    const name = `${host} ${record.call}`;
+    const call = this.#open.get(name);
+    if (call === undefined || !this.#group.has(call.member) || !this.#store.isSound) return;
+    call.dueFromUs = Infinity;
+    if ("error" in record || !STREAMING.includes(call.method)) this.#open.delete(name);
+    this.#judged += 1;
+    const refused = "error" in record ? refusalIn(record.error) : null;
+    const response = "response" in record ? fieldsIn(plain(record.response)) : {};
+    const leader = "leader" in record ? record.leader : 0;
+    const outcome = refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
+    const isRight = refused !== undefined && this.#isRightNow(call, response, refused, leader, timeUs);
+    if (!isRight) this.#object(call, `${outcome}, which the member's state does not justify`);
+    if (!isRight || (refused !== null && TRANSIENT.includes(refused))) return;
+    const member = { state: call.member.state };
+    const fits = (): boolean => this.#fitsLog(call, { response, refused, member });
+    const judge = (): void => {
+      if (!fits()) this.#object(call, `${outcome}, which the log does not justify`);
+    };
+    if (this.#limits.engineUsMax === 0) judge();
+    else if (!fits()) this.#doubts.push({ index: this.#store.last.index, judge });
+    if (refused === null) this.#followSeries(call, response);
+  }
+
+  /** What can be decided from the request and the member's role. */
+  #isRightNow(call: Call, response: Fields, refused: Refusal | null, leader: number, timeUs: number): boolean {
+    const { method, request, bytes, member } = call;
+    const { hosts, clusterId, operationsMax, requestBytesMax, hasForwarding } = this.#limits;
+    const { node, term, role } = member.state;
+    const flaws = flawsOf(method, request, operationsMax);
+    if (flaws.length > 0) return refused !== null && flaws.includes(refused);
+    const isEntry = isCommand(method, request) && method !== "maintenance/alarm";
+    if (refused === "request-too-large") return isEntry && bytes + ENVELOPE_BYTES > requestBytesMax;
+    if (isEntry && bytes - ENVELOPE_BYTES > requestBytesMax) return false;
+    if (refused !== null) {
+      const isHintRight = leader === 0 ? role !== "leader" : hosts[leader - 1] === this.#leaderHostIn(term);
+      return isHintRight && (!TRANSIENT.includes(refused) || this.#hasCause(call, refused, leader, timeUs));
+    }
+    const needsLeader = TIMED.includes(method) || isOfGroup(method) || (isEntry && !hasForwarding);
+    if (needsLeader && role !== "leader" && member.upsetUs < call.askedUs) return false;
+    const { cluster_id = "0", member_id, raft_term } = fieldsIn(response["header"]);
+    return cluster_id === clusterId && member_id === String(node) && numberOf(raft_term) === term;
+  }
+
+  #leaderHostIn(term: number): unknown {
+    return hostOfMember(this.#group.leaders.get(term) ?? 0, this.#limits);
+  }
+
+  /** A member that gives a request up needs a reason in its role, its load or the time that has passed. */
+  #hasCause(call: Call, refused: Refusal, leader: number, timeUs: number): boolean {
+    const { method, request, member, askedUs } = call;
+    const { requestTimeoutUs, confirmTimeoutUs, hasForwarding, isThrottled } = this.#limits;
+    if (LOCAL.includes(method)) return false;
+    const isEntry = isCommand(method, request);
+    const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isEntry);
+    if (isRead && refused !== "leader-changed") return false;
+    if (member.upsetUs >= askedUs || member.runningSinceUs >= askedUs) return true;
+    const isLeader = member.state.role === "leader";
+    const hasWaited = (us: number): boolean => timeUs - askedUs >= us * (1 - DRIFT);
+    const sinceChangeUs = askedUs - (this.#reconfiguredUs.get(member) ?? -Infinity);
+    const isChanging = sinceChangeUs <= askedUs - member.upsetUs;
+    switch (refused) {
+      case "not-the-leader":
+        return isLeader ? isOfGroup(method) : !(isEntry && hasForwarding && leader !== 0);
+      case "leader-changed":
+        return !isLeader || isOfGroup(method) || hasWaited(confirmTimeoutUs);
+      case "too-many-requests":
+        return isThrottled || isChanging;
+      default:
+        if (WAITING.includes(method) || member.imageUs >= askedUs) return true;
+        return hasWaited(requestTimeoutUs) && (member.appliedUs === timeUs || !this.#wasApplied(call));
+    }
+  }
+
+  /** True if the member applied this very put while it waited. A session may have sent it to other members, too. */
+  #wasApplied({ method, request, member, index }: Call): boolean {
+    if (method !== "kv/put" || !("value" in request) || this.#limits.hasSessions) return false;
+    const applied = this.#store.since(index).filter((state) => state.index > index && state.index <= member.applied);
+    return applied.some(({ entry }) => isEqual(entry?.request, request));
+  }
+
+  #fitsLog(call: Call, outcome: Pick<Exchange, "response" | "refused" | "member">): boolean {
+    const { method, request, index } = call;
+    const { response, refused } = outcome;
+    if (refused === "request-too-large" || flawsOf(method, request, this.#limits.operationsMax).length > 0) return true;
+    const store = this.#store;
+    const states = store.since(index);
+    const exchange = { method, request, ...outcome, states, log: store.log, group: this.#group, limits: this.#limits };
+    if (isCommand(method, request))
+      return followsEntry(exchange) && keepsQuota(call, refused, store.since(call.applied), this.#limits.quotaBytes);
+    const revision = numberOf(fieldsIn(response["header"])["revision"]);
+    // The member polls for the end of a transfer, and may be restoring a snapshot then.
+    const oldest = method === "maintenance/transfer-leadership" ? 1 : store.at(index).revision;
+    if (refused === null && (revision < oldest || revision > store.last.revision)) return false;
+    return RULES[method]?.(exchange) ?? refused === null;
+  }
+
+  /** Hashes tell revisions apart, and an observer hears of each leader and proclamation once. */
+  #followSeries(call: Call, response: Fields): void {
+    const revision = numberOf(fieldsIn(response["header"])["revision"]);
+    if (call.method === "maintenance/hashkv") {
+      const meant = numberOf(call.request["revision"]) || revision;
+      const hash = numberOf(response["hash"]);
+      const place = `${meant} ${response["compact_revision"]}`;
+      const [first, compacted] = (this.#hashes.get(hash) ?? place).split(" ");
+      this.#hashes.set(hash, place);
+      if (compacted === String(response["compact_revision"]) && first !== String(meant))
+        this.#object(call, `was answered with the same hash for revisions ${first} and ${meant}`);
+    }
+    if (call.method !== "election/observe" || revision > this.#store.last.revision) return;
+    const holderAt = (at: number): KeyValue | undefined => holderOf(call.request, { view: this.#store.log.viewAt(at) });
+    const before = call.revision;
+    call.revision = revision;
+    if (before === undefined) return;
+    const told = holderAt(before)?.mod_revision;
+    for (let at = Math.max(before + 1, this.#store.last.compacted); at < revision; at++)
+      if ((holderAt(at)?.mod_revision ?? told) !== told) {
+        this.#object(call, `skipped the leader at revision ${at}`);
+        return;
+      }
+    if (holderAt(revision)?.mod_revision === told) this.#object(call, "reported the same leader twice");
+  }
+
+  #object({ member: { host }, method, request }: Call, what: string): void {
+    this.violations.push({ message: `${method} ${shown(request)} at ${host} ${what}.`, host });
+  }
+}
+
+function shown(fields: Fields): string {
+  const text = JSON.stringify(fields);
+  return text.length <= 200 ? text : `${text.slice(0, 200)}…`;
+}

@@ -1,0 +1,219 @@
+/**
+ * Every command of the log is refused exactly if a model refuses it, and is answered as the model answers it. The model's
+ * state after each entry is kept for the monitors that judge responses. Keys come from log-monitor.ts, which has to hear
+ * each record first.
+ */
+import type { Monitor, Violation } from "../monitor.ts";
+import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
+import { type Holdings, obstacleOf, type Refusal, refusalIn } from "./refusals.ts";
+import { type Fields, fieldsIn, isEqual, listOf, numberOf, plain, textOf } from "./requests.ts";
+import type { RevisionLog } from "./revision-log.ts";
+
+/** Seconds. `remaining` is the last checkpoint; 0: the whole time to live. */
+export type LeaseState = { readonly ttl: number; readonly remaining: number; readonly nonce: string };
+
+export type Entry = {
+  readonly kind: string;
+  readonly request: Fields;
+  readonly answer: Fields;
+  readonly refused: Refusal | null;
+};
+
+/** The store after an entry of the log. */
+export type StoreState = Omit<Holdings, "leases"> & {
+  readonly index: number;
+  readonly entry: Entry | null;
+  /** The bytes in the engine, as the member reports them; null: not known. */
+  readonly size: number | null;
+  readonly leases: ReadonlyMap<string, LeaseState>;
+  /** Oldest first. */
+  readonly alarms: readonly Fields[];
+  /** The records of members that were added, by id. */
+  readonly members: ReadonlyMap<string, Fields>;
+};
+
+/** The method that asks for each kind of command. */
+export const METHOD_OF: { readonly [kind: string]: string } = {
+  put: "kv/put",
+  delete_range: "kv/deleterange",
+  txn: "kv/txn",
+  compaction: "kv/compaction",
+  lease_grant: "lease/grant",
+  lease_revoke: "lease/revoke",
+  alarm: "maintenance/alarm",
+};
+
+const TTL_MAX = 9_000_000_000;
+
+/** A refusal, or what changes besides the keys and, if the model knows it, the answer without its header. */
+type Effect = Refusal | (Partial<StoreState> & { readonly answer?: Fields });
+type LastCommand = { readonly sequence: number; readonly entry: Entry };
+type Keys = { readonly log: RevisionLog; readonly violations: readonly unknown[] };
+
+export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
+  readonly name: string = "etcd.commands";
+  readonly listens: Monitor<EtcdRecords>["listens"] = {
+    "etcd.applied": (record, { isQuarantined }) => {
+      if (!isQuarantined) this.applied(record);
+    },
+  };
+  readonly violations: Violation[] = [];
+  readonly #keys: Keys;
+  readonly #ttlMin: number;
+  readonly #states: StoreState[];
+  /** By the lease of the session. */
+  readonly #sessions: Map<string, LastCommand> = new Map();
+
+  constructor(keys: Keys, ttlMin: number) {
+    this.#keys = keys;
+    this.#ttlMin = ttlMin;
+    const nothing = { entry: null, size: 0, leases: new Map(), alarms: [], members: new Map() };
+    this.#states = [{ index: 0, revision: 1, compacted: -1, view: keys.log.viewAt(1), ...nothing }];
+  }
+
+  get log(): RevisionLog {
+    return this.#keys.log;
+  }
+
+  /** False once the store and the model have parted: nothing can be judged by the model then. */
+  get isSound(): boolean {
+    return this.violations.length === 0 && this.#keys.violations.length === 0;
+  }
+
+  get last(): StoreState {
+    return this.#states.at(-1)!; // there is a first one
+  }
+
+  judged(): number {
+    return this.#states.length - 1;
+  }
+
+  at(index: number): StoreState {
+    return this.#states[this.#placeOf(index)]!; // a place in the list
+  }
+
+  /** The state at an index, and all later ones. */
+  since(index: number): readonly StoreState[] {
+    return this.#states.slice(this.#placeOf(index));
+  }
+
+  #placeOf(index: number): number {
+    return this.#states.findLastIndex((state) => state.index <= index);
+  }
+
+  applied(record: EtcdAppliedRecord): void {
+    const { host, index, kind, revision } = record;
+    if (index <= this.last.index || !this.isSound) return;
+    const objection = this.#follow(record);
+    if (objection === null) return;
+    const message = `Entry ${index} (${kind} at ${host}) ${objection}.`;
+    this.violations.push({ message, host, evidence: { index, revision } });
+  }
+
+  #follow(record: EtcdAppliedRecord): string | null {
+    const { index, kind, revision, compacted, size = null } = record;
+    const refused = record.refused === null ? null : refusalIn(record.refused);
+    if (refused === undefined) return `was refused with the unknown error ${JSON.stringify(record.refused)}`;
+    const [request, answer] = [fieldsIn(plain(record.request)), fieldsIn(plain(record.answer))];
+    const entry = { kind, request, answer, refused };
+    const [lease, sequence] = record.session?.split("/") ?? [];
+    const recalled = lease === undefined ? null : this.#recall(lease, Number(sequence), kind);
+    const effect = recalled ?? this.#effectOf(entry, record.nonce ?? "0");
+    const { answer: expected, ...changes } = typeof effect === "string" ? { answer: undefined } : effect;
+    const state = { ...this.last, ...changes, index, entry, revision, size, view: this.log.viewAt(revision) };
+    this.#states.push(state);
+    if (lease !== undefined && refused === null) this.#sessions.set(lease, { sequence: Number(sequence), entry });
+    if (kind === "lease_revoke" && !state.leases.has(textOf(request["ID"])))
+      this.#sessions.delete(textOf(request["ID"]));
+    const due = typeof effect === "string" ? effect : null;
+    if (due !== refused) return `was ${outcomeOf(refused)}, but should have been ${outcomeOf(due)}`;
+    if (compacted !== state.compacted) return `left the store compacted at ${compacted} instead of ${state.compacted}`;
+    if (refused !== null) return null;
+    const { header, ...found } = answer;
+    if (recalled === null && fieldsIn(header)["revision"] !== revision) return "was answered with a wrong revision";
+    if (expected === undefined || isEqual(expected, recalled === null ? found : answer)) return null;
+    return `was answered with ${JSON.stringify(found)} instead of ${JSON.stringify(expected)}`;
+  }
+
+  /** Null for a command that is new in its session. */
+  #recall(lease: string, sequence: number, kind: string): Effect | null {
+    if (!this.last.leases.has(lease)) return "no-session";
+    const last = this.#sessions.get(lease);
+    if (last === undefined || sequence > last.sequence) return null;
+    return sequence === last.sequence && kind === last.entry.kind ? { answer: last.entry.answer } : "no-session";
+  }
+
+  #effectOf({ kind, request, refused }: Entry, nonce: string): Effect {
+    // alarms.ts judges these.
+    if (refused === "no-space" || refused === "corrupt") return refused;
+    const state = this.last;
+    switch (kind) {
+      case "compaction":
+        return compact(numberOf(request["revision"]), state);
+      case "lease_grant":
+        return grant(request, { ttl: Math.max(numberOf(request["TTL"]), this.#ttlMin), remaining: 0, nonce }, state);
+      case "lease_revoke":
+        return revoke(textOf(request["ID"]), nonce, state);
+      case "lease_checkpoint":
+        return checkpoint(listOf(request["checkpoints"]), state);
+      case "alarm":
+        return alarm(request, state);
+      case "member":
+        return claim(request, state);
+      case "hash_check":
+        return { answer: {} };
+      default:
+        return obstacleOf(METHOD_OF[kind] ?? "", request, state) ?? {};
+    }
+  }
+}
+
+export function outcomeOf(refusal: Refusal | null): string {
+  return refusal === null ? "executed" : `refused (${refusal})`;
+}
+
+function compact(revision: number, state: StoreState): Effect {
+  if (revision <= state.compacted) return "compacted";
+  return revision > state.revision ? "future-revision" : { compacted: revision };
+}
+
+function grant({ ID }: Fields, lease: LeaseState, { leases }: StoreState): Effect {
+  if (lease.ttl > TTL_MAX) return "lease-ttl-too-large";
+  if (leases.has(textOf(ID))) return "lease-exists";
+  return { leases: new Map(leases).set(textOf(ID), lease), answer: { ID: textOf(ID), TTL: lease.ttl } };
+}
+
+function revoke(id: string, nonce: string, { leases }: StoreState): Effect {
+  if (!isMeant(leases.get(id), nonce)) return "lease-not-found";
+  return { leases: new Map([...leases].filter(([other]) => other !== id)) };
+}
+
+function checkpoint(checkpoints: readonly Fields[], state: StoreState): Effect {
+  const leases = new Map(state.leases);
+  for (const { ID, remaining_TTL, nonce } of checkpoints) {
+    const lease = leases.get(textOf(ID));
+    if (isMeant(lease, textOf(nonce) || "0")) leases.set(textOf(ID), { ...lease, remaining: numberOf(remaining_TTL) });
+  }
+  return { leases };
+}
+
+function isMeant(lease: LeaseState | undefined, nonce: string): lease is LeaseState {
+  return lease !== undefined && (nonce === "0" || nonce === lease.nonce);
+}
+
+function alarm({ action, ...named }: Fields, { alarms }: StoreState): Effect {
+  const answerOf = (list: readonly Fields[]): Fields => (list.length === 0 ? {} : { alarms: list });
+  const type = named["alarm"];
+  if (action === "GET") return { answer: answerOf(alarms.filter((each) => type === "NONE" || each["alarm"] === type)) };
+  const others = alarms.filter((each) => !isEqual(each, named));
+  if (type === "NONE" || (action === "DEACTIVATE" && others.length === alarms.length)) return { answer: {} };
+  return { alarms: action === "ACTIVATE" ? [...others, named] : others, answer: answerOf([named]) };
+}
+
+/** A member's id goes to one boot of its host. */
+function claim(record: Fields, { members }: StoreState): Effect {
+  const ID = textOf(record["ID"]);
+  const boot = members.get(ID)?.["boot"];
+  if (boot !== undefined && boot !== record["boot"]) return "member-exists";
+  return { members: new Map(members).set(ID, record), answer: { ID } };
+}

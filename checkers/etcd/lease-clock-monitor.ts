@@ -1,0 +1,201 @@
+/**
+ * Keeps each leader's clock of leases beside it, from the grants and renewals that reach it. A lease expires when its time
+ * has run out, no sooner and not much later; responses and checkpoints state that time; and a deposed leader says
+ * nothing about it. The leader's other chore, the comparison of hashes, keeps its interval.
+ */
+import type { Moment, Monitor, Violation } from "../monitor.ts";
+import { TIMED } from "./call.ts";
+import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
+import { DRIFT, type EtcdLimits, type GroupView, type MemberView, slackUsOf } from "./group.ts";
+import type { EtcdAnsweredRecord, EtcdAppliedRecord, EtcdRecords } from "./record.ts";
+import { SECOND_US } from "./renewals.ts";
+import { type Fields, listOf, numberOf, textOf } from "./requests.ts";
+
+/** In true time: the lease ends between these, by the leader's clock. */
+type Deadline = { readonly earliestUs: number; readonly latestUs: number };
+
+type Primary = {
+  readonly term: number;
+  readonly promotedUs: number;
+  readonly deadlines: Map<string, Deadline>;
+  /** When it last asked for a comparison of hashes. */
+  hashedUs: number;
+  /** When it was last known to have the alarm CORRUPT, under which no lease expires. */
+  corruptUs: number;
+};
+
+/** Calls of the engine between the start of a command and its observation. */
+const COMMAND_CALLS_MAX = 10;
+const SWEEP_US = 50_000;
+
+export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
+  readonly name: string = "etcd.lease-clock";
+  readonly listens: Monitor<EtcdRecords>["listens"] = {
+    "etcd.promoted": ({ term }, moment) => this.#promoted(term, moment),
+    "etcd.applied": (record, { timeUs }) => this.#applied(record, timeUs),
+    "etcd.proposed": (record, moment) => this.#proposed(record, moment),
+    "etcd.asked": ({ call, method }, { host, timeUs }) => {
+      const name = `${host} ${call}`;
+      if (TIMED.includes(method)) this.#open.set(name, { method, term: this.#newestTerm });
+      else this.#open.delete(name);
+      if (timeUs >= this.#sweptUs + SWEEP_US) this.finish(timeUs);
+    },
+    "etcd.answered": (record, moment) => this.#answered(record, moment),
+  };
+  readonly violations: Violation[] = [];
+  readonly #store: EtcdCommandsMonitor;
+  readonly #group: GroupView;
+  readonly #limits: EtcdLimits;
+  readonly #primaries: Map<MemberView, Primary> = new Map();
+  /** With the newest term that had a primary when the request arrived. */
+  readonly #open: Map<string, { readonly method: string; readonly term: number }> = new Map();
+  /** By host and lease: when its expiry was last proposed. */
+  readonly #expiredUs: Map<string, number> = new Map();
+  #newestTerm = 0;
+  #sweptUs = 0;
+  #judged = 0;
+
+  constructor(store: EtcdCommandsMonitor, group: GroupView, limits: EtcdLimits) {
+    this.#store = store;
+    this.#group = group;
+    this.#limits = limits;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  /** Looks for chores that are overdue. */
+  finish(timeUs: number): void {
+    this.#sweptUs = timeUs;
+    if (!this.#store.isSound || this.violations.length > 0) return;
+    const { requestTimeoutUs, hashCheckEveryUs } = this.#limits;
+    const isLate = (...sinceUs: number[]): boolean => timeUs > Math.max(...sinceUs) + slackUsOf(this.#limits);
+    for (const member of this.#primaries.keys()) {
+      const primary = this.#primaryAt(member);
+      if (primary === undefined) continue;
+      const { host, runningSinceUs } = member;
+      const { alarms, leases } = this.#store.at(member.applied);
+      if (isCorrupt(alarms)) primary.corruptUs = timeUs;
+      if (hashCheckEveryUs > 0 && isLate(Math.max(primary.hashedUs, runningSinceUs) + hashCheckEveryUs * (1 + DRIFT)))
+        this.#object(host, "has stopped comparing hashes");
+      for (const [id, { latestUs }] of primary.deadlines) {
+        const repeatUs = (this.#expiredUs.get(`${host} ${id}`) ?? -Infinity) + requestTimeoutUs * (1 + DRIFT);
+        if (!leases.has(id)) primary.deadlines.delete(id);
+        else if (isLate(latestUs, repeatUs, runningSinceUs, primary.corruptUs))
+          this.#object(host, `does not revoke lease ${id}, which expired ${(timeUs - latestUs) / 1000} ms ago`);
+      }
+    }
+  }
+
+  /** Only while the member leads in the term of its promotion. */
+  #primaryAt(member: MemberView | undefined): Primary | undefined {
+    if (member === undefined || !this.#group.has(member) || member.state.role !== "leader") return undefined;
+    const primary = this.#primaries.get(member);
+    return primary?.term === member.state.term ? primary : undefined;
+  }
+
+  #promoted(term: number, { host, timeUs }: Moment): void {
+    const member = this.#group.at(host);
+    if (member === undefined) return;
+    if (this.#primaryAt(member) !== undefined) this.#object(host, `restarts the time of leases again in term ${term}`);
+    this.#newestTerm = Math.max(this.#newestTerm, term);
+    const deadlines = new Map<string, Deadline>();
+    for (const [id, { ttl, remaining }] of this.#store.at(member.applied).leases)
+      deadlines.set(id, deadlineOf(timeUs, (remaining || ttl) * SECOND_US + this.#limits.leaseExtraUs));
+    this.#primaries.set(member, { term, promotedUs: timeUs, deadlines, hashedUs: timeUs, corruptUs: 0 });
+  }
+
+  #applied({ host, index, kind, request }: EtcdAppliedRecord, timeUs: number): void {
+    const member = this.#group.at(host);
+    const primary = this.#primaryAt(member);
+    if (member === undefined || primary === undefined || !this.#store.isSound) return;
+    const before = this.#store.at(index - 1);
+    if (isCorrupt(before.alarms)) primary.corruptUs = timeUs;
+    const id = textOf((request as Fields)["ID"]);
+    const lease = this.#store.at(index).leases.get(id);
+    if (kind === "lease_revoke" && lease === undefined) primary.deadlines.delete(id);
+    if (kind !== "lease_grant" || lease === undefined || before.leases.has(id)) return;
+    // The lease was granted before the engine was called. The member may have been paused or promoted since.
+    const engineUs = COMMAND_CALLS_MAX * this.#limits.engineUsMax;
+    const grantedUs = (timeUs - engineUs > member.runningSinceUs ? timeUs : member.pausedUs) - engineUs;
+    const extraUs = grantedUs <= primary.promotedUs ? this.#limits.leaseExtraUs : 0;
+    const { earliestUs } = deadlineOf(grantedUs, lease.ttl * SECOND_US);
+    primary.deadlines.set(id, { earliestUs, latestUs: deadlineOf(timeUs, lease.ttl * SECOND_US + extraUs).latestUs });
+  }
+
+  #proposed({ kind, request, isExpiry }: EtcdRecords["etcd.proposed"], { host, timeUs }: Moment): void {
+    const member = this.#group.at(host);
+    const primary = this.#primaryAt(member);
+    if (member === undefined || !this.#store.isSound) return;
+    const { ID, checkpoints } = request as Fields;
+    if (kind === "hash_check" && this.#limits.hashCheckEveryUs === 0) this.#object(host, "compares hashes unasked");
+    if (kind === "hash_check" && primary !== undefined) primary.hashedUs = timeUs;
+    if (isExpiry) {
+      this.#judged += 1;
+      this.#expiredUs.set(`${host} ${ID}`, timeUs);
+      const earlyUs = (primary?.deadlines.get(textOf(ID))?.earliestUs ?? 0) - timeUs;
+      if (primary === undefined) this.#object(host, `revokes lease ${ID} by the clock of an earlier term`);
+      else if (earlyUs > 0) this.#object(host, `revokes lease ${ID} at least ${earlyUs / 1000} ms before it expires`);
+    }
+    for (const { ID, remaining_TTL } of listOf(checkpoints)) {
+      if (remaining_TTL === 0) continue;
+      const deadline = primary?.deadlines.get(textOf(ID));
+      const ttl = this.#store.at(member.applied).leases.get(textOf(ID))?.ttl ?? Infinity;
+      const rounded = (seconds: number): number => Math.max(1, Math.min(ttl, Math.ceil(seconds)));
+      const isRight = primary !== undefined && states(numberOf(remaining_TTL), deadline, timeUs, rounded);
+      if (!isRight || this.#limits.checkpointEveryUs === 0)
+        this.#object(host, `logs that lease ${ID} has ${remaining_TTL} s left, without cause`);
+    }
+  }
+
+  #answered(record: EtcdAnsweredRecord, { host, timeUs }: Moment): void {
+    const call = this.#open.get(`${host} ${record.call}`);
+    const member = this.#group.at(host);
+    this.#open.delete(`${host} ${record.call}`);
+    if (call === undefined || member === undefined || !("response" in record) || !this.#store.isSound) return;
+    this.#judged += 1;
+    const { ID, TTL, grantedTTL } = record.response as { ID: string; TTL: number; grantedTTL?: number };
+    const term = this.#primaries.get(member)?.term ?? 0;
+    if (term < Math.max(1, call.term))
+      this.#object(host, `answers ${call.method} by its clock of term ${term}, though term ${call.term} had a leader`);
+    const deadlines = this.#primaryAt(member)?.deadlines;
+    const deadline = deadlines?.get(ID);
+    if (deadlines === undefined || deadline === undefined) return;
+    // A slow engine may be in the middle of revoking the lease.
+    const mayBeGone = this.#limits.engineUsMax > 0 && member.applied < member.state.commit;
+    if (call.method === "lease/timetolive") {
+      if (grantedTTL !== 0 && !states(TTL, deadline, timeUs, Math.floor))
+        this.#object(host, `says that lease ${ID} has ${TTL} s left, which is wrong`);
+    } else if (TTL === 0) {
+      if (timeUs < deadline.earliestUs && !mayBeGone)
+        this.#object(host, `refuses to renew lease ${ID}, which is alive`);
+    } else if (timeUs > deadline.latestUs) this.#object(host, `renews lease ${ID}, which has expired`);
+    else deadlines.set(ID, deadlineOf(timeUs, TTL * SECOND_US));
+  }
+
+  #object(host: string, what: string): void {
+    this.violations.push({ message: `${host} ${what}.`, host });
+  }
+}
+
+function deadlineOf(timeUs: number, lastsUs: number): Deadline {
+  return { earliestUs: timeUs + lastsUs * (1 - DRIFT), latestUs: timeUs + lastsUs * (1 + DRIFT) };
+}
+
+/** Whether `seconds` is the time left, rounded. An unknown deadline allows any. */
+function states(
+  seconds: number,
+  deadline: Deadline | undefined,
+  timeUs: number,
+  round: (seconds: number) => number,
+): boolean {
+  if (deadline === undefined) return true;
+  const leftAt = (endUs: number, sign: number): number =>
+    round((endUs - timeUs + sign * DRIFT * Math.abs(endUs - timeUs)) / SECOND_US);
+  return seconds >= leftAt(deadline.earliestUs, -1) && seconds <= leftAt(deadline.latestUs, 1);
+}
+
+export function isCorrupt(alarms: readonly Fields[]): boolean {
+  return alarms.some(({ alarm }) => alarm === "CORRUPT");
+}

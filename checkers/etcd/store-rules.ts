@@ -1,0 +1,140 @@
+/**
+ * The responses and refusals that requests about keys, leases, locks and elections may get. What a range or transaction
+ * returns is judged from the history (order.ts).
+ */
+import type { Exchange, Rule } from "./call.ts";
+import { METHOD_OF, type StoreState } from "./commands-monitor.ts";
+import { obstacleOf } from "./refusals.ts";
+import { type Fields, fieldsIn, isEqual, type KeyValue, listOf, numberOf, textOf } from "./requests.ts";
+
+/** Seconds; of the lease that a lock or campaign without one gets. */
+const SESSION_TTL = 60;
+
+/** A command is answered with what came of its own entry, which follows the request. */
+export function followsEntry({ method, request, response, refused, states }: Exchange): boolean {
+  const { header, ...answer } = response;
+  return states.slice(1).some(({ entry }) => {
+    if (entry === null) return false;
+    // A member that lacks space raises the alarm instead of proposing the command.
+    if (refused === "no-space" && entry.request["alarm"] === "NOSPACE") return true;
+    if (METHOD_OF[entry.kind] !== method || entry.refused !== refused) return false;
+    const { header: own, ...applied } = entry.answer;
+    const chosen = method === "lease/grant" ? { ID: textOf(entry.request["ID"]) } : {};
+    const isSameRevision = fieldsIn(own)["revision"] === fieldsIn(header)["revision"];
+    return isSameRevision && isEqual({ ...chosen, ...request }, entry.request) && isEqual(answer, applied);
+  });
+}
+
+const reads: Rule = ({ method, request, refused, states }) =>
+  states.some((state) => obstacleOf(method, request, state) === refused);
+
+export const STORE_RULES: { readonly [method: string]: Rule } = {
+  "kv/range": reads,
+  "kv/txn": reads,
+  "lease/keepalive": answered(({ request, response }, { leases }) => {
+    const { ID, TTL } = response;
+    return ID === request["ID"] && (TTL === undefined || TTL === leases.get(textOf(ID))?.ttl);
+  }),
+  "lease/timetolive": answered(({ request: { ID, keys }, response }, { leases, view }) => {
+    const lease = leases.get(textOf(ID));
+    if (response["ID"] !== ID || response["grantedTTL"] !== lease?.ttl) return false;
+    if (lease === undefined) return response["TTL"] === -1;
+    const attached = keys === true ? view.keys().filter((key) => view.get(key)?.lease === ID) : [];
+    return isSameSet(attached, (response["keys"] ?? []) as readonly string[]);
+  }),
+  "lease/leases": answered(({ response }, { leases }) =>
+    isSameSet(
+      [...leases.keys()],
+      listOf(response["leases"]).map(({ ID }) => textOf(ID)),
+    ),
+  ),
+  "maintenance/hashkv": ({ request, response, refused, states }) =>
+    states.some(({ revision, compacted }) => {
+      const asked = numberOf(request["revision"]);
+      if (asked > 0 && asked <= compacted) return refused === "compacted";
+      if (asked > revision) return refused === "future-revision";
+      return refused === null && numberOf(response["compact_revision"]) === compacted;
+    }),
+  "election/leader": ({ request, refused, states }) =>
+    refused === null ||
+    (refused === "no-election-leader" && states.some((state) => holderOf(request, state) === undefined)),
+  "lock/lock": (exchange) => acquires(exchange, exchange.response),
+  "election/campaign": (exchange) => {
+    const { request, response, refused, states } = exchange;
+    // The place may be lost before a repeated campaign has proclaimed its value.
+    if (refused === "not-leader") return wasDeleted(placeOf(request), states);
+    const leader = fieldsIn(response["leader"]);
+    const isPlace = (kv: KeyValue | null): boolean =>
+      kv?.value === textOf(request["value"]) && kv.create_revision === leader["rev"] && kv.lease === leader["lease"];
+    const isNamed = (): boolean =>
+      leader["name"] === request["name"] && states.some(({ view }) => isPlace(view.get(textOf(leader["key"]))));
+    return acquires(exchange, leader) && (refused !== null || isNamed());
+  },
+  "lock/unlock": (exchange) =>
+    exchange.refused === null ? recordAfter(exchange, exchange.request) === null : wasRefused(exchange),
+  "election/proclaim": (exchange) => {
+    const { request, refused, states } = exchange;
+    const leader = fieldsIn(request["leader"]);
+    if (refused === "not-leader")
+      return states.some(({ view }) => view.get(textOf(leader["key"]))?.create_revision !== leader["rev"]);
+    if (refused !== null) return wasRefused(exchange);
+    const kv = recordAfter(exchange, leader);
+    return (
+      kv?.value === textOf(request["value"]) && kv.create_revision === leader["rev"] && kv.lease === leader["lease"]
+    );
+  },
+  "election/resign": (exchange) => {
+    const leader = fieldsIn(exchange.request["leader"]);
+    if (exchange.refused !== null) return wasRefused(exchange);
+    return recordAfter(exchange, leader)?.create_revision !== leader["rev"];
+  },
+};
+
+/** For a method that is never refused for good: the response has to fit one of the states. */
+export function answered(fits: (exchange: Exchange, state: StoreState) => boolean): Rule {
+  return (exchange) => exchange.refused === null && exchange.states.some((state) => fits(exchange, state));
+}
+
+function isSameSet(some: readonly string[], others: readonly string[]): boolean {
+  return isEqual(some.toSorted(), others.toSorted());
+}
+
+/** The key by which a lock or campaign waits; "" if the member chooses its lease. */
+export function placeOf({ name, lease }: Fields): string {
+  return lease === undefined ? "" : `${textOf(name)}/${BigInt(textOf(lease)).toString(16)}`;
+}
+
+/** The oldest key below the name of a lock or election. */
+export function holderOf({ name }: Fields, { view }: Pick<StoreState, "view">): KeyValue | undefined {
+  const places = view.keys().flatMap((key) => (key.startsWith(`${textOf(name)}/`) ? (view.get(key) ?? []) : []));
+  return places.sort((a, b) => a.create_revision - b.create_revision)[0];
+}
+
+function acquires(exchange: Exchange, { key }: Fields): boolean {
+  const { request, refused, states } = exchange;
+  if (refused === "session-expired") return wasDeleted(placeOf(request), states);
+  if (refused !== null) return wasRefused(exchange);
+  return states.some((state) => {
+    const holder = holderOf(request, state);
+    if (holder === undefined || holder.key !== key || key !== placeOf({ ...request, lease: holder.lease }))
+      return false;
+    const { lease } = request;
+    return lease === undefined ? state.leases.get(holder.lease)?.ttl === SESSION_TTL : holder.lease === lease;
+  });
+}
+
+function wasDeleted(key: string, states: readonly StoreState[]): boolean {
+  const first = states.findIndex(({ view }) => view.get(key) !== null);
+  return first !== -1 && states.slice(first).some(({ view }) => view.get(key) === null);
+}
+
+/** These methods pass on the refusal of one of their commands. */
+function wasRefused({ refused, states }: Exchange): boolean {
+  return states.some(
+    ({ entry }) => entry?.refused === refused || (refused === "no-space" && entry?.request["alarm"] === "NOSPACE"),
+  );
+}
+
+function recordAfter({ response, log }: Exchange, { key }: Fields): KeyValue | null {
+  return log.viewAt(numberOf(fieldsIn(response["header"])["revision"])).get(textOf(key));
+}

@@ -1,0 +1,200 @@
+/**
+ * Judges every response on a stream of watches against the log and the stream's requests. A watch is cancelled only by
+ * its client or by a compaction that has overtaken it. While the member runs and the connection takes data, what the
+ * member has applied is sent within a bound, also during faults; while it takes none, no events pile up.
+ */
+import type { Moment, Monitor, Violation } from "../monitor.ts";
+import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
+import { eventOf } from "./evidence.ts";
+import { DRIFT, type EtcdLimits, type GroupView, type MemberView, slackUsOf } from "./group.ts";
+import type { EtcdRecords, EtcdWatchingRecord } from "./record.ts";
+import { type Fields, fieldsIn, listOf, numberOf, plain, textOf } from "./requests.ts";
+import { Watcher } from "./watcher.ts";
+
+type Stream = {
+  readonly member: MemberView;
+  readonly connection: number;
+  readonly watchers: Map<number, Watcher>;
+  /** Requests that have no response yet. */
+  readonly creations: Fields[];
+  readonly cancellations: Set<number>;
+  /** Every id that the client has tried to cancel, also before or after the watch with that id. */
+  readonly cancelled: Set<number>;
+  owesProgress: boolean;
+  /** A slow engine may answer two requests for progress that were both made before the first response. */
+  progressRequests: number;
+  isFull: boolean;
+  /** From when on the next response is due; infinite if none is. */
+  dueUs: number;
+};
+
+const SWEEP_US = 50_000;
+
+export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
+  readonly name: string = "etcd.watch-streams";
+  readonly listens: Monitor<EtcdRecords>["listens"] = {
+    "etcd.watching": (record, moment) => this.#watching(record, moment),
+    "etcd.connection": (record, moment) => this.#changed(record, moment),
+    "etcd.asked": (_, { timeUs }) => {
+      if (timeUs >= this.#sweptUs + SWEEP_US) this.finish(timeUs);
+    },
+  };
+  readonly violations: Violation[] = [];
+  readonly #store: EtcdCommandsMonitor;
+  readonly #group: GroupView;
+  readonly #limits: EtcdLimits;
+  readonly #streams: Map<string, Stream> = new Map();
+  #sweptUs = 0;
+  #judged = 0;
+
+  constructor(store: EtcdCommandsMonitor, group: GroupView, limits: EtcdLimits) {
+    this.#store = store;
+    this.#group = group;
+    this.#limits = limits;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  /** Looks for streams that are overdue. */
+  finish(timeUs: number): void {
+    this.#sweptUs = timeUs;
+    for (const [name, stream] of this.#streams) {
+      if (!this.#group.has(stream.member) || !this.#store.isSound) this.#streams.delete(name);
+      else this.#object(name, stream, this.#judgeDelay(stream, timeUs));
+    }
+  }
+
+  #judgeDelay(stream: Stream, timeUs: number): string | null {
+    const { member, creations, cancellations } = stream;
+    const { tickUs, eventsPerTurn, progressEveryUs } = this.#limits;
+    const watchers = [...stream.watchers.values()];
+    const { revision } = this.#store.at(member.applied);
+    const isOwing =
+      creations.length > 0 ||
+      stream.owesProgress ||
+      cancellations.size > 0 ||
+      watchers.some((watcher) => watcher.owedUpTo(revision) !== null);
+    const isNotified = watchers.some(({ request }) => request["progress_notify"] === true);
+    const dueUs = isOwing ? timeUs : isNotified ? timeUs + progressEveryUs * (1 + DRIFT) : Infinity;
+    stream.dueUs = stream.isFull ? Infinity : Math.min(stream.dueUs, dueUs);
+    const waitedUs = timeUs - Math.max(stream.dueUs, member.runningSinceUs);
+    let allowedUs = slackUsOf(this.#limits);
+    if (waitedUs <= allowedUs) return null;
+    // A watcher that is behind gets a turn at each tick, whether it wants the events of that turn or not.
+    for (let at = Math.min(revision + 1, ...watchers.map(({ next }) => next)); at <= revision; at++)
+      allowedUs +=
+        tickUs * Math.min(1, (3 * (this.#store.log.changesAt(at)?.length ?? 0)) / eventsPerTurn) * (1 + DRIFT);
+    return waitedUs <= allowedUs ? null : `has been sent nothing for ${waitedUs / 1000} ms, though a response is due`;
+  }
+
+  #changed({ connection, change }: EtcdRecords["etcd.connection"], { host }: Moment): void {
+    for (const [name, stream] of this.#streams) {
+      if (stream.member.host !== host || stream.connection !== connection) continue;
+      if (change === "drained") stream.isFull = false;
+      else this.#streams.delete(name);
+    }
+  }
+
+  #watching(record: EtcdWatchingRecord, { host, incarnation, timeUs }: Moment): void {
+    const member = this.#group.at(host);
+    if (member === undefined || !this.#store.isSound || this.violations.length > 0) return;
+    if (timeUs >= this.#sweptUs + SWEEP_US) this.finish(timeUs);
+    const { connection } = record;
+    const name = `${host} ${incarnation} ${connection} ${record.stream}`;
+    const known = this.#streams.get(name);
+    if ("request" in record) {
+      const nothing = { owesProgress: false, progressRequests: 0, isFull: false, dueUs: Infinity };
+      const stream = known ?? {
+        member,
+        connection,
+        watchers: new Map(),
+        creations: [],
+        cancellations: new Set<number>(),
+        cancelled: new Set<number>(),
+        ...nothing,
+      };
+      this.#streams.set(name, stream);
+      note(stream, fieldsIn(plain(record.request)));
+    } else if (known !== undefined) {
+      this.#judged += 1;
+      this.#object(name, known, this.#judge(known, fieldsIn(plain(record.response))));
+      known.dueUs = Infinity;
+      known.isFull ||= !record.takesMore;
+    }
+  }
+
+  #judge(stream: Stream, response: Fields): string | null {
+    const id = numberOf(response["watch_id"]);
+    const revision = numberOf(fieldsIn(response["header"])["revision"]);
+    if (revision < this.#store.at(stream.member.applied).revision || revision > this.#store.last.revision)
+      return `was sent a response with revision ${revision}, which its member is not at`;
+    if (response["created"] === true) return this.#create(stream, response, revision);
+    if (id === -1) {
+      stream.owesProgress = false;
+      if (stream.progressRequests-- === 0) return "was told of progress without asking";
+      return [...stream.watchers.values()].map((watcher) => watcher.progress(revision)).find(Boolean) ?? null;
+    }
+    const watcher = stream.watchers.get(id);
+    if (watcher === undefined) return `was sent a response for watch ${id}, which does not exist`;
+    if (response["canceled"] === true) return this.#cancel(stream, id, watcher, numberOf(response["compact_revision"]));
+    // With a slow engine, a drain that was reported earlier takes effect later.
+    if (stream.isFull && !watcher.isInResponse && this.#limits.engineUsMax === 0)
+      return "was sent more although its connection is full";
+    const events = listOf(response["events"]).map(eventOf);
+    if (events.length > 0) return watcher.take(events, response["fragment"] === true, this.#limits.responseBytesMax);
+    return watcher.request["progress_notify"] === true ? watcher.progress(revision) : "was sent an empty response";
+  }
+
+  #create({ creations, watchers }: Stream, response: Fields, revision: number): string | null {
+    const request = creations.shift();
+    if (request === undefined) return "was told of a watch that it did not ask for";
+    const [id, wanted] = [numberOf(response["watch_id"]), numberOf(request["watch_id"])];
+    const reason = reasonAgainst(request, wanted !== 0 && watchers.has(wanted));
+    const isRefused = response["canceled"] === true;
+    if (reason !== textOf(response["cancel_reason"]) || isRefused !== (reason !== "") || isRefused !== (id === -1))
+      return `was told ${JSON.stringify(response)} about ${JSON.stringify(request)}`;
+    if (isRefused) return null;
+    if (id < 0 || watchers.has(id) || (wanted !== 0 && id !== wanted))
+      return `was given the wrong id ${id} for a watch`;
+    const start = numberOf(request["start_revision"]);
+    watchers.set(id, new Watcher(request, start > 0 ? start : revision + 1, this.#store));
+    return null;
+  }
+
+  #cancel(stream: Stream, id: number, watcher: Watcher, compacted: number): string | null {
+    stream.watchers.delete(id);
+    stream.cancellations.delete(id);
+    if (compacted === 0) return stream.cancelled.has(id) ? null : `lost watch ${id} without a reason`;
+    const isCompacted = this.#store.since(stream.member.applied).some((state) => state.compacted === compacted);
+    return isCompacted && watcher.next < compacted
+      ? null
+      : `lost watch ${id} at revision ${watcher.next} to a compaction at ${compacted} that has not overtaken it`;
+  }
+
+  #object(name: string, { member: { host } }: Stream, objection: string | null): void {
+    if (objection === null) return;
+    this.#streams.delete(name);
+    this.violations.push({ message: `A stream of watches at ${host} ${objection}.`, host });
+  }
+}
+
+function note(stream: Stream, { create_request: create, cancel_request: cancel, progress_request }: Fields): void {
+  if (create !== undefined) stream.creations.push(fieldsIn(create));
+  else if (cancel !== undefined) {
+    const id = numberOf(fieldsIn(cancel)["watch_id"]);
+    stream.cancelled.add(id);
+    if (stream.watchers.has(id)) stream.cancellations.add(id);
+  } else if (progress_request !== undefined) {
+    stream.owesProgress = true;
+    stream.progressRequests += 1;
+  }
+}
+
+/** Why a watch cannot be created; "": it can. */
+function reasonAgainst(request: Fields, isTaken: boolean): string {
+  const [key, end] = [textOf(request["key"]) || "\0", textOf(request["range_end"])];
+  if (end !== "" && end !== "\0" && end <= key) return "mvcc: watcher range is empty";
+  return isTaken ? "mvcc: duplicate watch ID provided on the WatchStream" : "";
+}

@@ -1,0 +1,100 @@
+/** One watch of a stream, as the protocol describes it: which responses it may get next. */
+import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
+import { isSameChanges, isSameRecord, revisionsOf, type WatchedEvent } from "./evidence.ts";
+import type { Change } from "./model.ts";
+import { type Fields, rangeOf } from "./requests.ts";
+
+/** A conservative estimate of what an event takes besides its keys and values. */
+const EVENT_BYTES_MAX = 110;
+
+export class Watcher {
+  /** The first revision that it has not been told about. */
+  next: number;
+  readonly request: Fields;
+  readonly #store: EtcdCommandsMonitor;
+  readonly #isWanted: (change: Change) => boolean;
+  /** The fragments of a response that is not complete. */
+  #parts: readonly WatchedEvent[] = [];
+  /** No revision from `next` up to this one, excluded, has a wanted change. */
+  #scanned = 0;
+
+  constructor(request: Fields, next: number, store: EtcdCommandsMonitor) {
+    const isInRange = rangeOf({ key: "\0", ...request });
+    const filters = (request["filters"] ?? []) as readonly string[];
+    this.request = request;
+    this.next = next;
+    this.#store = store;
+    this.#isWanted = ({ type, kv }) => isInRange(kv.key) && !filters.includes(`NO${type}`);
+  }
+
+  get isInResponse(): boolean {
+    return this.#parts.length > 0;
+  }
+
+  /** The first revision up to this one with a change that it wants and has not been sent; null: there is none. */
+  owedUpTo(revision: number): number | null {
+    for (this.#scanned = Math.max(this.#scanned, this.next); this.#scanned <= revision; this.#scanned++)
+      if (this.#wantedAt(this.#scanned).length > 0) return this.#scanned;
+    return null;
+  }
+
+  /** What is wrong with a progress notification; null: nothing. */
+  progress(revision: number): string | null {
+    const owed = this.owedUpTo(revision);
+    this.next = Math.max(this.next, revision + 1);
+    return owed === null ? null : `was told of progress up to revision ${revision} before it was sent revision ${owed}`;
+  }
+
+  /** What is wrong with a response that has events; null: nothing. */
+  take(events: readonly WatchedEvent[], isFragment: boolean, bytesMax: number): string | null {
+    const bytes = events.reduce((sum, event) => sum + bytesOf(event), 0);
+    const maySplit = this.request["fragment"] === true;
+    if (isFragment && !maySplit) return "was sent a fragment, which it did not allow";
+    if (maySplit && events.length > 1 && bytes > bytesMax)
+      return `was sent more than ${bytesMax} bytes in one response`;
+    const isContinued = this.isInResponse;
+    const all = [...this.#parts, ...events];
+    this.#parts = isFragment ? all : [];
+    if (isFragment) return null;
+    const totalBytes = all.reduce((sum, event) => sum + bytesOf(event) + EVENT_BYTES_MAX, 0);
+    if (isContinued && totalBytes <= bytesMax) return "was sent fragments of a response that is short enough";
+    return this.#judgeRevisions(all) ?? this.#judgePrevious(all);
+  }
+
+  #judgeRevisions(events: readonly WatchedEvent[]): string | null {
+    for (const [revision, changes] of revisionsOf(events)) {
+      if (revision < this.next) return `was sent revision ${revision}, but needs revision ${this.next} next`;
+      const owed = this.owedUpTo(revision - 1);
+      if (owed !== null) return `was sent revision ${revision}, but not revision ${owed}`;
+      this.next = revision + 1;
+      const wanted = this.#wantedAt(revision);
+      // A compaction at a revision that changes a key twice keeps only the second change.
+      const isThinned =
+        revision <= this.#store.last.compacted && new Set(wanted.map(({ kv }) => kv.key)).size < wanted.length;
+      if (!isThinned && !isSameChanges(changes, wanted)) return `was sent the wrong changes for revision ${revision}`;
+    }
+    return null;
+  }
+
+  #judgePrevious(events: readonly WatchedEvent[]): string | null {
+    for (const { type, kv, previous } of events) {
+      const before = kv.mod_revision - 1;
+      const isAsked = this.request["prev_kv"] === true && !(type === "PUT" && kv.version === 1);
+      const expected = isAsked ? this.#store.log.viewAt(before).get(kv.key) : null;
+      const isRight =
+        previous === null
+          ? expected === null || before < this.#store.last.compacted
+          : expected !== null && isSameRecord(expected, previous);
+      if (!isRight) return `was sent a wrong previous value of ${kv.key} at revision ${kv.mod_revision}`;
+    }
+    return null;
+  }
+
+  #wantedAt(revision: number): readonly Change[] {
+    return (this.#store.log.changesAt(revision) ?? []).filter(this.#isWanted);
+  }
+}
+
+function bytesOf({ kv, previous }: WatchedEvent): number {
+  return kv.key.length + kv.value.length + (previous === null ? 0 : previous.key.length + previous.value.length);
+}

@@ -1,0 +1,114 @@
+/**
+ * Operations that speak the protocol without the client library, which would leave a deposed leader, keeps one watch on
+ * a connection and sends only well-formed requests. The monitors judge what the members respond.
+ */
+import { type Fields, listOf, numberOf, plain, textOf } from "../../checkers/etcd/requests.ts";
+import type { Outcome } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
+import { METHODS, type Method } from "../../systems/etcd/handler.ts";
+import { Link, type WireResponse } from "../../systems/etcd/link.ts";
+import type { Message } from "../../systems/etcd/messages.ts";
+import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
+import type { Knowledge } from "./knowledge.ts";
+import { messageOf } from "./message-of.ts";
+
+export const DIRECT: readonly string[] = ["ask-all", "watch-many", "ask-newer", "ask-malformed", "repeat"];
+
+/** Fields 90 to 93, which no request has: one of each wire type. */
+const UNKNOWN_FIELDS =
+  "\xd0\x05\x96\x01\xd9\x05\x0a\x0a\x0a\x0a\x0a\x0a\x0a\x0a\xe2\x05\x02\x0a\x0a\xed\x05\x0a\x0a\x0a\x0a";
+const UNANSWERED: Outcome = { type: "fail", error: "no answer in time" };
+const NOTHING_KNOWN: Outcome = { type: "fail", error: "there is nothing to ask for yet" };
+const DONE: Outcome = { type: "ok", value: { requests: [] } };
+
+type Wire = Partial<Message<"WireRequest">>;
+
+export class DirectClient {
+  readonly #host: Host;
+  readonly #options: EtcdClientOptions;
+  readonly #knowledge: Knowledge;
+
+  constructor(host: Host, options: EtcdClientOptions, knowledge: Knowledge) {
+    this.#host = host;
+    this.#options = options;
+    this.#knowledge = knowledge;
+  }
+
+  async invoke(f: string, planned: Fields): Promise<Outcome> {
+    const { servers } = this.#options;
+    const server = this.#host.random.below(servers.length);
+    if (f === "watch-many") return await this.#watchMany(server, listOf(planned["steps"]));
+    if (f === "repeat") return await this.#repeat(server, listOf(planned["steps"]));
+    const method = textOf(planned["method"]) as Method;
+    if (f === "ask-malformed") return await this.#askMalformed(server, { method, body: textOf(planned["body"]) });
+    const asked = this.#knowledge.complete(method, planned["asked"] as Fields);
+    if (asked === null) return NOTHING_KNOWN;
+    // A client of a newer release sends fields that this one does not know.
+    const body = (f === "ask-newer" ? UNKNOWN_FIELDS : "") + bodyOf(method, asked);
+    const asks = (f === "ask-all" ? [...servers.keys()] : [server]).map((each) => this.#ask(each, { method, body }));
+    const requests = (await Promise.all(asks)).flatMap((response) =>
+      response?.error === ""
+        ? [{ method, asked: plain(asked), answered: plain(decodeBytes(METHODS[method][1], response.body)) }]
+        : [],
+    );
+    return requests.length === 0 ? UNANSWERED : { type: "ok", value: { requests } };
+  }
+
+  async #askMalformed(server: number, wire: Wire): Promise<Outcome> {
+    this.#host.observe("etcd.garbling", () => ({ method: wire.method }));
+    const response = await this.#ask(server, wire);
+    this.#host.always(response === null, "etcd.rejects-malformed", () => ({ request: JSON.stringify(wire) }));
+    return { type: "fail", error: "the request is malformed" };
+  }
+
+  /** Commands that change nothing, in a session on the client's lease, with numbers that repeat and go back. */
+  async #repeat(first: number, steps: readonly Fields[]): Promise<Outcome> {
+    const { lease } = this.#knowledge;
+    if (lease === "") return NOTHING_KNOWN;
+    let server = first;
+    for (const { method, asked, sequence } of steps) {
+      const body = bodyOf(method as Method, asked as Fields);
+      const session = { lease, sequence: numberOf(sequence) };
+      const response = await this.#ask(server, { method: textOf(method), body, session });
+      if (response === null) return UNANSWERED;
+      if (response.leader !== 0) server = response.leader - 1;
+    }
+    return DONE;
+  }
+
+  /** Each step sends a request of the watch protocol, or none, and then waits. */
+  async #watchMany(server: number, steps: readonly Fields[]): Promise<Outcome> {
+    const link = await this.#open(server);
+    if (link === null) return UNANSWERED;
+    link.onPush = ({ body }) => void decodeBytes("WatchResponse", body);
+    for (const { forUs, startBack, ...request } of steps) {
+      const start_revision = Math.max(1, this.#knowledge.revision - numberOf(startBack));
+      const from =
+        startBack === undefined ? {} : { create_request: { ...(request["create_request"] as Fields), start_revision } };
+      const body = encodeBytes("WatchRequest", messageOf("WatchRequest", { ...request, ...from }));
+      link.send({ id: 0, method: "watch", body, session: null });
+      await this.#host.timers.sleep(numberOf(forUs));
+    }
+    link.close();
+    return DONE;
+  }
+
+  async #ask(server: number, wire: Wire): Promise<WireResponse | null> {
+    const link = await this.#open(server);
+    const request = { id: 1, method: "", body: "", session: null, ...wire };
+    const response = await link?.ask(request, this.#options.settings.attemptTimeoutUs);
+    link?.close();
+    return response ?? null;
+  }
+
+  #open(server: number): Promise<Link | null> {
+    const { servers, settings } = this.#options;
+    return Link.open(this.#host, servers[server]!.address, settings.attemptTimeoutUs); // below the length
+  }
+}
+
+function bodyOf(method: Method, asked: Fields): string {
+  const [message] = METHODS[method];
+  return encodeBytes(message, messageOf(message, asked));
+}

@@ -1,0 +1,69 @@
+/** The options of the store's members and clients, and the limits that the monitors hold them to, from a run's settings. */
+import type { ClientLimits } from "../../checkers/etcd/clients-monitor.ts";
+import type { EtcdLimits } from "../../checkers/etcd/group.ts";
+import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
+import type { EtcdMember } from "../../systems/etcd/cluster.ts";
+import type { EtcdServerSettings } from "../../systems/etcd/server.ts";
+import { raftOptions } from "../raft/options.ts";
+import { type EtcdContext, OPERATIONS_MAX } from "./settings.ts";
+
+const RAFT_PORT = 7000;
+const CLIENT_PORT = 7001;
+/** No workload has this many commands, or bytes of commands, pending at once. */
+const PENDING = { commandsMax: 1_000, bytesMax: 1_000_000 };
+
+export function membersOf({ nodes }: EtcdContext): EtcdMember[] {
+  return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
+}
+
+export function clientOptions(context: EtcdContext): EtcdClientOptions {
+  const { attemptTimeoutUs, operationTimeoutUs, sessionTtl } = context.settings;
+  return {
+    servers: membersOf(context).map(({ id, host }) => ({ id, address: { host, port: CLIENT_PORT } })),
+    settings: { attemptTimeoutUs, requestTimeoutUs: operationTimeoutUs, backoffUsMax: 20_000, sessionTtl },
+  };
+}
+
+export function serverSettings(settings: EtcdContext["settings"]): EtcdServerSettings {
+  return {
+    hasForwarding: settings.hasForwarding,
+    quotaBytes: settings.quotaBytes,
+    hashCheckEveryUs: settings.hashCheckEveryUs,
+    requestTimeoutUs: settings.operationTimeoutUs,
+    pendingMax: settings.pendingMax,
+    leaseExtraUs: 2 * settings.electionTimeoutUsMin,
+    ttlMin: 1,
+    tickUs: 50_000,
+    checkpointEveryUs: settings.checkpointEveryUs,
+    // No compaction would make room in a store that a few values fill.
+    requestBytesMax: Math.min(settings.requestBytesMax, Math.floor(settings.quotaBytes / 3)),
+    operationsMax: OPERATIONS_MAX,
+    eventsPerTurn: settings.eventsPerTurn,
+    responseBytesMax: settings.responseBytesMax,
+    progressEveryUs: settings.progressEveryUs,
+    raft: {
+      ...raftOptions(settings),
+      hasRepair: settings.hasRepair,
+      uncommittedBytesMax: settings.uncommittedBytesMax,
+    },
+  };
+}
+
+export function limitsOf(context: EtcdContext): EtcdLimits {
+  const { engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
+  const { raft, ...server } = serverSettings(context.settings);
+  return {
+    ...server,
+    hosts: membersOf(context),
+    clusterId: String(raft.cluster),
+    confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
+    engineUsMax,
+    hasSessions: sessionTtl > 0,
+    isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,
+  };
+}
+
+export function clientLimitsOf(context: EtcdContext): ClientLimits {
+  const { servers, settings } = clientOptions(context);
+  return { ...settings, servers: servers.length, hasSessions: context.settings.sessionTtl > 0 };
+}
