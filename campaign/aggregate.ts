@@ -5,6 +5,7 @@ import { Reachability } from "./reachability.ts";
 import type { RunLine } from "./run-line.ts";
 import { compareSeeds } from "./seed-order.ts";
 import { Tally } from "./tally.ts";
+import { Untested, type UntestedReport } from "./untested.ts";
 
 export type FailureReport = {
   readonly seed: string;
@@ -63,6 +64,10 @@ export type ScenarioReport = {
   readonly marks: { readonly [name: string]: number };
   /** An estimate of the coverage that more runs would add. */
   readonly novelty: NoveltyReport;
+  /** The runs that held although they tested little; absent if there are none. */
+  readonly untested?: UntestedReport;
+  /** How often each host exited or crashed by itself; absent if none did. */
+  readonly restarts?: { readonly [host: string]: number };
   /** Only where runs were validated against a specification. */
   readonly specification?: SpecificationReport;
 };
@@ -133,6 +138,7 @@ type Sum = {
   unknowns: Map<string, UnknownReport>;
   unknownRuns: FailureReport[];
   readonly novelty: Novelty;
+  readonly untested: Untested;
 };
 
 const REASON_MAX = 2000;
@@ -176,6 +182,7 @@ export class Aggregate {
     sum.wallMsSum += line.wallMs;
     this.reachability.add(line);
     sum.novelty.add(line);
+    sum.untested.add(line);
     if (line.verdict !== "held") addFailure(sum, line);
   }
 
@@ -210,6 +217,7 @@ export class Aggregate {
       floors: floorsOf(sum),
       marks: sorted(sum.marks),
       novelty: sum.novelty.report(),
+      ...sum.untested.report(),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
     }));
   }
@@ -346,6 +354,7 @@ function emptySum(): Sum {
     unknowns: new Map(),
     unknownRuns: [],
     novelty: new Novelty(),
+    untested: new Untested(),
   };
 }
 

@@ -5,6 +5,7 @@ import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
+import { mostlyUntested } from "./untested.ts";
 import type { RunPlan } from "./run-plan.ts";
 
 /** The result of a campaign, as stored in report.json. */
@@ -72,7 +73,8 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
-  const vacuous = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
+  const idle = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
+  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested)];
   const isUnknown = totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {

@@ -20,14 +20,14 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
     if (entry === undefined) continue;
     const seed = `${base}/directed-${kind}`;
     const settings = settingsFor(entry, seed);
-    const context = contextOf(resolveSettings(entry.scenario, seed, settings));
+    const context = contextOf(resolveSettings(entry.scenario, seed, settings), entry.scenario);
     const { groups, targets } = planContext(entry.scenario, context);
     const options = {
       nodes: context.nodes,
       clients: context.clients,
       groups: groups ?? [],
       targets: targets ?? [],
-      atUs: STRIKE_US,
+      atUs: Math.max(STRIKE_US, entry.scenario.faults.timing?.(context.settings).startUs ?? 0),
     };
     const plan = directedPlan(kind, { random: new Random(seed, "directed"), ...options });
     runs.push({ entry, input: { seed, settings, plan }, isCorpus: false });

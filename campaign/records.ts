@@ -46,6 +46,8 @@ export class Records {
       counts: summary.counts,
       sometimes: summary.sometimes,
       ...(summary.distances === undefined ? {} : { distances: summary.distances }),
+      ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),
+      ...(summary.untested === undefined ? {} : { untested: summary.untested }),
       marks: summary.marks,
       ...(summary.states === undefined ? {} : { states: summary.states }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),

@@ -11,7 +11,7 @@ import { demandDocument, parseJson } from "./document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import type { FaultCounts, OperationCounts, PropertyResult, RunVerdict } from "../run/result.ts";
+import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../run/result.ts";
 import type { StateVisit } from "../run/states.ts";
 import type { ValidationResult } from "../run/validation.ts";
 
@@ -33,6 +33,8 @@ export type RunLine = {
   readonly sometimes: { readonly [name: string]: boolean };
   /** How close each reachability property came to being true; absent if none reported a distance. */
   readonly distances?: { readonly [name: string]: number };
+  readonly restarts?: NonNullable<RunResult["restarts"]>;
+  readonly untested?: NonNullable<RunResult["untested"]>;
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
   readonly states?: readonly StateVisit[];
@@ -73,6 +75,8 @@ const lineSchema = z.looseObject({
   counts,
   sometimes: z.record(z.string(), z.boolean()),
   distances: counts.optional(),
+  restarts: counts.optional(),
+  untested: z.looseObject({ reasons: z.array(z.string()), isStrict: z.boolean() }).optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),
   properties: z.array(

@@ -11,6 +11,7 @@ import { type Episodes, withEpisode } from "./episodes.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
+import { fitted, type Timing } from "./timing.ts";
 
 export type GenerateOptions = {
   /** The kinds that the scenario can execute. */
@@ -38,6 +39,8 @@ export type GenerateOptions = {
   readonly isAtPoints?: boolean;
   /** Chains of faults to draw in addition; default none. */
   readonly episodes?: Episodes;
+  /** Fits the faults to a program's timeouts. No plan is empty then, and a long phase has no more faults. */
+  readonly timing?: Timing;
 };
 
 type Compound = { readonly first: FaultKind; readonly second: FaultKind; readonly perMille: number };
@@ -87,7 +90,8 @@ const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 
 /** Generates a swarm plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
-  if (random.fork("calm").chance(CALM_PER_MILLION)) return { format: 1, faults: [] };
+  const { episodes, timing } = options;
+  if (timing === undefined && random.fork("calm").chance(CALM_PER_MILLION)) return { format: 1, faults: [] };
   const context = contextOf(options);
   const isOn = (kind: FaultKind): boolean => options.kinds.includes(kind) && random.fork(`${kind}/on`).chance(500_000);
   const kinds = EVERY_KIND.filter((kind) => isOn(kind) && (KINDS[kind].isPossible?.(context) ?? true));
@@ -105,10 +109,11 @@ export function generatePlan(random: Random, options: GenerateOptions): Plan {
   }
   if (options.killsClients === true && kinds.includes("kill"))
     faults.push(...drawClientKills(random.fork("kill/clients"), context, options));
-  const { episodes } = options;
-  if (episodes === undefined || options.intensityPerMille === 0) return { format: 1, faults: inOrder(faults) };
+  if (options.intensityPerMille === 0) return { format: 1, faults: inOrder(faults) };
+  const timed = timing === undefined ? faults : fitted(random.fork("timing"), faults, timing, context, options.kinds);
   const stage = { ...context, kinds: options.kinds };
-  return { format: 1, faults: inOrder(withEpisode(random.fork("episode"), faults, episodes, stage)) };
+  const all = episodes === undefined ? timed : withEpisode(random.fork("episode"), timed, episodes, stage);
+  return { format: 1, faults: inOrder(all) };
 }
 
 export function contextOf(options: GenerateOptions): DrawContext {
@@ -136,7 +141,8 @@ export function contextOf(options: GenerateOptions): DrawContext {
  */
 function drawCount(random: Random, perMille: number, context: DrawContext, options: GenerateOptions): number {
   const weightPerMille = random.pick([300, 600, 800, 950, 1_600]);
-  const lengthPerMille = Math.floor(((REFERENCE_US + context.endUs - context.startUs) * 500) / REFERENCE_US);
+  const spanUs = options.timing === undefined ? context.endUs - context.startUs : REFERENCE_US;
+  const lengthPerMille = Math.floor(((REFERENCE_US + spanUs) * 500) / REFERENCE_US);
   const intensityPerMille = options.intensityPerMille ?? 1_000;
   const millionths = Math.floor((perMille * weightPerMille * intensityPerMille * lengthPerMille) / 1_000_000);
   return Math.floor(millionths / 1_000_000) + (random.chance(millionths % 1_000_000) ? 1 : 0);

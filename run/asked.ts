@@ -8,7 +8,7 @@ import { LINK_DEFAULT } from "../sim/net/properties.ts";
 import { STREAM_DEFAULT } from "../sim/net/segment.ts";
 import * as answers from "./answers.ts";
 import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
-import { requireEpisodes } from "./episodes-answer.ts";
+import { requireEpisodes, requireTiming } from "./faults-answers.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
 /** Asks, and says of whatever is thrown which function threw it. */
@@ -118,13 +118,14 @@ function guardedWorld({ network, disk, groups }: Scenario): Partial<Scenario> {
 }
 
 function guardedFaults(faults: FaultPolicy): FaultPolicy {
-  const { lastingHarmMax, episodes } = faults;
+  const { lastingHarmMax, episodes, timing } = faults;
   return {
     ...faults,
     ...(lastingHarmMax === undefined
       ? {}
       : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) }),
     ...(episodes === undefined ? {} : { episodes: guard("faults.episodes()", episodes, requireEpisodes) }),
+    ...(timing === undefined ? {} : { timing: guard("faults.timing()", timing, requireTiming) }),
   };
 }
 

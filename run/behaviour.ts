@@ -28,9 +28,10 @@ export function toItf(
   specification: Specification,
   { result }: Pick<RunOutcome, "result">,
   observations: readonly Observation[],
+  naming: Pick<Scenario, "nodeNames"> = {},
 ): string | null {
   const behaviour = behaviourOf(
-    specificationModel(specification, contextOf(result.input.settings as Settings)),
+    specificationModel(specification, contextOf(result.input.settings as Settings, naming)),
     observations,
   );
   if (behaviour === null) return null;

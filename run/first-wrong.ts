@@ -33,7 +33,7 @@ export function firstWrong(
     const failed = result.properties.find(({ verdict }) => verdict === "invalid");
     const check = sound.checks.find(({ name }) => name === failed?.name);
     if (check === undefined) return null;
-    const context = contextOf(result.input.settings as Settings);
+    const context = contextOf(result.input.settings as Settings, scenario);
     const judge = (length: number): Verdict =>
       check.check({ ...context, history: history.slice(0, length), stepsMax: STEPS_MAX });
     return bisect(history, judge);

@@ -26,6 +26,7 @@ import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
+import { untestedIn } from "./untested.ts";
 import type { validateRun } from "./validate.ts";
 import type { RunValidation } from "./validation.ts";
 import { Workload } from "./workload.ts";
@@ -132,7 +133,7 @@ export class Run {
   ) {
     this.#scenario = scenario;
     this.#input = input;
-    this.#context = contextOf(input.settings as Settings);
+    this.#context = contextOf(input.settings as Settings, scenario);
     const limits = { ...LIMITS, ...scenario.limits };
     this.#limits = { ...limits, eventsMax: Math.min(limits.eventsMax, options.eventsMax ?? limits.eventsMax) };
     this.#mustStrike = options.mustStrike ?? false;
@@ -447,6 +448,14 @@ export class Run {
       unstruck: this.#nemesis.notInjected(),
       thrown: this.#workload.thrown(),
       ...this.#unused(),
+      ...untestedIn(this.#scenario, {
+        isHeld: judged.verdict === "held" && this.#soleProperty === null,
+        hasFaults: this.#context.settings.hasFaults,
+        exits: this.#control.exits,
+        faults: this.#nemesis.stats(),
+        windows,
+        verdicts: judged.verdicts,
+      }),
       marks: Object.fromEntries(world.properties.marks),
       sometimes: judged.sometimes,
       ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),

@@ -5,7 +5,7 @@ import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts"
 import { requireOperations } from "./answers.ts";
 import { guarded } from "./asked.ts";
 import { ScenarioError } from "./scenario-error.ts";
-import { resolveSettings, type Settings } from "./settings.ts";
+import { resolveSettings, SettingError, type Settings } from "./settings.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./under-guards.ts";
@@ -43,7 +43,7 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
     const sound = guarded(underGuards(scenario, input.seed));
-    return planOf(sound, input, contextOf(resolveSettings(sound, input.seed, input.settings ?? {})));
+    return planOf(sound, input, contextOf(resolveSettings(sound, input.seed, input.settings ?? {}), sound));
   } finally {
     removeGuards();
   }
@@ -54,7 +54,7 @@ export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; re
 /** As far as the scenario's functions give the parts: what one of them could not give is absent. */
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   const settings = resolveSettings(scenario, input.seed, input.settings ?? {});
-  const context = contextOf(settings);
+  const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
@@ -89,10 +89,14 @@ function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContex
   }
 }
 
-export function contextOf(settings: Settings): ScenarioContext {
+export function contextOf(settings: Settings, { nodeNames }: Pick<Scenario, "nodeNames"> = {}): ScenarioContext {
+  if (nodeNames !== undefined && settings.nodes !== nodeNames.length)
+    throw new SettingError(
+      `nodes cannot be ${settings.nodes}: the scenario names its nodes (${nodeNames.join(", ")}).`,
+    );
   const names = (letter: string, count: number): string[] =>
     Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
-  return { settings, nodes: names("n", settings.nodes), clients: names("c", settings.clients) };
+  return { settings, nodes: nodeNames ?? names("n", settings.nodes), clients: names("c", settings.clients) };
 }
 
 export function groupsOf(scenario: Scenario, context: ScenarioContext): { readonly [node: string]: readonly string[] } {
@@ -120,14 +124,17 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm" }: RunInput, co
   if (scenario.plan !== undefined) return scenario.plan(random, context);
   const { settings } = context;
   if (!settings.hasFaults) return { format: 1, faults: [] };
+  const timing = scenario.faults.timing?.(settings);
+  const endUs = chaosEndUs(settings);
   return drawFaults(strategy, random, {
     kinds: scenario.faults.kinds,
     nodes: context.nodes,
     clients: context.clients,
     groups: planContext(scenario, context).groups,
     targets: scenario.targets ?? [],
-    startUs: SETUP_US,
-    endUs: chaosEndUs(settings),
+    startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? 0), endUs - 1),
+    endUs,
+    ...(timing === undefined ? {} : { timing }),
     intensityPerMille: scenario.faults.intensityPerMille ?? 1000,
     ...(scenario.faults.points === undefined ? {} : { points: scenario.faults.points }),
     ...(scenario.faults.episodes === undefined ? {} : { episodes: scenario.faults.episodes(settings) }),

@@ -76,6 +76,10 @@ export type RunResult = {
   readonly thrown: readonly Thrown[];
   /** One message for each choice or reseed in the input that was never applied; absent if all were. */
   readonly unused?: readonly string[];
+  /** How often each host exited or crashed by itself; absent if none did. */
+  readonly restarts?: { readonly [host: string]: number };
+  /** Why a run that held tested little. `isStrict` is the scenario's `floors.mustTest`. */
+  readonly untested?: { readonly reasons: readonly string[]; readonly isStrict: boolean };
   readonly marks: { readonly [name: string]: number };
   /** Reachability properties: whether each was true at some time in this run. */
   readonly sometimes: { readonly [name: string]: boolean };

@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { EVERY_KIND } from "../nemesis/kinds/registry.ts";
+import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
 const SEE = "docs/scenarios.md lists the fields.";
@@ -54,6 +55,7 @@ const faults = z.strictObject({
   selfQuarantined: z.array(z.enum(EVERY_KIND)).optional(),
   points: pointsSchema.optional(),
   episodes: anyFunction.optional(),
+  timing: anyFunction.optional(),
   killsClients: z.boolean().optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
 });
@@ -73,6 +75,7 @@ const scenarioSchema = z.strictObject({
   title: text,
   default: z.boolean().optional(),
   settings: z.record(text, setting).optional(),
+  nodeNames: z.array(z.string()).min(1).max(HOSTS_MAX).optional(),
   node: anyFunction,
   client: anyFunction,
   operations: anyFunction,
@@ -84,7 +87,13 @@ const scenarioSchema = z.strictObject({
   checks: z.array(check),
   specification: specification.optional(),
   plan: anyFunction.optional(),
-  floors: z.strictObject({ operationsMin: count, catchUpUsMax: count.max(US_MAX).optional() }).optional(),
+  floors: z
+    .strictObject({
+      operationsMin: count,
+      catchUpUsMax: count.max(US_MAX).optional(),
+      mustTest: z.boolean().optional(),
+    })
+    .optional(),
   limits: z
     .strictObject({
       eventsMax: count.optional(),
@@ -182,7 +191,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
     }
     case "floors":
-      return ["operationsMin", "catchUpUsMax"];
+      return ["operationsMin", "catchUpUsMax", "mustTest"];
     case "limits":
       return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
     case "specification":
@@ -226,6 +235,10 @@ function requireSense(scenario: Shape, complain: Complain): void {
       suggestion(name, disk, "Operations"),
     );
   }
+  scenario.nodeNames?.forEach((name, i, all) => {
+    if (isNodeName(name) && all.indexOf(name) === i) return;
+    complain(`nodeNames[${i}]`, `${showValue(name)} cannot name a node, or names two.`, NODE_NAMES);
+  });
   for (const [name, spec] of Object.entries(scenario.settings ?? {})) requireSetting(name, spec, complain);
 }
 

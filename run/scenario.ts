@@ -8,6 +8,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import type { Episodes } from "../nemesis/episodes.ts";
 import type { GenerateOptions } from "../nemesis/generate.ts";
 import type { FaultKind } from "../nemesis/kinds/registry.ts";
+import type { Timing } from "../nemesis/timing.ts";
 import type { Control } from "../sim/control.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { Host, Program } from "../sim/host.ts";
@@ -47,7 +48,7 @@ export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
 /** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
 export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
   readonly settings: Settings<S>;
-  /** Names of the nodes: n1, n2, … */
+  /** Names of the nodes: n1, n2, …, or the scenario's `nodeNames`. */
   readonly nodes: readonly string[];
   /** Names of the hosts that clients run on, one for each process: c1, c2, … */
   readonly clients: readonly string[];
@@ -159,6 +160,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly intensityPerMille?: number;
   /** Chains of faults that generated plans may have in addition (docs/faults.md). Default: none. */
   readonly episodes?: (settings: Settings<S>) => Episodes;
+  /** Fits the durations of faults to the timeouts of the programs (docs/faults.md). Default: 10 ms to a few seconds. */
+  readonly timing?: (settings: Settings<S>) => Timing;
 };
 
 /** The minimum amount of work that a run must do to pass. */
@@ -170,6 +173,11 @@ export type Floors = {
    * this many microseconds of true time. Absent: the workload ends with the chaos phase.
    */
   readonly catchUpUsMax?: number;
+  /**
+   * Makes a campaign unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check saw no
+   * data. By default, its summary only reports such runs.
+   */
+  readonly mustTest?: boolean;
 };
 
 export type Limits = {
@@ -188,6 +196,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** If false, a built-in scenario runs only by its exact name or with `--all`. */
   readonly default?: boolean;
   readonly settings?: S;
+  /** The names of the nodes, instead of n1, n2, …. They fix the setting `nodes`. */
+  readonly nodeNames?: readonly string[];
   /** Returns the program that a node runs at every boot. */
   readonly node: (name: string, context: ScenarioContext<S>) => Program;
   /** Creates a client. Called whenever a client's host boots. */

@@ -105,10 +105,12 @@ export type SettingsOverride<S extends SettingsSpec> = {
 };
 
 /** What declares settings: a scenario, whatever else it is. */
-type Declaration = { readonly name: string; readonly settings?: SettingsSpec };
+type Declaration = { readonly name: string; readonly settings?: SettingsSpec; readonly nodeNames?: readonly string[] };
 
 export function settingsSpec(scenario: Declaration): SettingsSpec {
-  return { ...COMMON_SETTINGS, ...scenario.settings };
+  const count = scenario.nodeNames?.length;
+  const named = count === undefined ? {} : { nodes: { ...COMMON_SETTINGS.nodes, of: [count] } };
+  return { ...COMMON_SETTINGS, ...scenario.settings, ...named };
 }
 
 /**

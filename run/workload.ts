@@ -25,6 +25,8 @@ type Slot = {
   mustSucceed: boolean;
   outstanding: PlannedOperation | null;
   invokedUs: number;
+  /** The error of its last operation, if that did not succeed. */
+  lastError: string | null;
 };
 
 const RETRY_PAUSE_US = 20_000;
@@ -54,6 +56,7 @@ export class Workload {
       mustSucceed: false,
       outstanding: null,
       invokedUs: 0,
+      lastError: null,
     }));
   }
 
@@ -93,8 +96,9 @@ export class Workload {
       .map((slot) => {
         const operation = slot.outstanding ?? slot.queue[slot.next]!;
         const what = `${operation.f}${operation.key === undefined ? "" : ` ${operation.key}`}`;
-        if (slot.outstanding === null) return `client ${slot.host} could not complete ${what}`;
-        return `client ${slot.host} waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms`;
+        const last = slot.lastError === null ? "" : `; last error: ${slot.lastError}`;
+        if (slot.outstanding === null) return `client ${slot.host} could not complete ${what}${last}`;
+        return `client ${slot.host} waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms${last}`;
       });
   }
 
@@ -163,6 +167,7 @@ export class Workload {
 
   #complete(slot: Slot, operation: PlannedOperation, outcome: Outcome): void {
     slot.outstanding = null;
+    slot.lastError = outcome.type === "ok" ? null : outcome.error;
     this.counts[outcome.type]++;
     if (outcome.type === "ok") {
       this.#record(slot, operation, "ok", outcome.value, outcome.result);

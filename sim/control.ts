@@ -43,7 +43,13 @@ export type HostSpec = {
 export const EPOCH_US = 1_700_000_000_000_000;
 
 /** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
+export type Exit = { readonly host: string; readonly timeUs: number };
+
+const EXITS_MAX = 10_000;
+
 export class Control {
+  /** When programs exited or crashed by themselves; the first 10,000 times. */
+  readonly exits: Exit[] = [];
   readonly world: World;
   readonly network: Network;
   readonly #options: ControlOptions;
@@ -113,7 +119,7 @@ export class Control {
       world: this.world,
       driftPpmMax,
       isBuggified: this.#options.isBuggified ?? false,
-      onExit: () => this.#superviseAfter(machine),
+      onExit: () => this.#exited(machine),
       onChange: (change) => {
         for (const listener of this.#lifecycleListeners) listener(spec.name, change);
       },
@@ -235,10 +241,12 @@ export class Control {
     });
     const machine = this.#machines[incarnation.hostIndex]!;
     machine.end("kill", `uncaught ${name}`);
-    this.#superviseAfter(machine);
+    this.#exited(machine);
   }
 
-  #superviseAfter(machine: Machine): void {
+  /** The program has ended by itself: the supervisor boots it again. */
+  #exited(machine: Machine): void {
+    if (this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;

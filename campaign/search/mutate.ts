@@ -85,8 +85,8 @@ function retime(input: WholeInput, { random, timeUs }: MutationContext): WholeIn
 }
 
 /** Holds the latency of a few consecutive datagrams of one link at its largest. */
-function delayMessages(input: WholeInput, { random, messages }: MutationContext): WholeInput {
-  const { nodes, clients } = contextOf(input.settings as Settings);
+function delayMessages(input: WholeInput, { scenario, random, messages }: MutationContext): WholeInput {
+  const { nodes, clients } = contextOf(input.settings as Settings, scenario);
   const from = random.pick(nodes);
   const peers = nodes.length > 1 ? nodes.filter((node) => node !== from) : clients;
   if (messages === 0 || peers.length === 0 || input.choices.length >= CHOICES_MAX) return input;

@@ -14,7 +14,7 @@ const RETURN_US = 100_000;
 const LATELY_US = 600_000;
 
 /** Only kinds that the scenario draws: it claims nothing of others, and a directed one nothing of other plans. */
-export function bluntFault({ faults, plan }: Pick<Scenario, "faults" | "plan">): Pass {
+export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" | "plan" | "nodeNames">): Pass {
   const forms = plan === undefined ? BLUNT.filter(({ kind }) => faults.kinds.includes(kind)) : [];
   return replacing(
     "plan",
@@ -26,7 +26,8 @@ export function bluntFault({ faults, plan }: Pick<Scenario, "faults" | "plan">):
       if (first === undefined || (isBlunt && input.settings["isSliced"] === true)) return [];
       // The schedule is another one anyway.
       const sliced = withSettings(input, { isSliced: true });
-      const nodes = Array.from({ length: Math.min(NODES_MAX, Number(input.settings["nodes"])) }, (_, i) => `n${i + 1}`);
+      const count = Math.min(NODES_MAX, Number(input.settings["nodes"]));
+      const nodes = Array.from({ length: count }, (_, i) => nodeNames?.[i] ?? `n${i + 1}`);
       return windowsOf(failing).flatMap((window) =>
         forms.flatMap((form) => nodes.map((node) => withFaults(sliced, [{ ...form, ...window, hosts: [node] }]))),
       );

@@ -42,7 +42,7 @@ async function itfOf(args: ExportArguments): Promise<string> {
   };
   const { outcome } = await tracedRun("export", args, { through, isValidating: true });
   const { scenario, observations } = heard!; // the run came through
-  const text = toItf(scenario.specification!, outcome, observations);
+  const text = toItf(scenario.specification!, outcome, observations, scenario);
   if (text !== null) return text;
   throw new UsageError(
     `--format itf: the steps that ${scenario.name} records do not determine the states of its specification.`,

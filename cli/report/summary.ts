@@ -10,6 +10,7 @@ import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
+import { restartLines, untestedLines } from "./untested.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
@@ -28,7 +29,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   const lines = codeCoverageLines(report.codeCoverage, wish.isVerbose);
   lines.push("", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND));
   if (isDetailed) {
-    lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines));
+    lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines), ...scenarios.flatMap(restartLines));
     if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));
     for (const scenario of scenarios) lines.push(...specificationLines(scenario, style));
   } else {
@@ -42,6 +43,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
 /** What a reader must not miss, in any campaign. */
 function concerns(report: CampaignReport, style: ChalkInstance): string[] {
   return [
+    ...untestedLines(report.scenarios).map((line) => style.yellow(line)),
     ...unreachedLines(report).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),
     ...(report.vacuous ?? []).map((reason) => style.yellow(`unknown: ${reason}`)),

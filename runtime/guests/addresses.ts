@@ -1,13 +1,26 @@
 /** Addresses of simulated hosts: what a guest sees where a real program sees an IP address. */
+import { hashText } from "../../sim/hash.ts";
 
 const NAME = /^([a-z])([1-9]\d{0,4})$/;
 const ADDRESS = /^10\.(\d{1,2})\.(\d{1,3})\.(\d{1,3})$/;
 const LETTER_BEFORE_A = 96;
+/** Hosts with other names have addresses from 10.128.0.0 on, by a hash of the name. */
+const named = new Map<string, string>();
 
-/** n1 is 10.14.0.1, c300 is 10.3.1.44; null for a name that no simulated host has. */
-export function addressOf(hostName: string): string | null {
-  const found = NAME.exec(hostName);
-  if (found === null || Number(found[2]) > 65_535) return null;
+/** Whether a name resolves without an entry in `dns`. */
+export function isNumbered(hostName: string): boolean {
+  return Number(NAME.exec(hostName)?.[2]) <= 65_535;
+}
+
+/** n1 is 10.14.0.1, c300 is 10.3.1.44. */
+export function addressOf(hostName: string): string {
+  if (!isNumbered(hostName)) {
+    const { lo } = hashText(hostName);
+    const address = `10.${128 + ((lo >>> 16) & 127)}.${(lo >>> 8) & 255}.${1 + ((lo & 255) % 254)}`;
+    named.set(address, hostName);
+    return address;
+  }
+  const found = NAME.exec(hostName)!;
   const number = Number(found[2]);
   return `10.${found[1]!.charCodeAt(0) - LETTER_BEFORE_A}.${number >> 8}.${number & 255}`;
 }
@@ -15,9 +28,9 @@ export function addressOf(hostName: string): string | null {
 /** The host that has an address; null where none can have it. */
 export function hostAt(address: string): string | null {
   const found = ADDRESS.exec(address);
-  if (found === null) return null;
+  if (found === null) return named.get(address) ?? null;
   const name = `${String.fromCharCode(LETTER_BEFORE_A + Number(found[1]))}${Number(found[2]) * 256 + Number(found[3])}`;
-  return addressOf(name) === address ? name : null;
+  return isNumbered(name) && addressOf(name) === address ? name : null;
 }
 
 /** Whether the address means this host, to bind or to connect to. */

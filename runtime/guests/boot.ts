@@ -13,7 +13,7 @@ export type GuestOptions = {
   readonly argv?: readonly string[];
   /** The working directory. Default: "/app". */
   readonly cwd?: string;
-  /** Additional DNS names, such as `{ "db.internal": "n2" }`. Host names always resolve. */
+  /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names always resolve. */
   readonly dns?: { readonly [name: string]: string };
   /**
    * Project files and directories that the program may read, such as "./public", relative to the entry file. They are
@@ -25,6 +25,8 @@ export type GuestOptions = {
    * the first boot exits immediately; after any other exit, the supervisor restarts the program.
    */
   readonly mustRun?: boolean;
+  /** If true, the program may exit at any time, and does so when it has nothing left to wait for, as under Node. */
+  readonly isScript?: boolean;
   /** The values that `node:os`, `process` and `navigator` report. */
   readonly machine?: MachineOptions;
 };

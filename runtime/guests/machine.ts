@@ -77,7 +77,7 @@ export function moduleFigures(id: string, real: Internal, { hostName, process, m
   // No guest has a terminal, whatever the tool has.
   if (id === "tty") return { isatty: () => false };
   if (id !== "os") return null;
-  const card = (address: string | null, internal: boolean): object[] => [
+  const card = (address: string, internal: boolean): object[] => [
     { address, netmask: "255.0.0.0", family: "IPv4", mac: "00:00:00:00:00:00", internal, cidr: `${address}/8` },
   ];
   return {

@@ -2,7 +2,7 @@
 import { quoted, UsageError } from "../errors.ts";
 import type { GuestOptions } from "./boot.ts";
 
-const OPTIONS = ["env", "argv", "cwd", "dns", "files", "mustRun", "machine"];
+const OPTIONS = ["env", "argv", "cwd", "dns", "files", "mustRun", "isScript", "machine"];
 const RANGES = [
   ["cpus", 1, 1024],
   // More than the program is told that it uses.
@@ -20,6 +20,8 @@ export function requireOptions(options: GuestOptions): void {
     if (!Number.isInteger(value) || value < min || value > max)
       throw new UsageError(`machine.${name} must be an integer from ${min} to ${max}, found ${quoted(value)}.`);
   }
+  if (options.mustRun === true && options.isScript === true)
+    throw new UsageError("A guest cannot have both mustRun and isScript.");
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
     throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);

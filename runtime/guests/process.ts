@@ -119,7 +119,7 @@ function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: 
 }
 
 /** A service that closes its server ends when the last connection has, without a call of process.exit. */
-function endWhenIdle(boot: Boot, process: GuestProcess): void {
+export function endWhenIdle(boot: Boot, process: GuestProcess): void {
   boot.host.timers.after(IDLE_US, () => {
     if ([...boot.waiting].some((each) => each.hasRef())) endWhenIdle(boot, process);
     else process.exit();

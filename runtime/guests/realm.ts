@@ -19,7 +19,7 @@ import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
-import { makeProcess } from "./process.ts";
+import { endWhenIdle, makeProcess } from "./process.ts";
 import { codeIn } from "./scope.ts";
 import { scrutinize } from "./scrutiny.ts";
 import { share, shareBuiltIns } from "./shared.ts";
@@ -35,7 +35,10 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   host.identify(bundle.name, bundle.hash);
   const internals = findInternals();
   const { machine = {} } = options;
-  const dns = { [machine.hostname ?? host.name]: host.name, ...options.dns };
+  const own = machine.hostname ?? host.name;
+  // Inherits the scenario's names instead of copying them: `try` answers for every name.
+  const given = options.dns ?? {};
+  const dns = Object.hasOwn(given, own) ? given : Object.create(given, { [own]: { value: host.name } });
   const boot = makeBoot(host, { ...options, dns }, internals, bundle);
   const process = makeProcess(boot, bundle.name);
   systemCallsOf(host.disk).install(foldersOf(bundle.folders, process.cwd()));
@@ -89,7 +92,8 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
   // A client is loaded as a library is: what it does only as a command must not run.
   if (role === "service") Object.assign(require, { main: module });
-  if (role === "service") watchStart(boot, process);
+  if (role === "service" && options.isScript === true) endWhenIdle(boot, process);
+  else if (role === "service") watchStart(boot, process);
   try {
     codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
   } catch (error) {

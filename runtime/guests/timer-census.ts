@@ -23,8 +23,20 @@ export function timerGrowthOn(hostName: string): readonly TimerGrowth[] {
   return censuses.get(hostName)?.() ?? [];
 }
 
+/** The timers of the last boot of each host of the present run. */
+const timersByHost = new Map<string, Internal>();
+
+/** The durations of the pending timers that keep the host's guest running, in milliseconds. */
+export function timerDurationsOn(hostName: string): readonly number[] {
+  const timers = timersByHost.get(hostName);
+  const pending = timers === undefined ? [] : [...eachTimer(timers)];
+  return pending.filter((timer) => timer["hasRef"]()).map((timer) => timer["_idleTimeout"] as number);
+}
+
 /** `timers` is the boot's internal/timers. */
 export function startCensus(boot: Boot, timers: Internal): void {
+  timersByHost.set(boot.host.name, timers);
+  eventHooks().afterBoot.push(() => timersByHost.delete(boot.host.name));
   boot.beforeAccept = () => {
     boot.beforeAccept = null;
     const first = count(timers);
@@ -41,14 +53,18 @@ export function startCensus(boot: Boot, timers: Internal): void {
   };
 }
 
-function count({ timerListMap }: Internal): Map<string, number> {
-  const counts = new Map<string, number>();
-  // Node has a circular list for each duration.
+/** Node has a circular list for each duration. */
+function* eachTimer({ timerListMap }: Internal): Generator<Internal> {
   for (const list of Object.values<Internal>(timerListMap))
-    for (let timer = list["_idleNext"]; timer !== list; timer = timer._idleNext) {
-      if (!timer._repeat && timer._idleTimeout > TIMEOUT_MS_MAX) continue;
-      const callback = `${timer._onTimeout?.name} ${timer._onTimeout}`;
-      counts.set(callback, (counts.get(callback) ?? 0) + 1);
-    }
+    for (let timer = list["_idleNext"]; timer !== list; timer = timer._idleNext) yield timer;
+}
+
+function count(timers: Internal): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { _repeat, _idleTimeout, _onTimeout } of eachTimer(timers)) {
+    if (!_repeat && _idleTimeout > TIMEOUT_MS_MAX) continue;
+    const callback = `${_onTimeout?.name} ${_onTimeout}`;
+    counts.set(callback, (counts.get(callback) ?? 0) + 1);
+  }
   return counts;
 }

@@ -27,7 +27,7 @@ const earlier = path.resolve(positionals[0]!);
 function search(root: string, request: Request): readonly Start[] {
   console.error(`${request.id}: ${request.base} in ${root}`);
   const script = path.join(toolRoot(), "tests/bench/search-hunt.ts");
-  const args = ["runtime/boot.mjs", script, JSON.stringify(request)];
+  const args = ["--import", "tsx", script, JSON.stringify(request)];
   return JSON.parse(execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" })) as Start[];
 }
 

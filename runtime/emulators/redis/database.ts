@@ -42,6 +42,8 @@ export type Listener = {
   /** Milliseconds since 1970, the same throughout a command. */
   nowMs(): number;
   onChange(database: Database, key: string): void;
+  /** A key was given this time to live. */
+  onTimeToLive(ms: number): void;
   /** After the value is gone. */
   onExpire(database: Database, key: string): void;
 };
@@ -148,7 +150,10 @@ export class Database {
   /** Null: never. */
   expireAt(key: string, ms: number | null): void {
     if (ms === null) this.#expiries.delete(key);
-    else this.#expiries.set(key, ms);
+    else {
+      this.#expiries.set(key, ms);
+      this.#listener.onTimeToLive(ms - this.#listener.nowMs());
+    }
     this.#listener.onChange(this, key);
   }
 

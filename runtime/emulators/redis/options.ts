@@ -7,6 +7,10 @@ export type Options = {
   bind: string;
   /** The password of the user "default". Empty: none. */
   requirepass: string;
+  /** Not a setting of Redis: accepts every user name and password. */
+  "any-login": "yes" | "no";
+  /** Not a setting of Redis: prints each time to live when it is first set. */
+  "log-expiries": "yes" | "no";
   /** Whether changes are kept in a file, so that a restart finds them. */
   appendonly: "yes" | "no";
   /** When that file is synced: before each answer, once a second, or whenever the operating system likes. */
@@ -24,6 +28,8 @@ const DEFAULTS: Options = {
   port: 6379,
   bind: "127.0.0.1",
   requirepass: "",
+  "any-login": "no",
+  "log-expiries": "no",
   appendonly: "no",
   appendfsync: "everysec",
   "aof-load-corrupt-tail-max-size": 0,
@@ -35,6 +41,8 @@ const SETTINGS: { readonly [name in keyof Options]: (value: string) => boolean }
   port: (value) => /^\d+$/.test(value) && Number(value) <= 65_535,
   bind: (value) => isIP(value) !== 0,
   requirepass: () => true,
+  "any-login": (value) => ["yes", "no"].includes(value),
+  "log-expiries": (value) => ["yes", "no"].includes(value),
   appendonly: (value) => ["yes", "no"].includes(value),
   appendfsync: (value) => ["always", "everysec", "no"].includes(value),
   "aof-load-corrupt-tail-max-size": (value) => /^\d+$/.test(value),
@@ -55,7 +63,7 @@ export function parseOptions(argv: readonly string[]): Options {
     const setting = value === undefined ? undefined : parseSetting(flag.replace(/^--/, ""), value);
     if (setting === undefined || !flag.startsWith("--")) {
       const known =
-        "--port N, --bind IP, --requirepass PASSWORD, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
+        "--port N, --bind IP, --requirepass PASSWORD, --any-login yes|no, --log-expiries yes|no, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
       // The value of an unknown flag, or one joined to its flag, may be a password.
       const shown = Object.hasOwn(SETTINGS, flag.slice(2)) ? `${flag} ${value ?? ""}` : flag.replace(/[= ].*/s, "");
       throw new Error(`${shown}: there is no such setting, or no such value of it. Known: ${known}.`);

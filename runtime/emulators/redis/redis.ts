@@ -20,6 +20,7 @@ export type RedisParts = {
   /** Milliseconds since 1970. */
   readonly nowMs: () => number;
   readonly journal: (change: Change) => void;
+  readonly onTimeToLive?: (ms: number) => void;
 };
 
 const DATABASES = 16;
@@ -56,6 +57,10 @@ export class Redis implements Listener {
     client.isAuthenticated = this.options.requirepass === "";
     this.clients.add(client);
     return client;
+  }
+
+  onTimeToLive(ms: number): void {
+    if (!this.isLoading) this.#parts.onTimeToLive?.(ms);
   }
 
   disconnect(client: Client): void {

@@ -22,7 +22,16 @@ const TICK_MS = 100;
 /** Node makes 1 ms of a longer delay. */
 const DELAY_MS_MAX = 0x7fff_ffff;
 
-const redis = new Redis({ options, nowMs: () => Date.now(), journal: (change) => file?.append(change) });
+const TIMES_TO_LIVE_MAX = 100;
+const timesToLive = new Set<number>();
+
+function onTimeToLive(ms: number): void {
+  if (options["log-expiries"] === "no" || timesToLive.has(ms) || timesToLive.size >= TIMES_TO_LIVE_MAX) return;
+  timesToLive.add(ms);
+  log(`A key expires after ${ms} ms.`);
+}
+
+const redis = new Redis({ options, nowMs: () => Date.now(), journal: (change) => file?.append(change), onTimeToLive });
 const file = options.appendonly === "yes" ? load() : null;
 
 /** Text that goes out once the changes before it are kept. */

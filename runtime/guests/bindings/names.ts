@@ -1,5 +1,5 @@
 /** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
-import { addressOf, hostAt, isLoopback } from "../addresses.ts";
+import { addressOf, hostAt, isLoopback, isNumbered } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { Request } from "./tcp.ts";
@@ -31,7 +31,9 @@ export function makeNames(boot: Boot): Internal {
 
 function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   const name = given.toLowerCase();
-  return name === "localhost" ? "127.0.0.1" : addressOf(dns[given] ?? dns[name] ?? name);
+  if (name === "localhost") return "127.0.0.1";
+  const target = dns[given] ?? dns[name];
+  return typeof target === "string" ? addressOf(target) : isNumbered(name) ? addressOf(name) : null;
 }
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));

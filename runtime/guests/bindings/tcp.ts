@@ -134,8 +134,8 @@ class TcpHandle extends Handle {
   // ---- Clients ----
 
   connect(request: Request, address: string, port: number): number {
-    const { host } = this.boot;
-    const target = isOwnAddress(address, host.name) ? host.name : hostAt(address);
+    const { host, options } = this.boot;
+    const target = isOwnAddress(address, host.name) ? host.name : (hostAt(address) ?? options.dns?.[address] ?? null);
     if (target === null) return this.boot.errno("ENETUNREACH");
     const settled = (status: number): void => {
       this.#cancelConnect = null;
@@ -182,7 +182,7 @@ class TcpHandle extends Handle {
     const { local, remote } = connection;
     const isLocal = local.host === remote.host;
     const nameOf = ({ host, port }: typeof local): NodeName => ({
-      address: isLocal ? "127.0.0.1" : (addressOf(host) ?? "0.0.0.0"),
+      address: isLocal ? "127.0.0.1" : addressOf(host),
       port,
     });
     this.#local = nameOf(local);

@@ -46,7 +46,7 @@ class UdpHandle extends Handle {
           if (!this.#isReceiving || this.isClosed) return;
           const peer = this.#peer;
           if (peer !== null && (peer.port !== from.port || this.#hostAt(peer.address) !== from.host)) return;
-          const sender = from.host === this.boot.host.name ? "127.0.0.1" : (addressOf(from.host) ?? ANY);
+          const sender = from.host === this.boot.host.name ? "127.0.0.1" : addressOf(from.host);
           const source = { address: sender, family: "IPv4", port: from.port, size: bytes.length };
           this.onmessage?.(bytes.length, this, Buffer.from(bytes), source);
         },

@@ -46,7 +46,7 @@ export const CONNECTION: Commands = {
     -2,
     (call, args) => {
       if (args.length > 2) throw syntaxError();
-      if (args.length === 1 && call.redis.options.requirepass === "")
+      if (args.length === 1 && call.redis.options.requirepass === "" && call.redis.options["any-login"] === "no")
         throw new RedisError(
           "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
         );
@@ -100,7 +100,8 @@ function hello(call: Call, [version, ...rest]: readonly string[]): Reply {
 function authenticate({ client, redis }: Call, user: string, password: string): void {
   // Arguments of commands have one character for each byte.
   const expected = Buffer.from(redis.options.requirepass).toString("latin1");
-  if (user !== "default" || (expected !== "" && password !== expected))
+  const isWrong = user !== "default" || (expected !== "" && password !== expected);
+  if (isWrong && redis.options["any-login"] === "no")
     throw new RedisError("WRONGPASS invalid username-password pair or user is disabled.");
   client.isAuthenticated = true;
 }

@@ -1,0 +1,30 @@
+/** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import { counted, grouped } from "./style.ts";
+
+const REASONS_MAX = 4;
+const HOSTS_MAX = 8;
+
+export function untestedLines(scenarios: readonly ScenarioReport[]): string[] {
+  const byReason = new Map<string, { runs: number; names: string[] }>();
+  for (const { name, untested } of scenarios)
+    for (const [reason, runs] of Object.entries(untested?.reasons ?? {})) {
+      const before = byReason.get(reason) ?? { runs: 0, names: [] };
+      byReason.set(reason, { runs: before.runs + runs, names: [...before.names, name] });
+    }
+  const lines = [...byReason]
+    .sort(([, x], [, y]) => y.runs - x.runs)
+    .map(([reason, { runs, names }]) => {
+      const of = names.length === 1 ? names[0] : counted(names.length, "scenario");
+      return `tested little: in ${counted(runs, "run")}${scenarios.length === 1 ? "" : ` of ${of}`}, ${reason}`;
+    });
+  const more = lines.length - REASONS_MAX;
+  return more > 0 ? [...lines.slice(0, REASONS_MAX), `tested little: ${more} more reasons, in report.json`] : lines;
+}
+
+export function restartLines({ name, restarts = {} }: ScenarioReport): string[] {
+  const hosts = Object.entries(restarts).map(([host, count]) => `${host} ${grouped(count)}`);
+  if (hosts.length === 0) return [];
+  const shown = `${hosts.slice(0, HOSTS_MAX).join(", ")}${hosts.length > HOSTS_MAX ? ", …" : ""}`;
+  return [`${name}: restarts after a program exited or crashed: ${shown}`];
+}

@@ -1,0 +1,49 @@
+/** What makes a passing run say little: a host that crashes in a loop, faults without effect, a check without data. */
+import type { Verdict } from "../checkers/verdict.ts";
+import type { Exit } from "../sim/control.ts";
+import type { FaultCounts, FaultWindow, RunResult } from "./result.ts";
+import type { Scenario } from "./scenario.ts";
+
+export type RunFacts = {
+  readonly isHeld: boolean;
+  readonly hasFaults: boolean;
+  readonly exits: readonly Exit[];
+  readonly faults: FaultCounts;
+  readonly windows: readonly FaultWindow[];
+  readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
+};
+
+const LOOP_EXITS = 3;
+/** An exit this soon after a fault may still be its consequence. */
+const AFTERMATH_US = 2_000_000;
+
+export function untestedIn(scenario: Scenario, facts: RunFacts): Pick<RunResult, "restarts" | "untested"> {
+  const restarts = countByHost(facts.exits);
+  const reasons = facts.isHeld ? reasonsOf(scenario, facts) : [];
+  return {
+    ...(restarts.size === 0 ? {} : { restarts: Object.fromEntries(restarts) }),
+    ...(reasons.length === 0 ? {} : { untested: { reasons, isStrict: scenario.floors?.mustTest === true } }),
+  };
+}
+
+function reasonsOf(scenario: Scenario, { hasFaults, exits, faults, windows, verdicts }: RunFacts): string[] {
+  const isUnprovoked = ({ timeUs }: Exit): boolean =>
+    !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US);
+  const looping = [...countByHost(exits.filter(isUnprovoked))].filter(([, count]) => count >= LOOP_EXITS);
+  const wantsFaults = scenario.faults.kinds.length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
+  const isCalm = wantsFaults && Object.values(faults).every(({ effective }) => effective === 0);
+  const blind = verdicts.filter(
+    ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),
+  );
+  return [
+    ...looping.map(([host]) => `${host} crashed in a loop`),
+    ...(isCalm ? ["no fault had an effect"] : []),
+    ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),
+  ];
+}
+
+function countByHost(exits: readonly Exit[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { host } of exits) counts.set(host, (counts.get(host) ?? 0) + 1);
+  return counts;
+}
