@@ -2,6 +2,7 @@
 import * as os from "node:os";
 import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
+import { parseDuration } from "../runtime/duration.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import type { ValidationMode } from "../run/validation.ts";
 import type { Seeds } from "../campaign/choose.ts";
@@ -26,15 +27,12 @@ export function workerCount(text: string | undefined): number {
   return wholeNumber("--workers", text, 1);
 }
 
-const UNITS: { readonly [unit: string]: number } = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000 };
-
 /** 500 hours: a timer of Node's takes little more, and fires at once beyond. */
 const DURATION_MS_MAX = 1_800_000_000;
 
 /** "60s", "500ms", "2m", "1h" in milliseconds. */
 export function duration(flag: string, text: string): number {
-  const match = /^(\d+)(ms|s|m|min|h)$/.exec(text);
-  const ms = match === null ? 0 : Number(match[1]) * UNITS[match[2]!]!;
+  const ms = parseDuration(text) ?? 0;
   if (ms > DURATION_MS_MAX) throw new UsageError(`${flag}: ${text} is too long; at most 500h.`);
   if (ms > 0) return ms;
   throw new UsageError(`${flag}: expected a duration such as 60s, 500ms or 2m, found ${quoted(text)}.`);

@@ -15,7 +15,7 @@ export type Timing = {
 
 const STRETCHED: readonly FaultKind[] = ["pause", "partition"];
 const SHORTEST_US = 10_000;
-const OUTLASTING_COUNT = { min: 3, max: 5 };
+const OUTLASTING_COUNT = { min: 2, max: 4 };
 const EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
 /** A program is stopped at one of the next few responses or requests that it receives, in the middle of its work. */
 const MESSAGES_MAX = 8;

@@ -40,6 +40,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
   { name: "guests", path: "runtime/guests", imports: ["sim", "runtime"], ...DRIVER },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
+  { name: "services", path: "run/services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
   {
     name: "scenarios",
     path: "scenarios",
@@ -50,8 +51,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "tla-runner", path: "tla/runner", imports: ["tla", "runtime"], ...TOOL },
   { name: "bugs", path: "campaign/bugs", imports: [...CAMPAIGN_IMPORTS, "campaign"], ...TOOL, carries: false },
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
-  // `try` inspects a guest in a process of its own, and imports only the type of the result.
-  { name: "cli", path: "cli", imports: [...REPORT_IMPORTS, "cli/report", "runtime/guests/look/looked.ts"], ...TOOL },
+  // `try` probes an application in a process of its own, and imports only the type of the result.
+  { name: "cli", path: "cli", imports: [...REPORT_IMPORTS, "cli/report", "run/services/look/looked.ts"], ...TOOL },
   // It starts the command line as a child process, and reads what that has stored.
   {
     name: "vitest",
@@ -88,6 +89,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/crdt": "systems/crdt",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
+  "seedbed/services": "run/services",
   "seedbed/histogram": "cli/report/histogram",
   "seedbed/vitest": "cli/vitest",
   "seedbed/fast-check": "run/fast-check",

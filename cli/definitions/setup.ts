@@ -1,30 +1,20 @@
 /** The commands for a first start, and those about the tool itself. */
 import { type Command, type CommandGroup, command } from "./command.ts";
-import {
-  BASE,
-  JSON_OUTPUT,
-  list,
-  QUIET,
-  required,
-  STRATEGY,
-  text,
-  toggle,
-  WORKERS,
-  withDefault,
-  zeroOrMore,
-} from "./flags.ts";
+import { BASE, JSON_OUTPUT, list, QUIET, STRATEGY, text, toggle, WORKERS, withDefault, zeroOrMore } from "./flags.ts";
 
 export const STARTING: CommandGroup = {
   title: "Get started",
   commands: [
     command({
       name: "try",
-      summary: "test an unmodified Node service under faults",
-      positionals: { service: required("the service's entry file, as in `node FILE`") },
+      summary: "test an unmodified Node service and its database under faults",
+      positionals: { programs: zeroOrMore("entry files, as in `node FILE` (default: from package.json)") },
       flags: {
         client: text("a file that exports invoke(operation) (default: generate one)"),
-        replicas: text("number of hosts that run the service (default 1)"),
-        env: list("an environment variable for the service: NAME=value"),
+        replicas: list("number of hosts for all programs, or for one: 3, worker=3"),
+        setup: list("a migration or seed script, or an .sql file, to run first"),
+        files: list("a project file or directory that the programs read"),
+        env: list("an environment variable in addition to .env: NAME=value"),
         durable: toggle("also check that no acknowledged write is lost"),
         seeds: text("number of runs (default 30)"),
         base: BASE,

@@ -1,34 +1,81 @@
-/** What was found of a service, as the reader sees it and as the scenario uses it. */
-import type { Known, Looked, Retention, Spoken } from "../../runtime/guests/look/looked.ts";
-import { UsageError } from "../../runtime/errors.ts";
-import type { Asked, Remembers } from "./files.ts";
+/** What the probe has found, as the user sees it. */
+import type { Known, Looked, Missing, Spoken } from "../../run/services/look/looked.ts";
+import { formatDuration } from "../../runtime/duration.ts";
 
-/** The port that a client is most likely meant for. */
-export function likeliest({ ports }: Looked): Looked["ports"][number] {
-  const speaking = (what: Spoken["speaks"]) => ports.find(({ spoken }) => spoken?.speaks === what);
-  return speaking("http") ?? speaking("websocket") ?? ports[0]!; // lookAt demands one
+const SERVER_NAMES = { postgres: "Postgres", redis: "Redis" };
+
+/** A 5xx status or no response, without any fault. */
+export function isFailing({ status }: Known): boolean {
+  return status === null || status >= 500;
 }
 
-/** False for what a client could not ask rightly. A request without any answer is a finding of its own. */
-function isUsable({ status }: Known): boolean {
-  return status === null || status < 400 || status >= 500;
+export function isWorking({ status }: Known): boolean {
+  return status !== null && status < 400;
 }
 
-export function foundLines(port: number, spoken: Spoken | null): readonly string[] {
-  if (spoken?.speaks !== "http") return [`port ${port}: ${spoken?.speaks === "websocket" ? "WebSocket" : "TCP"}`];
+export function foundLines({ hosts, spoken, missing, timeoutsMs }: Looked): readonly string[] {
+  const lines = Object.entries(hosts).flatMap(([name, host]) => {
+    if ("server" in host) return [`${name}: simulated ${SERVER_NAMES[host.server]} at ${host.at?.join(", ") ?? name}`];
+    if (host.port === undefined) return [`${name}: a worker, without a port`];
+    return portLines(`${name}: port ${host.port}`, spoken[name]);
+  });
+  const timeouts = timeoutsMs.map(formatDuration).join(", ");
+  return [
+    ...lines,
+    ...missing.map(missingLine),
+    ...(timeouts === "" ? [] : [`timeouts and expiry times: ${timeouts}`]),
+  ];
+}
+
+function missingLine({ address, protocol }: Missing): string {
+  return `not provided: ${address}${protocol === null ? "" : ` (${protocol})`}; connections to it fail`;
+}
+
+function portLines(port: string, spoken: Spoken | undefined): readonly string[] {
+  if (spoken === undefined) return [port];
+  if (spoken.speaks !== "http") return [`${port}: ${spoken.speaks === "websocket" ? "WebSocket" : "TCP"}`];
   const width = Math.max(...spoken.requests.map(({ method, path }) => `${method} ${path}`.length));
   return [
-    `port ${port}: HTTP`,
+    `${port}: HTTP`,
     ...spoken.requests.map((known) => {
-      const { method, path, status, keeps } = known;
-      const left = isUsable(known) ? "" : "  skipped: the service rejected every request body";
-      const kept = keeps === null ? "" : `  read back by GET ${path}`;
-      return `  ${`${method} ${path}`.padEnd(width)}  ${status ?? "no response"}${kept}${left}`;
+      const { method, path, status, keeps, isIdempotent, text } = known;
+      const notes = [
+        ...(keeps === null ? [] : [`read back by GET ${path}`]),
+        ...(isIdempotent ? ["idempotent"] : []),
+        ...(isWorking(known) || isFailing(known) ? [] : [`skipped: ${text.replace(/\s+/g, " ").slice(0, 60)}`]),
+      ];
+      return ["", `${method} ${path}`.padEnd(width), status ?? "no response", ...notes].join("  ");
     }),
   ];
 }
 
-export function memoryLines(retention: readonly Retention[]): readonly string[] {
+/** The request, the response and the log of each route that fails without faults. */
+export function failingLines({ spoken }: Looked): readonly string[] {
+  const requests = Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
+  return requests
+    .filter(isFailing)
+    .flatMap(({ method, path, body, status, text, log = [] }) => [
+      "",
+      `${method} ${path} fails without any fault`,
+      ...(body === undefined ? [] : [`  guessed body: ${JSON.stringify(body)}`]),
+      `  response: ${status ?? "none,"} ${text.replace(/\s+/g, " ")}`,
+      ...(log.length === 0 ? ["  the log has nothing about it"] : ["  log:", ...log.map((line) => `    ${line}`)]),
+    ]);
+}
+
+export function troubleLines({ trouble, printed, missing }: Looked): readonly string[] {
+  if (trouble === null) return [];
+  const advice =
+    missing.length === 0
+      ? ["If it needs environment variables, put them in .env or pass them with --env NAME=value."]
+      : [
+          `It could not connect to ${missing.map(({ address }) => address).join(", ")}. try provides only Postgres and Redis.`,
+        ];
+  return [trouble, ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]), ...advice];
+}
+
+export function memoryLines(retention: Looked["retention"]): readonly string[] {
+  if (retention === null) return [];
   if (retention.length === 0) return ["memory: not measured, because try discovered no working GET route"];
   const lines = retention.flatMap(({ path, bytes, crash }) => {
     if (crash !== null)
@@ -37,22 +84,4 @@ export function memoryLines(retention: readonly Retention[]): readonly string[] 
     return bytes === 0 ? [] : [`memory may leak: each GET ${path} retains about ${bytes} bytes for 400 s or more`];
   });
   return lines.length > 0 ? lines : ["memory: no leak found in GET routes"];
-}
-
-/** Throws UsageError when there is nothing to ask for. */
-export function operationsOf(spoken: Spoken | null, service: string): readonly Asked[] {
-  if (spoken?.speaks !== "http") return [{ f: "connect" }];
-  const usable = spoken.requests.filter(isUsable);
-  if (usable.length > 0) return usable.map(({ method, path }) => ({ f: `${method} ${path}` }));
-  throw new UsageError(`No request to ${service} succeeded, even without faults. Pass a client with --client FILE.`);
-}
-
-/** Throws UsageError when nothing that is written can be read again. */
-export function remembersOf(spoken: Spoken | null, service: string): Remembers {
-  const requests = spoken?.speaks === "http" ? spoken.requests : [];
-  const found = requests.find(({ keeps }) => keeps !== null);
-  if (found === undefined)
-    throw new UsageError(`--durable has nothing to check: no path of ${service} returns written data in a later GET.`);
-  const { method, path, keeps } = found;
-  return { write: `${method} ${path}`, read: `GET ${path}`, keeps: keeps! };
 }

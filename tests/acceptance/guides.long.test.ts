@@ -46,5 +46,5 @@ test("try writes a scenario for a service, and runs it", async () => {
   // The service of the guide has bugs, which these seeds may or may not find.
   expect(output).toMatch(/GET \/ +200.*2 runs/s);
   expect(code, output).toBe(output.includes("explaining") ? 1 : 0);
-  expect(folder.read("server.scenario.mjs")).toContain("seedbed/guests");
+  expect(folder.read("server.scenario.mjs")).toContain("seedbed/services");
 });

@@ -1,8 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { withDefaultTimeout } from "../../cli/try/files.ts";
-import { linkOf } from "../../run/phases.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
@@ -26,7 +24,7 @@ test("try finds that the service of guests.md forgets, explains it, and leaves a
   fs.appendFileSync(path.join(cwd, "server.scenario.mjs"), "// mine\n");
   const refused = await seedbed(["try", "server.js", "--durable"], { cwd });
   expect(refused.stderr).toContain(
-    "server.scenario.mjs already exists with different content, and try never overwrites files.",
+    "server.scenario.mjs already exists with different content, and try never overwrites edits.",
   );
   expect(refused.code).toBe(EXIT.usage);
 }, 600_000);
@@ -36,8 +34,11 @@ test("a program that does not start is an error that shows what it printed and w
   const unset = await seedbed(["try", "server.js"], { cwd: folderWith(settings) });
   expect(unset.stderr).toContain("called process.exit(1) as soon as it had started.\nIt printed:\n  URL is not set\n");
   expect(unset.code).toBe(EXIT.usage);
-  const alone = await seedbed(["try", "server.js"], { cwd: folderWith(`require("net").connect(6379, "127.0.0.1");`) });
-  expect(alone.stderr).toContain("It could not connect to 127.0.0.1:6379.");
+  const alone = await seedbed(["try", "server.js"], { cwd: folderWith(`require("net").connect(3306, "127.0.0.1");`) });
+  expect(alone.stdout).toContain(
+    "not provided: localhost:3306 (MySQL); connections to it fail\nwrote server.scenario.mjs",
+  );
+  expect(alone.stderr).toContain("It could not connect to localhost:3306.");
   expect(alone.code).toBe(EXIT.usage);
 }, 600_000);
 
@@ -49,24 +50,58 @@ test("the name of the file need not be that of a variable", async () => {
   expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
 });
 
-test("the scenario draws the TCP timeout, and one without that setting is kept as it is", async () => {
+test("the scenario and the client of an earlier version are used as they are", async () => {
   const cwd = folderWith(PLAIN);
-  const file = path.join(cwd, "server.scenario.mjs");
-  const command = ["try", "server.js", "--seeds", "1", "--base", "a"];
-  expect((await seedbed(command, { cwd })).code).toBe(EXIT.held);
-  const text = fs.readFileSync(file, "utf8");
-  expect(text).toContain("max: 924_600_000");
-  const network = new Function(`return ${/network: (.*?^ {2}\}\)),$/ms.exec(text)![1]}`)();
-  for (const isSteady of [false, true]) {
-    const settings = { latencyUs: 1_001, isSteady, userTimeoutUs: 7 };
-    expect(network({ settings })).toEqual({ link: linkOf(settings as never), stream: { userTimeoutUs: 7 } });
-  }
-  const earlier = withDefaultTimeout(text);
-  expect(earlier).not.toContain("userTimeoutUs");
-  fs.writeFileSync(file, earlier);
-  expect((await seedbed(command, { cwd })).code).toBe(EXIT.held);
-  expect(fs.readFileSync(file, "utf8")).toBe(earlier);
+  const earlier = { "server.scenario.mjs": "scenario", "server.client.mjs": "client" };
+  const textOf = (name: string): string => readPage(`cli/try/fixtures/${name}.txt`);
+  for (const [file, name] of Object.entries(earlier)) fs.writeFileSync(path.join(cwd, file), textOf(name));
+  expect((await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
+  expect((await seedbed(["try", "server.js", "--replicas", "2"], { cwd })).code).toBe(EXIT.usage);
+  for (const [file, name] of Object.entries(earlier))
+    expect(fs.readFileSync(path.join(cwd, file), "utf8")).toBe(textOf(name));
 });
+
+test("a route that fails without faults stops the command, with its response and its log", async () => {
+  const cwd = folderWith(`require("http").createServer((request, response) => {
+    if (request.url === "/broken") console.error("no such table");
+    response.writeHead(request.url === "/broken" ? 500 : 200).end(request.url === "/broken" ? "sorry" : "");
+  }).listen(80)`);
+  const { stdout, code } = await seedbed(["try"], { cwd });
+  expect(stdout).toContain(
+    "GET /broken fails without any fault\n  response: 500 sorry\n  log:\n    api: no such table\n",
+  );
+  expect(code).toBe(EXIT.failed);
+});
+
+test("try starts the programs of package.json with the Redis of .env, and keeps its secrets", async () => {
+  const cwd = temporaryFolder();
+  const redis = `const { hostname, port, password } = new URL(process.env.CACHE);
+    const socket = require("net").connect(port, hostname).on("close", () => process.exit(1));
+    const send = (...words) => socket.write("*" + words.length + "\\r\\n" + words.map((w) => "$" + w.length + "\\r\\n" + w + "\\r\\n").join(""));
+    socket.on("data", (data) => { if (data[0] === 45) throw new TypeError(String(data)); });
+    send("AUTH", "me", password);`;
+  const files = {
+    "package.json": JSON.stringify({
+      name: "@shop/cart",
+      scripts: { start: "node -r x dist/web.js", worker: "node jobs.js" },
+    }),
+    ".env": "\ufeffCACHE=redis://me:hunter2@cache.internal:6380\r\nAPI_TOKEN='hunter3'\r\n",
+    "dist/web.js": `${redis} ${PLAIN}`,
+    "jobs.js": `${redis} setInterval(() => send("SET", "lock", "1", "PX", "20000"), 1000);`,
+  };
+  fs.mkdirSync(path.join(cwd, "dist"));
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(cwd, name), text);
+  const { stdout, stderr, code } = await seedbed(["try", "--replicas", "jobs=2", "--seeds", "2", "--base", "a"], {
+    cwd,
+  });
+  const scenario = fs.readFileSync(path.join(cwd, "cart.scenario.mjs"), "utf8");
+  expect(scenario).toContain('cache: { server: "redis", at: ["cache.internal:6380"] },');
+  expect(scenario).toContain('jobs: { entry: "./jobs.js", replicas: 2, env },');
+  expect(scenario).toContain('timeouts: ["20s"],');
+  expect(stdout).toContain("2 runs: none failed\ncart: restarts after a program exited or crashed: ");
+  expect(scenario + stdout + stderr).not.toContain("hunter");
+  expect(code).toBe(EXIT.held);
+}, 600_000);
 
 test("a password in a URL is not printed", async () => {
   const cwd = folderWith(`console.error("cannot reach " + process.env.DB); throw new Error(process.env.DB);`);

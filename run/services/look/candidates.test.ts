@@ -25,5 +25,23 @@ test("the fields that a service takes out of a body are sent", () => {
   const [candidate] = candidatesOf([
     `app.post("/", (req) => { const { title, done = false } = req.body; use(req.body.by); })`,
   ]).filter(({ method }) => method === "POST");
-  expect(candidate?.fields).toEqual(["by", "title", "done"]);
+  expect(candidate?.bodies[0]).toEqual({ by: "$id", title: "$id", done: "$id" });
+});
+
+test("a route's body follows its own schema, and it sends the idempotency key that the service reads", () => {
+  const source = `
+    const Payment = z.object({ accountId: z.string(), amount: z.number(), isTest: z.boolean() });
+    app.post("/payments", (c) => pay(Payment.parse(c), c.req.header("Idempotency-Key")));
+    app.put("/users/:id", { schema: { body: { properties: { name: { type: "string" } } } } }, rename);`;
+  const [payment, user] = candidatesOf([source]).filter(({ bodies }) => bodies.length > 0);
+  expect([payment.headers, payment.bodies[0]]).toEqual([
+    { "idempotency-key": "$id" },
+    { accountId: "1", amount: 1, isTest: true },
+  ]);
+  expect([user.headers, user.bodies[0]]).toEqual([undefined, { name: "$id" }]);
+});
+
+test("routes that decorators declare are found", () => {
+  const source = `@Controller("cats") class Cats { @Get(":id") one() {} @Post() add() {} }`;
+  expect(asked(source)).toEqual(expect.arrayContaining(["GET /cats/1", "POST /cats"]));
 });

@@ -1,0 +1,84 @@
+/** Turns what the probe has found into the short form of a scenario. */
+import * as path from "node:path";
+import type { Application, Known, Looked, LookRequest, Request } from "../../run/services/look/looked.ts";
+import { formatDuration } from "../../runtime/duration.ts";
+import { isFailing, isWorking } from "./found.ts";
+import { relative } from "./programs.ts";
+import { wordsOf } from "./project.ts";
+import type { Draft } from "./scenario-text.ts";
+
+export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
+  Pick<Draft, "env"> & {
+    /** Where the scenario goes, without its extension. */
+    readonly stem: string;
+    readonly isDurable: boolean;
+  };
+
+/** A program that keeps its data in files must also survive their errors. */
+const KINDS_WITHOUT_SERVERS: NonNullable<Application["faults"]> = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder", "kill", "stop", "power-loss", "pause"] as const),
+  ...(["disk-eio", "disk-full", "disk-stall", "clock-step"] as const),
+];
+/** Faults begin at 3 s by default. */
+const STARTUP_MS_MAX = 2_500;
+
+export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }: DraftOptions): Draft {
+  const folder = path.dirname(stem);
+  const hosts = Object.entries(looked.hosts).map(([name, host]) => {
+    if ("server" in host) return [name, host] as const;
+    const { entry, env: _env, ...others } = host;
+    return [name, { entry: relative(folder, entry), ...others }] as const;
+  });
+  const hasServers = hosts.some(([, host]) => "server" in host);
+  const known = knownRequests(looked);
+  const requestsWith = (isWanted: (known: Known) => boolean): Draft["failing"] =>
+    Object.fromEntries(known.filter((each) => isWanted(each.known)).map(({ f, request }) => [f, request]));
+  const written = isDurable ? known.find((each) => each.known.keeps !== null) : undefined;
+  return {
+    application: {
+      name: wordsOf(path.basename(stem)),
+      hosts: Object.fromEntries(hosts),
+      requests: client === null ? requestsWith(isWorking) : clientOperations(looked.operations),
+      ...(setup.length === 0 ? {} : { setup: setup.map((file) => relative(folder, file)) }),
+      ...(client === null ? {} : { client: relative(folder, client) }),
+      ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
+      ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
+      ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
+    },
+    env,
+    failing: requestsWith((each) => !isWorking(each) && (isFailing(each) || each.method !== "GET")),
+    missing: looked.missing,
+    remembers:
+      written === undefined
+        ? null
+        : { write: written.f, read: `GET ${written.known.path}`, keeps: written.known.keeps! },
+  };
+}
+
+/** Where two programs have the same route, the first one gets it. */
+function knownRequests({ hosts, spoken }: Looked): { f: string; known: Known; request: Request }[] {
+  const front = Object.keys(hosts).find((name) => "port" in hosts[name]!);
+  const all = Object.entries(spoken).flatMap(([to, each]) =>
+    (each.speaks === "http" ? each.requests : []).map((known) => {
+      const { method, path, headers, body, isIdempotent } = known;
+      const request: Request = {
+        ...(to === front ? {} : { to }),
+        ...(headers === undefined ? {} : { headers }),
+        ...(body === undefined ? {} : { body }),
+        ...(isIdempotent ? { idempotent: true } : {}),
+      };
+      return { f: `${method} ${path}`, known, request };
+    }),
+  );
+  return all.filter(({ f }, i) => all.findIndex((other) => other.f === f) === i);
+}
+
+function clientOperations(listed: Looked["operations"]): Draft["failing"] {
+  const operations = (listed ?? [{ f: "call" }]) as readonly ({ readonly f: string } & Pick<Request, "value">)[];
+  const entries = operations.map(({ f, value }, i) => {
+    // The same operation may be listed with several arguments.
+    const name = operations.findIndex((other) => other.f === f) === i ? f : `${f} #${i + 1}`;
+    return [name, { ...(name === f ? {} : { f }), ...(value === undefined ? {} : { value }) }];
+  });
+  return Object.fromEntries(entries);
+}

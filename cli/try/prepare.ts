@@ -1,0 +1,99 @@
+/** The first half of `try`: probes the application, says what it has found, and writes the scenario. */
+import * as fs from "node:fs";
+import { createRequire } from "node:module";
+import * as path from "node:path";
+import type { Looked, ProgramHost } from "../../run/services/look/looked.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { pairs } from "../arguments.ts";
+import type { Terminal } from "../report/reporters.ts";
+import { clientText } from "./clients.ts";
+import { draftOf } from "./draft.ts";
+import { environmentOf } from "./environment.ts";
+import { failingLines, foundLines, troubleLines } from "./found.ts";
+import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
+import { lookAt, lookAtNumbered } from "./look.ts";
+import { programsOf, relative } from "./programs.ts";
+import { existingFile, projectOf } from "./project.ts";
+import { scenarioText } from "./scenario-text.ts";
+
+export type PrepareArguments = {
+  readonly programs: readonly string[];
+  readonly client?: string | undefined;
+  readonly replicas: readonly string[];
+  readonly env: readonly string[];
+  readonly setup: readonly string[];
+  readonly files: readonly string[];
+  readonly durable: boolean;
+};
+
+export type Prepared = {
+  /** Relative to the working directory. */
+  readonly scenario: string;
+  readonly retention: Looked["retention"];
+  /** A route fails without faults, and that has been printed. */
+  readonly isFailing: boolean;
+};
+
+/** Throws UsageError if there is nothing to test. */
+export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
+  const project = projectOf(args.programs, process.cwd());
+  const { stem } = project;
+  const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
+  if (args.durable && given !== null)
+    throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
+  const setup = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
+  const flagged = pairs("--env", args.env);
+  const { env, notices } = environmentOf(project.root, flagged, given !== null);
+  const programs = programsOf(project, { ...args, env });
+  const [file, own] = [`${stem}.scenario.mjs`, `${stem}.client.mjs`];
+  const scenario = path.relative(process.cwd(), file);
+  const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
+
+  const { replicas = 1 } = Object.values(programs)[0]!;
+  const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
+  if (project.entries.length + setup.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
+    say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
+    return { scenario, retention: null, isFailing: false };
+  }
+  say(notices);
+  terminal.err(`probing ${project.entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
+  const isNumbered = project.entries.length === 1 && (replicas > 1 || given !== null);
+  const looked = (isNumbered ? lookAtNumbered : lookAt)({ programs, setup, client: given });
+  if (looked.trouble !== null && looked.missing.length === 0) throw new UsageError(troubleLines(looked).join("\n"));
+  say(foundLines(looked));
+
+  const generated = given === null ? generatedClient(looked) : null;
+  const client = generated === null ? given : own;
+  const operations = generated === null ? looked.operations : [{ f: "connect" }];
+  const draft = draftOf({ ...looked, operations }, { stem, env, setup, client, isDurable: args.durable });
+  const texts = { [file]: scenarioText(draft), ...(generated === null ? {} : { [own]: generated }) };
+  writeGenerated(texts);
+  say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
+
+  const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
+  if (looked.trouble !== null)
+    throw new UsageError([...troubleLines(looked), `Add a stand-in to the hosts of ${scenario}, ${then}`].join("\n"));
+  const failing = failingLines(looked);
+  if (failing.length > 0) {
+    say([...failing, "", `next: fix the service, or correct the request in ${scenario},`, `  ${then}`]);
+    return { scenario, retention: null, isFailing: true };
+  }
+  const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
+  if (isHttp && Object.keys(draft.application.requests ?? {}).length === 0)
+    throw new UsageError(`No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`);
+  if (args.durable && draft.remembers === null)
+    throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
+  return { scenario, retention: looked.retention, isFailing: false };
+}
+
+/** The text of a client, if no program speaks HTTP and one listens on a port. */
+function generatedClient({ hosts, spoken }: Looked): string | null {
+  const [name, first] = Object.entries(spoken)[0] ?? [];
+  if (first === undefined || Object.values(spoken).some(({ speaks }) => speaks === "http")) return null;
+  const { entry, port } = hosts[name!] as ProgramHost;
+  const folders = createRequire(entry).resolve.paths("ws") ?? [];
+  if (first.speaks === "websocket" && !folders.some((folder) => fs.existsSync(path.join(folder, "ws"))))
+    throw new UsageError("The generated WebSocket client needs the ws package: npm install --save-dev ws");
+  return clientText(first.speaks === "websocket" ? "websocket" : "tcp", port!);
+}

@@ -1,0 +1,73 @@
+/** The programs that `try` starts, from the project and the flags. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { isNodeName } from "../../run/node-names.ts";
+import type { ProgramHost } from "../../run/services/look/looked.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { wholeNumber } from "../arguments.ts";
+import { type Project, wordsOf } from "./project.ts";
+
+export type ProgramFlags = {
+  readonly env: { readonly [name: string]: string };
+  /** Each is "3" for all programs, or "worker=3". */
+  readonly replicas: readonly string[];
+  readonly files: readonly string[];
+};
+
+const REPLICAS_MAX = 9;
+/** Directories that frameworks and migration tools read at run time. */
+const USUAL_FOLDERS = ["public", "static", "views", "templates", "migrations", "drizzle"];
+const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;
+
+export function programsOf(
+  { root, entries }: Project,
+  { env, replicas, files }: ProgramFlags,
+): { [name: string]: ProgramHost } {
+  const given = files.map((file) => path.resolve(file));
+  const absent = given.findIndex((file) => !fs.existsSync(file));
+  if (absent >= 0) throw new UsageError(`--files: there is no file or directory ${quoted(files[absent])}.`);
+  const readable = [
+    ...new Set([...USUAL_FOLDERS.map((name) => path.join(root, name)).filter(fs.existsSync), ...given]),
+  ];
+  const names: string[] = [];
+  for (const entry of entries) names.push(nameOf(entry, root, names));
+  const counts = replicaCounts(replicas, names);
+  const programOf = (entry: string, count: number): ProgramHost => ({
+    entry,
+    env,
+    ...(count === 1 ? {} : { replicas: count }),
+    ...(readable.length === 0 ? {} : { files: readable.map((file) => relative(path.dirname(entry), file)) }),
+  });
+  return Object.fromEntries(names.map((name, i) => [name, programOf(entries[i]!, counts[i]!)]));
+}
+
+/** "worker" for worker.js and for worker/index.js; "api" for the project's main file. */
+function nameOf(entry: string, root: string, taken: readonly string[]): string {
+  const parts = path
+    .relative(root, entry)
+    .replace(/\.\w+$/, "")
+    .split(path.sep)
+    .map(wordsOf);
+  const specific = parts.findLast((part) => !UNSPECIFIC.test(part) && !/^(?:src|lib|dist|bin|service)$/.test(part));
+  const isFree = (name: string): boolean => isNodeName(name) && !taken.includes(name);
+  return [specific ?? "api", "api"].find(isFree) ?? `program-${taken.length + 1}`;
+}
+
+function replicaCounts(flags: readonly string[], names: readonly string[]): number[] {
+  const counts = names.map(() => 1);
+  for (const flag of flags) {
+    const at = flag.indexOf("=");
+    const name = at < 0 ? null : flag.slice(0, at);
+    const count = wholeNumber("--replicas", flag.slice(at + 1), 1);
+    if (count > REPLICAS_MAX) throw new UsageError(`--replicas: at most ${REPLICAS_MAX}, found ${count}.`);
+    if (name === null) counts.fill(count);
+    else if (names.includes(name)) counts[names.indexOf(name)] = count;
+    else throw new UsageError(`--replicas: there is no program ${quoted(name)} (programs are ${names.join(", ")}).`);
+  }
+  return counts;
+}
+
+export function relative(folder: string, file: string): string {
+  const text = path.relative(folder, file).split(path.sep).join("/");
+  return text === ".." || text.startsWith("../") ? text : `./${text}`;
+}

@@ -1,0 +1,83 @@
+/** The text of the scenario that `seedbed try` writes. */
+import type { Application, Missing } from "../../run/services/look/looked.ts";
+import { escapeControls } from "../../runtime/printable.ts";
+
+export type Draft = {
+  /** File names are relative to the scenario. Every program gets `env`. */
+  readonly application: Omit<Application, "checks" | "invariants">;
+  readonly env: { readonly [name: string]: string };
+  /** Requests that failed without faults. They are written as comments. */
+  readonly failing: NonNullable<Application["requests"]>;
+  readonly missing: readonly Missing[];
+  /** What is written by one request is read by another. */
+  readonly remembers: { readonly write: string; readonly read: string; readonly keeps: "last" | "all" } | null;
+};
+
+const EXAMPLES = {
+  postgres: '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }',
+  redis: '{ name: "queue is empty", redis: ["LLEN", "queue"], holds: ({ reply }) => reply === 0 }',
+};
+
+export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
+  const { name, hosts, requests = {}, ...others } = application;
+  const hasEnv = Object.keys(env).length > 0;
+  const hostLines = Object.entries(hosts).map(([host, fields]) => {
+    const text = literal(fields);
+    return member(host, hasEnv && "entry" in fields ? `${text.slice(0, -2)}, env }` : text);
+  });
+  const standIns = missing.map(({ address }, i) =>
+    member(
+      `stand-in-${i + 1}`,
+      literal({ entry: "./stand-in.js", port: Number(address.split(":")[1]), at: [address] }),
+    ),
+  );
+  const requestLines = (all: Draft["failing"]): string[] =>
+    Object.entries(all).map(([f, each]) => member(f, literal(each)));
+  const servers = new Set(Object.values(hosts).flatMap((host) => ("server" in host ? [host.server] : [])));
+  const fields = [
+    member("name", literal(name)),
+    ...block("hosts: {", [...hostLines, ...standIns.map(comment)], "},"),
+    ...block("requests: {", [...requestLines(requests), ...requestLines(failing).map(comment)], "},"),
+    ...Object.entries(others).map(([field, value]) => member(field, literal(value))),
+    ...block(
+      "invariants: [",
+      [...servers].map((server) => comment(`${EXAMPLES[server]},`)),
+      "],",
+    ),
+    ...(remembers === null ? [] : [`checks: [remembers(${literal(remembers)})],`]),
+  ];
+  const variables = Object.entries(env).map(([key, value]) => member(key, literal(value)));
+  return [
+    ...(remembers === null ? [] : ['import { remembers } from "seedbed";']),
+    'import { application } from "seedbed/services";',
+    "",
+    ...(hasEnv ? [...block("const env = {", variables, "};"), ""] : []),
+    ...block("export default application({", fields, "});"),
+    "",
+  ].join("\n");
+}
+
+function block(open: string, lines: readonly string[], close: string): string[] {
+  return lines.length === 0 ? [] : [open, ...lines.map((line) => `  ${line}`), close];
+}
+
+function comment(line: string): string {
+  return `// ${escapeControls(line).replace(/[\u2028\u2029]/g, " ")}`;
+}
+
+function member(name: string, value: string): string {
+  return `${keyOf(name)}: ${value},`;
+}
+
+function keyOf(name: string): string {
+  if (name === "__proto__") return `["${name}"]`;
+  return /^[A-Za-z_]\w*$/.test(name) ? name : JSON.stringify(name);
+}
+
+/** A JSON value as a person writes it in JavaScript: { f: "GET /" }. */
+export function literal(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(literal).join(", ")}]`;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const members = Object.entries(value).map(([name, each]) => `${keyOf(name)}: ${literal(each)}`);
+  return members.length === 0 ? "{}" : `{ ${members.join(", ")} }`;
+}

@@ -1,0 +1,131 @@
+/** Expands the short form of a scenario into a full one. */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import type { FaultKind } from "../../nemesis/index.ts";
+import { callerIn } from "../../runtime/caller.ts";
+import { parseDuration } from "../../runtime/duration.ts";
+import { comesToRest } from "../../runtime/guests/index.ts";
+import { linkOf } from "../phases.ts";
+import { SETUP_US } from "../resolve.ts";
+import { type Check, type Scenario, type ScenarioContext, scenario } from "../scenario.ts";
+import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
+import { type Application, isServer } from "./definition.ts";
+import { requireApplication } from "./definition-schema.ts";
+import { idempotent } from "./idempotent.ts";
+import { checkOf, QUERY } from "./invariants.ts";
+import { Layout } from "./layout.ts";
+import { Supervisor } from "./supervisor.ts";
+import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
+
+const KINDS: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder"] as const),
+  ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
+];
+/** The chaos phase of runs that outlast no long timeout. */
+const SHORT_US = 15_000_000;
+/** Linux backs off to two minutes between retransmissions, so a connection may need that long after a partition. */
+const RECOVERY_US = 180_000_000;
+const HERE = fileURLToPath(import.meta.url);
+
+/**
+ * Returns the scenario that tests an application of unmodified programs together with its Postgres and Redis servers.
+ * File names are relative to the calling file. Throws a TypeError that names the first unknown or invalid field.
+ */
+export function application(definition: Application): Scenario {
+  requireApplication(definition);
+  const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
+  const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
+  const { name, title = `${name} under faults`, faults: kinds = KINDS, setup = [], timeouts = ["30s"] } = whole;
+  const layout = new Layout(whole.hosts);
+  const programs = layout.programs.map((node) => node.name);
+  const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
+  const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
+  const states = new WeakMap<ScenarioContext, RunState>();
+  const stateOf = (context: ScenarioContext): RunState => {
+    if (!states.has(context))
+      states.set(context, { supervisor: new Supervisor(layout, setup), busyClients: new Set() });
+    return states.get(context)!;
+  };
+  const client = clientOf(whole, layout, { startupUs, settleUs });
+  const hasServers = programs.length < layout.nodes.length;
+  return scenario({
+    name,
+    title,
+    settings: {
+      clients: { kind: "integer", min: 2, max: 4, about: "number of clients" },
+      chaosUs: { kind: "choice", of: chaosLengths(timeoutsUs, startupUs), about: "length of the chaos phase" },
+      hasFaults: { kind: "boolean", truePerMillion: 1_000_000, about: "whether faults are injected" },
+      healing: { kind: "choice", of: ["all"], about: "every host restarts when the faults end" },
+      // Up to the 924.6 s of Linux (tcp_retries2): a short timeout would rescue a program that has none of its own.
+      userTimeoutUs: {
+        kind: "integer",
+        min: 1_000_000,
+        max: 924_600_000,
+        isLogarithmic: true,
+        about: "how long TCP retransmits before it fails with ETIMEDOUT",
+      },
+    },
+    network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } }),
+    nodeNames: layout.nodes.map((node) => node.name),
+    node: (node, context) => stateOf(context).supervisor.programOf(layout.nodes.find((each) => each.name === node)!),
+    client: (host, context) => client(host, stateOf(context)),
+    operations: (random, context) => drawOperations(whole, layout, random, context, startupUs),
+    livenessOperations: (process) => (process === 0 ? afterHealing(whole, layout) : []),
+    faults: {
+      kinds,
+      killsClients: true,
+      intensityPerMille: hasServers ? 1_000 : 2_000,
+      // Servers sync every write; a program may never touch its disk.
+      points: { message: ["stream"], disk: hasServers ? ["sync", "sync-done"] : [] },
+      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs }),
+    },
+    watch: (control) => (whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {}),
+    checks: checksOf(whole),
+    floors: { operationsMin: 1, mustTest: true },
+    limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
+  });
+}
+
+/** Half of the runs are short. The others have room to outlast one of the long timeouts. */
+function chaosLengths(timeoutsUs: readonly number[], startupUs: number): number[] {
+  const long = timeoutsUs.map((us) => 4 * us).filter((us) => us > SHORT_US);
+  const spans = long.length === 0 ? [SHORT_US] : long.flatMap((us) => [SHORT_US, us]);
+  return spans.map((us) => us + Math.max(0, startupUs - SETUP_US));
+}
+
+function checksOf({ requests = {}, invariants = [], checks = [] }: Application): Check[] {
+  const names = Object.keys(requests);
+  const repeatable = names.filter((f) => requests[f]!.idempotent === true);
+  const ofRequests = (given: Check): Check => ({
+    name: given.name,
+    check: (run) => given.check({ ...run, history: run.history.filter(({ f }) => f !== SETTLE && f !== QUERY) }),
+  });
+  return [
+    ...invariants.map((invariant) =>
+      checkOf(
+        invariant,
+        names.map((f) => requests[f]!.f ?? f),
+      ),
+    ),
+    ...(repeatable.length === 0 ? [] : [idempotent(repeatable)]),
+    ...checks.map(ofRequests),
+  ];
+}
+
+function withAbsolutePaths(definition: Application, folder: string): Application {
+  const { hosts, setup, client } = definition;
+  const placed = Object.entries(hosts).map(([name, host]) => [
+    name,
+    isServer(host) ? host : { ...host, entry: path.resolve(folder, host.entry) },
+  ]);
+  return {
+    ...definition,
+    hosts: Object.fromEntries(placed),
+    ...(setup === undefined ? {} : { setup: setup.map((file) => path.resolve(folder, file)) }),
+    ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
+  };
+}
+
+function microseconds(duration: string): number {
+  return parseDuration(duration)! * 1000; // the definition is valid
+}

@@ -1,0 +1,160 @@
+/** Validates the short form. Objects are strict, because plain JavaScript has no compiler that finds a misspelt field. */
+import { z } from "zod";
+import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
+import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
+import { parseDuration } from "../../runtime/duration.ts";
+import { isNodeName, NODE_NAMES } from "../node-names.ts";
+import { type Application, isServer, type ProgramHost, routeOf, type ServerHost } from "./definition.ts";
+
+const REPLICAS_MAX = 9;
+const HOSTS_MAX = 20;
+const DURATION_MS_MAX = 3_600_000;
+const SEE = "docs/services.md lists the fields.";
+
+const text = z.string().min(1);
+const texts = z.array(text);
+const duration = z
+  .string()
+  .refine((given) => (parseDuration(given) ?? 0) > 0, 'expected a duration such as "500ms", "30s" or "2m"')
+  .refine((given) => (parseDuration(given) ?? 0) <= DURATION_MS_MAX, 'expected at most "1h"');
+const at = z.array(z.string().refine((given) => /^[\w.-]+:[1-9]\d{0,4}$/.test(given), 'expected "name:port"'));
+const anyFunction = z.custom((value) => typeof value === "function", "expected a function");
+const strings = z.record(text, z.string());
+
+const server = z.strictObject({ server: z.enum(["postgres", "redis"]), at: at.optional(), argv: texts.optional() });
+const program = z.strictObject({
+  entry: text,
+  env: strings.optional(),
+  argv: z.array(z.string()).optional(),
+  files: texts.optional(),
+  port: z.int().min(1).max(65_535).optional(),
+  at: at.optional(),
+  replicas: z.int().min(1).max(REPLICAS_MAX).optional(),
+  after: texts.optional(),
+  mustRun: z.boolean().optional(),
+});
+const request = z.strictObject({
+  to: text.optional(),
+  headers: strings.optional(),
+  body: z.json().optional(),
+  retry: z.boolean().optional(),
+  idempotent: z.boolean().optional(),
+  f: text.optional(),
+  value: z.json().optional(),
+});
+const invariant = z.strictObject({
+  name: text,
+  sql: text.optional(),
+  redis: z.array(z.string()).min(1).optional(),
+  on: text.optional(),
+  holds: anyFunction.optional(),
+});
+const application = z.strictObject({
+  name: text,
+  title: text.optional(),
+  hosts: z.record(z.string(), z.looseObject({})),
+  setup: texts.optional(),
+  requests: z.record(text, z.looseObject({})).optional(),
+  client: text.optional(),
+  operations: z.int().min(1).max(10_000).optional(),
+  invariants: z.array(z.looseObject({})).optional(),
+  checks: z.array(z.looseObject({ name: text, check: anyFunction })).optional(),
+  comesToRest: z.boolean().optional(),
+  faults: z.array(z.enum(EVERY_KIND)).optional(),
+  timeouts: z.array(duration).max(20).optional(),
+  startup: duration.optional(),
+  settle: duration.optional(),
+});
+
+type Complain = (path: string, what: string, next?: string) => never;
+
+/** Throws TypeError for the first mistake, with its place and what to do. */
+export function requireApplication(definition: Application): void {
+  const name = valueAt(definition, ["name"]);
+  const complain: Complain = (path, what, next = SEE) => {
+    const of = typeof name === "string" ? `application ${showValue(name)}` : "application";
+    throw new TypeError(`${of}: ${path === "" ? "" : `${path}: `}${what}\n${next}`);
+  };
+  const conform = (schema: z.ZodObject, place: readonly PropertyKey[]): void => {
+    const value = valueAt(definition, place);
+    const issue = schema.safeParse(value).error?.issues[0];
+    if (issue === undefined) return;
+    const path = formatPath([...place, ...issue.path]);
+    const found = valueAt(value, issue.path);
+    if (issue.code === "custom") complain(path, `${issue.message}, found ${showValue(found)}.`);
+    if (issue.code !== "unrecognized_keys") complain(path, describeIssue(issue, found));
+    const key = issue.keys[0]!; // the issue is about at least one key
+    complain(path, `unknown field ${showValue(key)}.`, suggestion(key, Object.keys(schema.shape), "Fields"));
+  };
+  conform(application, []);
+  for (const [key, host] of Object.entries(definition.hosts))
+    conform(isServer(host) ? server : program, ["hosts", key]);
+  for (const key of Object.keys(definition.requests ?? {})) conform(request, ["requests", key]);
+  for (const i of (definition.invariants ?? []).keys()) conform(invariant, ["invariants", i]);
+  requireHosts(definition, complain);
+  requireRequests(definition, complain);
+  requireQueries(definition, complain);
+}
+
+function requireHosts({ hosts }: Application, complain: Complain): void {
+  const names = Object.keys(hosts);
+  if (names.length > HOSTS_MAX) complain("hosts", `at most ${HOSTS_MAX} are supported, found ${names.length}.`);
+  if (Object.values(hosts).every(isServer)) complain("hosts", 'has no program, such as api: { entry: "./server.js" }.');
+  const addresses = new Set<string>();
+  const visit = (name: string, path: readonly string[]): void => {
+    if (path.includes(name)) complain(`hosts.${name}.after`, `${[...path, name].join(" waits for ")}.`);
+    for (const other of (hosts[name] as ProgramHost).after ?? []) {
+      if (!Object.hasOwn(hosts, other))
+        complain(`hosts.${name}.after`, `no host ${showValue(other)}.`, suggestion(other, names, "Hosts"));
+      visit(other, [...path, name]);
+    }
+  };
+  for (const [name, host] of Object.entries(hosts)) {
+    if (!isNodeName(name)) complain("hosts", `${showValue(name)} cannot name a host.`, NODE_NAMES);
+    if (!isServer(host) && host.at !== undefined && host.port === undefined)
+      complain(`hosts.${name}.at`, "needs the port that the program listens on.");
+    for (const address of host.at ?? []) {
+      if (addresses.has(address)) complain(`hosts.${name}.at`, `${address} leads to two hosts.`);
+      addresses.add(address);
+    }
+    visit(name, []);
+  }
+}
+
+function requireRequests({ hosts, requests = {}, client }: Application, complain: Complain): void {
+  const listening = Object.keys(hosts).filter((name) => (hosts[name] as ProgramHost).port !== undefined);
+  if (client !== undefined && Object.keys(requests).length === 0)
+    complain("requests", "must name the operations of your client, such as { read: {} }.");
+  for (const [name, given] of Object.entries(requests)) {
+    const path = formatPath(["requests", name]);
+    const unused = Object.keys(given).find(
+      (key) => key !== "to" && (key === "value" || key === "f") === (client === undefined),
+    );
+    if (unused !== undefined)
+      complain(path, `${unused} has no effect ${client === undefined ? "without" : "with"} a client file.`);
+    if (given.to !== undefined && !listening.includes(given.to))
+      complain(path, `${showValue(given.to)} is no program with a port.`);
+    if (client !== undefined) continue;
+    if (routeOf(name) === null) complain(path, 'expected a method and a URL-encoded path, such as "POST /orders".');
+    if (listening.length === 0) complain(path, "no program has a port to send it to.", "Add port: 3000 to its host.");
+    if (given.idempotent === true && given.retry === false) complain(path, "idempotent needs retries to compare.");
+  }
+}
+
+function requireQueries({ hosts, invariants = [], setup = [] }: Application, complain: Complain): void {
+  const kindOf = (name: string): string | undefined => (hosts[name] as ServerHost | undefined)?.server;
+  const demand = (path: string, kind: string): void => {
+    if (Object.keys(hosts).every((name) => kindOf(name) !== kind))
+      complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
+  };
+  if (setup.some((file) => file.endsWith(".sql"))) demand("setup", "postgres");
+  invariants.forEach(({ sql, redis, on, holds }, i) => {
+    const path = `invariants[${i}]`;
+    const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];
+    if (kinds.length === 0) complain(path, "needs sql or redis.");
+    for (const kind of kinds) demand(path, kind);
+    if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
+    if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
+      complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);
+  });
+}

@@ -1,0 +1,116 @@
+/** The short form of a scenario, for an application of unmodified programs and their servers (docs/services.md). */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { FaultKind } from "../../nemesis/index.ts";
+import type { Check } from "../scenario.ts";
+
+/** Such as "500ms", "30s" or "2m". */
+export type Duration = string;
+
+/** One of Seedbed's emulators. */
+export type ServerHost = {
+  readonly server: "postgres" | "redis";
+  /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
+  readonly at?: readonly string[];
+  /** More flags for the emulator (docs/guests-redis.md). */
+  readonly argv?: readonly string[];
+};
+
+export type ProgramHost = {
+  /** The file that you would pass to `node`, relative to the scenario. */
+  readonly entry: string;
+  readonly env?: { readonly [name: string]: string };
+  readonly argv?: readonly string[];
+  /** Project files and directories that it may read, relative to its entry file. */
+  readonly files?: readonly string[];
+  /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
+  readonly port?: number;
+  /** The addresses at which other programs look for it. They lead to its first replica. */
+  readonly at?: readonly string[];
+  /** With more than one, the hosts are named `<name>-1`, `<name>-2`, …. Those of `n` are n1, n2, …. */
+  readonly replicas?: number;
+  /** The hosts that must have been ready before it first starts. Default: all servers. */
+  readonly after?: readonly string[];
+  /** Set to false if it may exit by itself. It is restarted either way. */
+  readonly mustRun?: boolean;
+};
+
+/** In the path, headers and body, `$id` is a word and `$n` a number unique to the operation; `$key` is 1, 2 or 3. */
+export type Request = {
+  /** The program that receives it. Default: the first one with a port. */
+  readonly to?: string;
+  readonly headers?: { readonly [name: string]: string };
+  /** A string is sent as text, anything else as JSON. */
+  readonly body?: PlainJson;
+  /** Whether clients repeat it. Default: for GET, PUT and DELETE, and with an Idempotency-Key header. */
+  readonly retry?: boolean;
+  /** Checks that all successful responses to its repetitions have the same body. */
+  readonly idempotent?: boolean;
+  /** With your own `client`: the name of the operation, if several requests share it. Default: the request's name. */
+  readonly f?: string;
+  /** With your own `client`: the argument of the operation. Default: the word `$id`. */
+  readonly value?: PlainJson;
+};
+
+export type Row = { readonly [column: string]: PlainJson };
+
+export type FinalState = {
+  /** The result of the invariant's `sql`. */
+  readonly rows: readonly Row[];
+  /** The reply to the invariant's `redis` command. */
+  readonly reply: PlainJson;
+  /** The requests that had succeeded, each with its `$id` or `value`. */
+  readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
+};
+
+/** A condition on the data after the faults have ended. It needs `sql`, `redis` or both. */
+export type Invariant = {
+  readonly name: string;
+  /** One query. Without `holds`, it must return no rows. */
+  readonly sql?: string;
+  /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
+  readonly redis?: readonly string[];
+  /** The server to ask. Default: the first one of its kind. */
+  readonly on?: string;
+  /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */
+  readonly holds?: (state: FinalState) => boolean | undefined;
+};
+
+export type Application = {
+  readonly name: string;
+  readonly title?: string;
+  readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
+  /**
+   * Scripts and `.sql` files to run once, in order, before any program starts. Scripts get the `env` and
+   * `files` of the first program.
+   */
+  readonly setup?: readonly string[];
+  /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
+  readonly requests?: { readonly [request: string]: Request };
+  /** A file that exports `invoke(operation)`. Default: an HTTP client. */
+  readonly client?: string;
+  /** The number of requests in a run. Default: 60. */
+  readonly operations?: number;
+  readonly invariants?: readonly Invariant[];
+  /** Checks of the clients' history, as in a full scenario. */
+  readonly checks?: readonly Check[];
+  /** Adds the checks of `comesToRest` for the programs. */
+  readonly comesToRest?: boolean;
+  /** The fault kinds to inject. Default: network faults, crashes, pauses and clock steps. */
+  readonly faults?: readonly FaultKind[];
+  /** The timeouts and expiry times that faults must outlast. Default: "30s". */
+  readonly timeouts?: readonly Duration[];
+  /** How long the application needs to start; faults begin after that. Default: "3s". */
+  readonly startup?: Duration;
+  /** How long the application may work without requests before the invariants are checked. Default: "5s". */
+  readonly settle?: Duration;
+};
+
+export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
+  return "server" in host;
+}
+
+/** The method and path of a request's name; null if it has another form. */
+export function routeOf(name: string): { readonly method: string; readonly path: string } | null {
+  const [, method, path] = /^([A-Z]+) (\/[!-~]*)$/.exec(name) ?? [];
+  return method === undefined ? null : { method, path: path! };
+}

@@ -1,0 +1,74 @@
+/** Sends one HTTP request from a template. Part of guest programs: it knows nothing of the simulation. */
+import * as http from "node:http";
+import type { PlainJson } from "../../checkers/history.ts";
+
+export type Template = {
+  readonly method: string;
+  readonly path: string;
+  readonly headers?: { readonly [name: string]: string };
+  readonly body?: PlainJson;
+};
+
+/** `isSent` is false if the connection was refused, so that the request had no effect. */
+export type Reply =
+  | { readonly status: number; readonly text: string }
+  | { readonly status: null; readonly error: string; readonly isSent: boolean };
+
+const KEYS = 3;
+
+/** The word that stands for `$id` in the operation with this number. */
+export function wordOf(number: number): string {
+  return `w${number}w`;
+}
+
+export function filled(template: PlainJson, number: number): PlainJson {
+  const values: { readonly [name: string]: PlainJson } = { $id: wordOf(number), $n: number, $key: 1 + (number % KEYS) };
+  if (typeof template === "string")
+    return Object.hasOwn(values, template)
+      ? values[template]!
+      : template.replace(/\$(?:id|n|key)\b/g, (name) => String(values[name]));
+  if (Array.isArray(template)) return template.map((item) => filled(item, number));
+  if (typeof template !== "object" || template === null) return template;
+  return Object.fromEntries(Object.entries(template).map(([name, item]) => [name, filled(item, number)]));
+}
+
+export function isSuccess(reply: Reply): reply is Reply & { readonly status: number } {
+  return reply.status !== null && reply.status < 400;
+}
+
+export function send(
+  host: string,
+  port: number,
+  template: Template,
+  number: number,
+  timeoutMs: number,
+): Promise<Reply> {
+  const { method, body } = template;
+  const isText = typeof body === "string";
+  const content =
+    body === undefined ? "" : isText ? String(filled(body, number)) : JSON.stringify(filled(body, number));
+  const given = Object.entries(template.headers ?? {}).map(([name, value]) => [name, String(filled(value, number))]);
+  const type = body === undefined ? {} : { "content-type": isText ? "text/plain" : "application/json" };
+  const headers = { ...type, ...Object.fromEntries(given) };
+  const path = String(filled(template.path, number));
+  return new Promise((resolve) => {
+    const request = http.request({ host, port, method, path, headers, agent: false });
+    const end = (reply: Reply): void => {
+      clearTimeout(timer);
+      request.destroy();
+      resolve(reply);
+    };
+    const fail = ({ code, message }: NodeJS.ErrnoException): void =>
+      end({ status: null, error: code ?? message, isSent: code !== "ECONNREFUSED" });
+    const timer = setTimeout(fail, timeoutMs, new Error(`no response within ${timeoutMs} ms`));
+    request.on("error", fail);
+    request.on("response", (response) => {
+      let text = "";
+      response.setEncoding("utf8").on("data", (chunk: string) => {
+        text += chunk;
+      });
+      response.on("error", fail).on("end", () => end({ status: response.statusCode!, text }));
+    });
+    request.end(content);
+  });
+}

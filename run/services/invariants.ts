@@ -1,0 +1,114 @@
+/** Invariants on the final state: an operation queries the servers, and a check judges its result in the history. */
+import { type Operation, type PlainJson, pairOperations } from "../../checkers/history.ts";
+import type { Verdict } from "../../checkers/verdict.ts";
+import { showValue } from "../../nemesis/issue.ts";
+import type { Host } from "../../sim/host.ts";
+import { validVerdict } from "../checks.ts";
+import type { Check } from "../scenario.ts";
+import { ScenarioError } from "../scenario-error.ts";
+import type { FinalState, Invariant, Row } from "./definition.ts";
+import type { Layout } from "./layout.ts";
+import { askPostgres } from "./postgres-query.ts";
+import { askRedis } from "./redis-query.ts";
+
+/** The `f` of the operation; its `key` is the invariant's name. */
+export const QUERY = "invariant";
+
+/** `seen` counts the rows and values that the queries read. */
+type Queried = { rows: readonly Row[]; reply: PlainJson; seen: number; error?: string };
+type PlanNode = { readonly [field: string]: unknown; readonly Plans?: readonly PlanNode[] };
+
+const ROWS_MAX = 10_000;
+const ROWS_SHOWN = 5;
+const LINE_MAX = 300;
+
+export async function query(host: Host, layout: Layout, { sql, redis, on }: Invariant): Promise<Queried> {
+  const found: Queried = { rows: [], reply: null, seen: 0 };
+  if (sql !== undefined) {
+    const answer = await askPostgres(host, layout.server("postgres", on), statementsFor(sql));
+    if ("error" in answer) return { ...found, error: `Postgres rejected the query: ${answer.error}` };
+    const [plan, ...rows] = answer.values.map((value) => JSON.parse(value));
+    if (rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
+    Object.assign(found, { rows, seen: rowsScanned(plan[0].Plan) });
+  }
+  if (redis !== undefined) {
+    const answer = await askRedis(host, layout.server("redis", on), redis);
+    if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
+    const { reply } = answer;
+    Object.assign(found, { reply, seen: found.seen + [reply].flat().filter((value) => value !== null).length });
+  }
+  return found;
+}
+
+/** A query for violations returns nothing from an empty table either. Its plan, with sequential scans, tells which it is. */
+function statementsFor(sql: string): string {
+  const select = `SELECT row_to_json(invariant) FROM (${sql.replace(/[\s;]+$/, "")}\n) AS invariant LIMIT ${ROWS_MAX + 1}`;
+  const scans = "SET LOCAL enable_indexscan = off; SET LOCAL enable_bitmapscan = off";
+  return `BEGIN READ ONLY; ${scans}; EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) ${select}; ${select}; COMMIT`;
+}
+
+function rowsScanned(node: PlanNode): number {
+  const own = "Relation Name" in node ? Number(node["Actual Rows"]) + Number(node["Rows Removed by Filter"] ?? 0) : 0;
+  return Math.ceil(own) + (node.Plans ?? []).reduce((sum, child) => sum + rowsScanned(child), 0);
+}
+
+export function checkOf(invariant: Invariant, requests: readonly string[]): Check {
+  const { name } = invariant;
+  return {
+    name,
+    check: ({ history }) => {
+      const done = pairOperations(history).filter(({ isPending }) => !isPending);
+      const asked = done.find(({ f, key }) => f === QUERY && key === name);
+      // Another property has failed and ended the run before the query.
+      if (asked === undefined) return validVerdict(name, 0);
+      const { rows, reply, seen, error } = asked.output as Queried;
+      if (error !== undefined) throw new ScenarioError(`invariant ${showValue(name)}`, error);
+      const acknowledged = done
+        .filter((each) => requests.includes(each.f) && each.return < asked.call)
+        .map(({ f, input }) => ({ f, value: input }));
+      const state = { rows, reply, acknowledged };
+      const complaint = complaintOf(invariant, structuredClone(state));
+      return complaint === null ? validVerdict(name, seen) : violation(invariant, state, complaint, asked, seen);
+    },
+  };
+}
+
+/** Null if the invariant holds; else the message of its failed assertion, if any. */
+function complaintOf({ name, holds }: Invariant, state: FinalState): string | null {
+  if (holds === undefined) return state.rows.length === 0 ? null : "";
+  let result: unknown;
+  try {
+    result = holds(state);
+  } catch (error) {
+    if (error instanceof Error && error.name === "AssertionError") return error.message;
+    throw error;
+  }
+  if (result === undefined || typeof result === "boolean") return result === false ? "" : null;
+  throw new ScenarioError(
+    `invariant ${showValue(name)}`,
+    `holds must return true or false, found ${showValue(result)}.`,
+  );
+}
+
+function violation(
+  invariant: Invariant,
+  state: FinalState,
+  complaint: string,
+  asked: Operation,
+  seen: number,
+): Verdict {
+  const { name, sql, redis } = invariant;
+  const { rows, reply } = state;
+  const shown = rows.slice(0, ROWS_SHOWN).map((row) => JSON.stringify(row));
+  const more = rows.length > ROWS_SHOWN ? ` and ${rows.length - ROWS_SHOWN} more` : "";
+  const lines = [
+    ...(complaint === "" ? [] : [complaint]),
+    ...(sql === undefined ? [] : [`the query returned ${rows.length === 0 ? "no rows" : shown.join(", ")}${more}`]),
+    ...(redis === undefined ? [] : [`${redis.join(" ")} returned ${JSON.stringify(reply)}`]),
+  ].map((line) => {
+    const flat = line.replace(/\s+/g, " ");
+    return flat.length > LINE_MAX ? `${flat.slice(0, LINE_MAX - 1)}…` : flat;
+  });
+  const evidence = { property: name, sentence: "the final state violates the invariant", lines, proof: [asked] };
+  return { kind: "invalid", checker: name, operations: seen, evidence };
+}

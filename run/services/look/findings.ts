@@ -1,0 +1,89 @@
+/** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
+import { isNodeName } from "../../node-names.ts";
+import { type Application, isServer, type ProgramHost, type ServerHost } from "../definition.ts";
+import { SERVER_PORTS } from "../layout.ts";
+import type { LookRequest, Missing } from "./looked.ts";
+import type { Probe, Stray } from "./probe.ts";
+import { protocolOf } from "./protocols.ts";
+
+const DEFAULT_NAMES = { postgres: "db", redis: "redis" };
+const TIMEOUTS_MAX = 4;
+/** Shorter ones are outlasted by ordinary faults. Longer ones would make runs too slow. */
+const EXPIRY_MS = { min: 200, max: 600_000 };
+const TIMER_MS = { min: 3_000, max: 120_000 };
+
+export class Findings {
+  readonly missing: Missing[] = [];
+  /** The addresses that need no server: those in `missing`, and a program's own. */
+  readonly unserved: Set<string> = new Set();
+  readonly #servers: Map<string, ServerHost> = new Map();
+  readonly #programs: Map<string, ProgramHost>;
+
+  constructor(programs: LookRequest["programs"]) {
+    this.#programs = new Map(Object.entries(programs));
+  }
+
+  hosts(): Application["hosts"] {
+    return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
+  }
+
+  hostsToProbe(): Application["hosts"] {
+    const logging = (host: ServerHost | ProgramHost): ServerHost | ProgramHost =>
+      isServer(host) && host.server === "redis" ? { ...host, argv: ["--log-expiries", "yes"] } : host;
+    return Object.fromEntries(Object.entries(this.hosts()).map(([name, host]) => [name, logging(host)]));
+  }
+
+  setPort(program: string, port: number): void {
+    this.#programs.set(program, { port, ...this.#programs.get(program)! });
+  }
+
+  /** Returns whether the probe has seen a new address. Servers come first: a program may only listen once it has them. */
+  learn({ strays, ports }: Probe): boolean {
+    const found = [...strays].map(([address, stray]) => ({
+      address,
+      stray,
+      protocol: protocolOf(stray.port, stray.sent),
+    }));
+    const servers = found.filter(({ protocol }) => protocol === "postgres" || protocol === "redis");
+    for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
+    if (servers.length > 0) return true;
+    for (const { address, stray, protocol } of found) {
+      const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
+      const isInternal = !/\.[a-z]+:/.test(address) || /\.(?:local|internal):/.test(address);
+      if (listener !== undefined && listener !== stray.from && isInternal) this.#connect(address, stray, listener);
+      else this.unserved.add(address);
+      if (listener === undefined || !isInternal) this.missing.push({ address, protocol });
+    }
+    return found.length > 0;
+  }
+
+  /** The expiry times that Redis was given, then the longest timers of the programs. */
+  timeoutsOf({ control, timersMs }: Probe): number[] {
+    const within = (all: readonly number[], { min, max }: typeof EXPIRY_MS): number[] =>
+      all
+        .filter((ms) => ms >= min && ms <= max)
+        .map((ms) => Number(ms.toPrecision(2)))
+        .sort((x, y) => y - x);
+    const logged = control.world.prints.filter(({ host }) => this.#servers.has(host ?? ""));
+    const expiries = logged.map(({ text }) => Number(/^A key expires after (\d+) ms/.exec(text)?.[1]));
+    return [...new Set([...within(expiries, EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(0, TIMEOUTS_MAX);
+  }
+
+  #addServer(address: string, server: ServerHost["server"]): void {
+    const label = address.split(/[.:]/)[0]!;
+    const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
+    const fallbacks = [DEFAULT_NAMES[server], `${server}-${this.#servers.size + 1}`];
+    const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
+    this.#servers.set(name, address === `${name}:${SERVER_PORTS[server]}` ? { server } : { server, at: [address] });
+  }
+
+  /** One program is a client of another. */
+  #connect(address: string, { from, port }: Stray, listener: string): void {
+    const [target, caller] = [this.#programs.get(listener)!, this.#programs.get(from)!];
+    this.#programs.set(listener, { ...target, port, at: [...(target.at ?? []), address] });
+    const isAwaitedBy = (name: string): boolean =>
+      name === from || (this.#programs.get(name)?.after ?? []).some(isAwaitedBy);
+    if (isAwaitedBy(listener)) return;
+    this.#programs.set(from, { ...caller, after: [...new Set([...(caller.after ?? this.#servers.keys()), listener])] });
+  }
+}

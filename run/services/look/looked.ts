@@ -1,0 +1,69 @@
+/** What `seedbed try` learns of an application before it injects faults: the types that pass between its processes. */
+import type { PlainJson } from "../../../checkers/history.ts";
+import type { Application, ProgramHost } from "../definition.ts";
+
+export type { Application, ProgramHost, Request } from "../definition.ts";
+
+/** What a GET of the same path shows of what was written: the last of it, or all. */
+export type Keeps = "last" | "all";
+
+/** A request that the service knows, with the body that worked best. */
+export type Known = {
+  readonly method: string;
+  readonly path: string;
+  readonly headers?: { readonly [name: string]: string };
+  readonly body?: PlainJson;
+  /** Null: it gave no response. */
+  readonly status: number | null;
+  /** The start of the response, or the network error. */
+  readonly text: string;
+  readonly keeps: Keeps | null;
+  /** A repetition with the same key gets the same response, and another key another one. */
+  readonly isIdempotent: boolean;
+  /** What the hosts printed during a request that failed. */
+  readonly log?: readonly string[];
+};
+
+export type Spoken =
+  | { readonly speaks: "http"; readonly requests: readonly Known[] }
+  | { readonly speaks: "websocket" }
+  | { readonly speaks: "tcp" };
+
+export type Retention = {
+  readonly path: string;
+  /** What each GET of the path leaves in memory; 0 when that does not grow, null when it could not be measured. */
+  readonly bytes: number | null;
+  /** The first line of an error that ended the service meanwhile. */
+  readonly crash: string | null;
+};
+
+/** File names are absolute. */
+export type LookRequest = {
+  readonly programs: { readonly [name: string]: ProgramHost };
+  readonly setup: readonly string[];
+  /** A program that uses the service, where there is one: then nothing is guessed. */
+  readonly client: string | null;
+};
+
+/** A server that a program connects to and that Seedbed cannot provide. */
+export type Missing = { readonly address: string; readonly protocol: string | null };
+
+export type Looked = {
+  /** The servers that the programs need, and the programs with their ports. */
+  readonly hosts: Application["hosts"];
+  /** What the port of each program speaks; absent for a worker, or where nothing was asked. */
+  readonly spoken: { readonly [program: string]: Spoken };
+  readonly missing: readonly Missing[];
+  /** Expiry times first, then the durations of timers. */
+  readonly timeoutsMs: readonly number[];
+  /** When the last program was ready. */
+  readonly startupMs: number;
+  /** Of the GETs that succeed; null if memory was not measured. */
+  readonly retention: readonly Retention[] | null;
+  /** Why a program ended by itself before anything was asked of it. */
+  readonly trouble: string | null;
+  /** The last lines that the programs printed at startup, each once. */
+  readonly printed: readonly string[];
+  /** What the client says that it can be asked for (its export `operations`); null: it says nothing. */
+  readonly operations: readonly unknown[] | null;
+};

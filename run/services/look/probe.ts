@@ -1,0 +1,124 @@
+/** One world without faults in which an application runs, and what its programs are seen to do there. */
+import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
+import { Control } from "../../../sim/control.ts";
+import type { Engine } from "../../../sim/engine.ts";
+import type { Address, Host, Net, Program } from "../../../sim/host.ts";
+import { hostWith } from "../connections.ts";
+import { type Application, isServer } from "../definition.ts";
+import { Layout, type Node, STAND_IN } from "../layout.ts";
+import { Supervisor } from "../supervisor.ts";
+
+/** A connection to an address at which the application has nothing. */
+export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
+
+const EVENTS_MAX = 2_000_000;
+const SUPERVISOR_US = 100_000;
+const STEP_US = 100_000;
+/** A program sends its first bytes, and opens its other connections, within this. */
+const SNIFF_US = 300_000;
+const START_US_MAX = 60_000_000;
+/** How long a program that listens on no port is watched before it counts as a worker. */
+const WORKER_US = 5_000_000;
+/** Accepts the stray connections. No host of an application can have this name. */
+const SNIFFER: Address = { host: "any address", port: 1 };
+
+export class Probe {
+  readonly control: Control;
+  readonly layout: Layout;
+  /** By address, such as "localhost:5432". */
+  readonly strays: Map<string, Stray> = new Map();
+  /** The ports that each program listens on. */
+  readonly ports: Map<string, Set<number>> = new Map();
+  readonly timersMs: Set<number> = new Set();
+  /** When the last program started, or first listened. */
+  readyUs = 0;
+  readonly #supervisor: Supervisor;
+  readonly #missing: ReadonlySet<string>;
+  #strayUs = Number.POSITIVE_INFINITY;
+
+  /** Connections to the addresses in `missing` fail as they will in the scenario. */
+  constructor(engine: Engine, hosts: Application["hosts"], setup: readonly string[], missing: ReadonlySet<string>) {
+    this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
+    this.layout = new Layout(hosts);
+    this.#supervisor = new Supervisor(this.layout, setup);
+    this.#missing = missing;
+    const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
+    const dns = new Proxy(this.layout.dns, {
+      get: (known, name: string) =>
+        known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${STAND_IN}${name.toLowerCase()}`),
+    });
+    const sniffer: Program = (host) => void host.net.listen(SNIFFER.port, () => ({ onData: () => {} }));
+    this.control.addHost({ name: SNIFFER.host, program: sniffer });
+    for (const node of this.layout.nodes) {
+      const program = this.#supervisor.programOf(node, dns);
+      const watched: Program = (host) => program(hostWith(host, { net: this.#watched(host, node) }));
+      this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
+    }
+    for (const { name } of this.control.hosts) this.control.boot(name, true);
+  }
+
+  /** Why a program has ended by itself; null if none has. */
+  get trouble(): string | null {
+    const { uncaught, violations } = this.control.world.properties;
+    if (violations[0] !== undefined) return String(violations[0].details);
+    return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
+  }
+
+  async start(): Promise<void> {
+    const { control, layout } = this;
+    await this.runWhile(START_US_MAX, () => this.trouble === null && !this.#supervisor.isReady);
+    this.readyUs = Math.max(this.readyUs, control.nowUs);
+    const isSilent = (): boolean => layout.programs.some(({ group }) => !this.ports.has(group));
+    await this.runWhile(WORKER_US, () => this.trouble === null && isSilent());
+    await this.runWhile(SNIFF_US, () => this.trouble === null);
+  }
+
+  /** Also stops soon after a stray connection, since the world has to be built again with its server. */
+  async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
+    const { control } = this;
+    const endUs = control.nowUs + forUsMax;
+    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && isNeeded())
+      if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
+  }
+
+  #watched({ net, name }: Host, { group }: Node): Net {
+    return {
+      ...net,
+      listen: (port, accept, options) => {
+        const listener = net.listen(port, accept, options);
+        if (!this.ports.has(group)) this.readyUs = this.control.nowUs;
+        this.ports.set(group, (this.ports.get(group) ?? new Set()).add(listener.address.port));
+        return listener;
+      },
+      connect: (to, handlers, options) => {
+        const stray = this.#strayOf(name, group, to);
+        return net.connect(
+          stray === null ? to : SNIFFER,
+          (connection) =>
+            handlers({
+              ...connection,
+              write: (bytes) => {
+                if (stray?.sent.length === 0) stray.sent = bytes;
+                // A request's timeout, and the renewal of a lock, are pending at this moment.
+                for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
+                return connection.write(bytes);
+              },
+            }),
+          options,
+        );
+      },
+    };
+  }
+
+  #strayOf(from: string, group: string, { host, port }: Address): Stray | null {
+    const target = this.layout.nodes.find(({ name }) => name === host);
+    const isServed = host === from ? this.ports.get(group)?.has(port) === true : target?.port === port;
+    // A replica may look for its peers before they listen.
+    const isProgram = host !== from && target !== undefined && !isServer(target.definition);
+    const address = `${host === from ? "localhost" : host.replace(STAND_IN, "")}:${port}`;
+    if (isServed || isProgram || this.#missing.has(address)) return null;
+    this.#strayUs = Math.min(this.#strayUs, this.control.nowUs);
+    if (!this.strays.has(address)) this.strays.set(address, { from: group, port, sent: new Uint8Array() });
+    return this.strays.get(address)!;
+  }
+}

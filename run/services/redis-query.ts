@@ -1,0 +1,40 @@
+/** A minimal RESP2 client, for invariants. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Address, Host } from "../../sim/host.ts";
+import { exchange } from "./exchange.ts";
+
+export type RedisAnswer = { readonly reply: PlainJson } | { readonly error: string };
+
+export function askRedis(host: Host, to: Address, words: readonly string[]): Promise<RedisAnswer> {
+  const request = `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
+  return exchange(host, to, Buffer.from(request), parseRedisAnswer);
+}
+
+/** Undefined while the reply is incomplete. */
+export function parseRedisAnswer(bytes: Buffer): RedisAnswer | undefined {
+  let at = 0;
+  const next = (): PlainJson | undefined => {
+    const end = bytes.indexOf("\r\n", at);
+    if (end < 0) return undefined;
+    const [type, line] = [String.fromCharCode(bytes[at]!), bytes.toString("utf8", at + 1, end)];
+    const count = Number(line);
+    at = end + 2;
+    if (type === ":") return count;
+    if (type !== "$" && type !== "*") return line;
+    if (count < 0) return null;
+    if (type === "$") {
+      at += count + 2;
+      return at > bytes.length ? undefined : bytes.toString("utf8", end + 2, at - 2);
+    }
+    const items: PlainJson[] = [];
+    while (items.length < count) {
+      const item = next();
+      if (item === undefined) return undefined;
+      items.push(item);
+    }
+    return items;
+  };
+  const reply = next();
+  if (reply === undefined) return undefined;
+  return bytes.toString("latin1", 0, 1) === "-" ? { error: String(reply) } : { reply };
+}

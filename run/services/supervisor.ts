@@ -1,0 +1,151 @@
+/**
+ * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
+ * program that ends because another host is unreachable is restarted, each time later; any other end fails the run.
+ */
+import * as path from "node:path";
+import { runAs } from "../../runtime/guards.ts";
+import { type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
+import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import type { Host, Net, Program } from "../../sim/host.ts";
+import { Connections, hostWith } from "./connections.ts";
+import { isServer, type ProgramHost, type ServerHost } from "./definition.ts";
+import type { Layout, Node } from "./layout.ts";
+import { askPostgres } from "./postgres-query.ts";
+
+const POLL_US = 50_000;
+const BACKOFF_US = { min: 100_000, max: 10_000_000 };
+const SETUP_BYTES_MAX = 4 * MIB;
+/** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
+const REDIS_FLAGS = {
+  appendonly: "yes",
+  appendfsync: "always",
+  "aof-load-corrupt-tail-max-size": "1000000",
+  "any-login": "yes",
+};
+
+/** One for each run. File names are absolute. */
+export class Supervisor {
+  readonly #layout: Layout;
+  readonly #setup: readonly string[];
+  /** The nodes that have been ready. */
+  readonly #ready: Set<string> = new Set();
+  readonly #backoffUs: Map<string, number> = new Map();
+  /** The nodes whose next boot waits for its backoff. */
+  readonly #backingOff: Set<string> = new Set();
+  #setupDone = 0;
+
+  constructor(layout: Layout, setup: readonly string[]) {
+    this.#layout = layout;
+    this.#setup = setup;
+  }
+
+  get isReady(): boolean {
+    return this.#ready.size === this.#layout.nodes.length;
+  }
+
+  /** Why the application is not ready, for a failure's message. */
+  get pending(): string {
+    if (this.#setupDone < this.#setup.length) return `${path.basename(this.#setup[this.#setupDone]!)} has not finished`;
+    const waiting = this.#layout.nodes.filter(({ name }) => !this.#ready.has(name));
+    return waiting
+      .map(({ name, port }) => `${name} has not ${port === null ? "started" : `listened on port ${port}`}`)
+      .join(", ");
+  }
+
+  programOf(node: Node, dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns): Program {
+    const { definition, name } = node;
+    if (isServer(definition)) {
+      const server = serverOf(definition);
+      return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
+    }
+    const { entry, env = {}, argv = [], files = [] } = definition;
+    const main = guest(entry, { env, argv, files, dns });
+    const isFirst = this.#layout.programs[0] === node;
+    const steps = isFirst ? this.#setup.map((file) => this.#stepOf(file, definition, dns)) : [];
+    const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
+    const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
+    const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
+    return (host) => {
+      const start = (): void | Promise<void> => {
+        const step = steps[this.#setupDone];
+        if (step !== undefined && areReady(servers)) return step(this.#supervised(host, node, true));
+        if (this.#setupDone < this.#setup.length || !areReady(awaited)) return void host.timers.after(POLL_US, start);
+        if (node.port === null) this.#ready.add(name);
+        return main(this.#supervised(host, node, false));
+      };
+      if (!this.#backingOff.delete(name)) return start();
+      host.timers.after(this.#backoffUs.get(name)!, start);
+    };
+  }
+
+  #stepOf(file: string, { entry, env = {}, files = [] }: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
+    if (!file.endsWith(".sql")) {
+      const fromScript = (each: string): string =>
+        path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
+      return guest(file, { env, dns, files: files.map(fromScript), isScript: true });
+    }
+    const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX }));
+    return async (host) => {
+      const answer = await askPostgres(host, this.#layout.server("postgres"), sql);
+      if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
+      host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
+    };
+  }
+
+  #listening({ name, port }: Node, net: Net): Net {
+    return {
+      ...net,
+      listen: (wanted, accept, options) => {
+        if (wanted === port) this.#ready.add(name);
+        return net.listen(wanted, accept, options);
+      },
+    };
+  }
+
+  #supervised(host: Host, node: Node, isSetup: boolean): Host {
+    const connections = new Connections(host, this.#layout);
+    const { mustRun = true } = node.definition as ProgramHost;
+    const startedUs = host.clock.monotonicUs();
+    let isStopping = false;
+    const restartLater = (reason: string): void => {
+      const hasRunLong = host.clock.monotonicUs() - startedUs >= BACKOFF_US.max;
+      const beforeUs = hasRunLong ? 0 : (this.#backoffUs.get(node.name) ?? 0);
+      this.#backoffUs.set(node.name, Math.min(BACKOFF_US.max, Math.max(BACKOFF_US.min, beforeUs * 2)));
+      this.#backingOff.add(node.name);
+      host.exit(reason);
+    };
+    return hostWith(host, {
+      net: this.#listening(node, connections.net),
+      onStop: (handler) =>
+        host.onStop(() => {
+          isStopping = true;
+          return handler();
+        }),
+      onUncaught: (handler) =>
+        host.onUncaught((error, rejected) => {
+          if (handler(error, rejected)) return true;
+          if (!connections.explains(error)) return false;
+          process.stderr.write(`Uncaught ${String(error)}\n`);
+          restartLater("it could not reach its server");
+          return true;
+        }),
+      exit: (reason) => {
+        if (isStopping) return host.exit(reason);
+        if (isSetup && reason === "process.exit(0)") {
+          this.#setupDone++;
+          return host.exit("a setup step has finished");
+        }
+        const what = isSetup ? "The setup" : node.name;
+        const mayEnd = connections.explains() || (!mustRun && !isSetup);
+        host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
+        restartLater(reason);
+      },
+    });
+  }
+}
+
+function serverOf({ server, argv = [] }: ServerHost): Program {
+  if (server === "postgres") return postgres({ argv });
+  const flags = Object.entries(REDIS_FLAGS).flatMap(([name, value]) => [`--${name}`, value]);
+  return guest(redisServer, { argv: [...flags, ...argv] });
+}
