@@ -8,6 +8,7 @@
  */
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import { Clock } from "../crdt/causal/clock.ts";
+import { CrdtError } from "../crdt/violation.ts";
 import { jsonCodec } from "../kit/json-codec.ts";
 import type { KvContext, KvReading, KvUpdate, KvValue, Membership } from "./membership.ts";
 
@@ -67,10 +68,14 @@ async function answerOf(membership: Membership, message: Message): Promise<Servi
       return valueAnswer(kv.read(message.key));
     case "send":
       return { type: "sent", multicast: multicast.send(message.topic, new TextEncoder().encode(message.text)) };
-    case "update": {
-      const result = await kv.requestOp(message.key, contextOf(message.context), message.updates);
-      return result.kind === "ok" ? valueAnswer(result) : { type: "refused", error: result.error };
-    }
+    case "update":
+      try {
+        const result = await kv.requestOp(message.key, contextOf(message.context), message.updates);
+        return result.kind === "ok" ? valueAnswer(result) : { type: "refused", error: result.error };
+      } catch (error) {
+        if (!(error instanceof CrdtError)) throw error;
+        return { type: "refused", error: "invalid" };
+      }
     default:
       return null;
   }

@@ -141,3 +141,14 @@ test("a host that stood still starts over instead of accusing everybody", () => 
   bench.runUntil(40_000_000);
   expect(bench.events.filter(([kind]) => kind === "down")).toEqual([]);
 });
+
+test("a timeout that expires during a short pause accuses nobody", () => {
+  const bench = new Bench({ lateUs: 5_000_000 });
+  bench.rttUs.set("a", 5_000);
+  bench.core.watch("a", 0);
+  bench.runUntil(1_000_000);
+  bench.core.checkNow("a", bench.nowUs);
+  bench.nowUs += 700_000;
+  bench.core.tick(bench.nowUs);
+  expect(bench.times("down", "a")).toEqual([]);
+});

@@ -32,6 +32,9 @@ export type PingOutput = {
   clusterSize(): number;
 };
 
+/** A timeout that is noticed later than this expired during a pause. */
+const TIMEOUT_LATE_US = 1_000;
+
 export class PingCore {
   readonly #options: PingOptions;
   readonly #random: HostRandom;
@@ -85,12 +88,18 @@ export class PingCore {
   }
 
   tick(nowUs: number): void {
-    if (nowUs - this.#roundAtUs > this.#options.lateUs) this.#startOver();
+    if (this.#wasPaused(nowUs)) this.#startOver();
     this.#declareExpired(nowUs);
     if (this.#roundAtUs > nowUs) return;
     this.#roundAtUs = this.#nextRoundUs(nowUs);
     const next = this.#rotation.next()!; // a round is due only while somebody is watched
     this.#ping(next, nowUs);
+  }
+
+  /** A pause that is too short to make a round late may still cover a whole timeout. */
+  #wasPaused(nowUs: number): boolean {
+    if (nowUs - this.#roundAtUs > this.#options.lateUs) return true;
+    return this.#rotation.all().some(({ deadlineUs }) => nowUs - deadlineUs > TIMEOUT_LATE_US);
   }
 
   /** Nearly always nobody: then nothing is allocated. */

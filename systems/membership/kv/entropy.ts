@@ -51,11 +51,15 @@ export class Entropy {
   readonly #socket: DatagramSocket<EntropyMessage>;
   readonly #neighbours: Map<string, Neighbour> = new Map();
   readonly #watermarks: Map<string, Watermark> = new Map();
-  #walks = 0;
+  /** Of the peers that were last advertised as unreachable. */
+  readonly #purges: Map<string, Timer> = new Map();
+  #walks: number;
 
   constructor(parts: EntropyParts) {
     this.#parts = parts;
     const { host, options, overlay, routes } = parts;
+    // Not from 0: a late answer to an earlier boot must not fit a walk of this one.
+    this.#walks = host.random.uint32();
     this.#socket = host.net.open({
       port: options.port,
       codec: entropyCodec,
@@ -66,7 +70,11 @@ export class Entropy {
       else this.#linkDown(peer);
     });
     for (const peer of overlay.activeView()) this.#linkUp(peer);
-    routes.onReach(({ removed }) => {
+    routes.onReach(({ added, removed }) => {
+      for (const peer of added) {
+        this.#purges.get(peer)?.cancel();
+        this.#purges.delete(peer);
+      }
       for (const peer of removed) this.#purgeLater(peer);
     });
   }
@@ -91,18 +99,14 @@ export class Entropy {
     this.#neighbours.delete(peer);
   }
 
-  /** Forgets what a peer has if it stays out of reach: it may be gone forever, or come back as another machine. */
+  /** Forgets what a peer has unless it is advertised again: it may be gone forever, or come back as another machine. */
   #purgeLater(peer: string): void {
-    const watermark = this.#watermarks.get(peer);
-    if (watermark === undefined) return;
-    const { host, options, routes } = this.#parts;
-    host.timers.after(
-      options.purgeUs,
-      () => {
-        if (this.#watermarks.get(peer) === watermark && !routes.reachable(peer)) this.#watermarks.delete(peer);
-      },
-      { sync: true },
-    );
+    const { host, options } = this.#parts;
+    const purge = (): void => {
+      this.#purges.delete(peer);
+      this.#watermarks.delete(peer);
+    };
+    this.#purges.set(peer, host.timers.after(options.purgeUs, purge, { sync: true }));
   }
 
   /** True, and the watermark is gone, when it was of another boot of the peer. */
