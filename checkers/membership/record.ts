@@ -6,6 +6,11 @@
 /** The record types of the membership system, by observation kind. */
 export type MembershipRecords = {
   readonly "membership.view": ViewRecord;
+  readonly "membership.view-file": ViewFileRecord;
+  /** The probe recommends this unreachable node to the overlay. */
+  readonly "membership.recommended": string;
+  /** SWIM: the disk refused this incarnation number. */
+  readonly "membership.incarnation-refused": number;
   readonly "membership.down": DownRecord;
   readonly "membership.detector": DetectorRecord;
   readonly "membership.record": MembershipRecord;
@@ -28,6 +33,13 @@ export type ViewRecord = {
   readonly passive: readonly string[];
 };
 
+/** "membership.view-file": the views were read at boot, or a write of them began or ended. */
+export type ViewFileRecord = {
+  /** `unreadable` and `failed` stand for disk errors. A missing or damaged file is `loaded` without names. */
+  readonly step: "loaded" | "unreadable" | "saving" | "saved" | "failed";
+  readonly names: readonly string[];
+};
+
 /** "membership.down": this node lost a neighbour that it did not choose to drop. */
 export type DownRecord = {
   readonly host: string;
@@ -47,6 +59,8 @@ export type MembershipRecord = {
   readonly about: string;
   readonly epoch: number;
   readonly clock: number;
+  /** Absent for a trimmed record. */
+  readonly activeView?: readonly string[];
   readonly removed?: true;
 };
 

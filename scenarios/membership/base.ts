@@ -6,7 +6,6 @@
  * own, because the bound of detection is made of them.
  */
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import type { Host, Program } from "../../sim/host.ts";
 import {
   PING_DEFAULTS,
   type PingOptions,
@@ -17,15 +16,15 @@ import { GM_DEFAULTS } from "../../systems/membership/gm/options.ts";
 import { PROBE_DEFAULTS } from "../../systems/membership/gm/probe.ts";
 import { KV_DEFAULTS } from "../../systems/membership/kv/options.ts";
 import { MULTICAST_DEFAULTS } from "../../systems/membership/multicast/options.ts";
-import { startMembership } from "../../systems/membership/node.ts";
 import { type MembershipOptions, membershipOptions } from "../../systems/membership/options.ts";
 import { OVERLAY_DEFAULTS } from "../../systems/membership/overlay/options.ts";
-import { serveMembership } from "../../systems/membership/service.ts";
+import { observedNode, plainNode, SERVICE_PORT } from "./program.ts";
+import { tightened } from "./tight.ts";
 import { MEMBERSHIP_TARGETS, watchMembership } from "./watch.ts";
 import {
   createProcess,
   livenessOperations,
-  MEMBERSHIP_TOPIC,
+  VALUE_BYTES_MAX,
   membershipFinalOperations,
   membershipOperations,
 } from "./workload.ts";
@@ -33,7 +32,10 @@ import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOve
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
 
-export const SERVICE_PORT = 7200;
+/** The protocol monitor doubles the cost of a run, so it watches only a sample of the larger clusters. */
+function isObserved({ settings }: MembershipContext): boolean {
+  return settings.nodes <= 6 || settings.isObserved;
+}
 
 /** The way there and back, in the tail of the network without faults, twice. */
 const REFUTE_US = 400_000;
@@ -70,7 +72,10 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     title: variant.title,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },
-    node: (_name, context) => membershipNode(optionsOf(context)),
+    node: (name, context) =>
+      isObserved(context)
+        ? observedNode(optionsOf(context), name === context.nodes.at(-1))
+        : plainNode(optionsOf(context)),
     client: (host, context) => createProcess(host, { port: SERVICE_PORT, nodes: context.nodes }),
     operations: membershipOperations,
     livenessOperations,
@@ -85,6 +90,14 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         message: ["join-success", "neighbour-accept", "disconnect", "gm-records", "multicast-packet", "kv-entry"],
         mark: ["kv.journal-replaced", "multicast.grafted"],
       },
+      episodes: () => ({
+        recovery: {
+          disk: ["sync", "rename"],
+          message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],
+          mark: ["gm.epoch-lost", "kv.peer-booted"],
+        },
+        transfers: ["gm-digest", "gm-records", "kv-page", "kv-answer", "kv-entry", "multicast-packet"],
+      }),
     },
     targets: MEMBERSHIP_TARGETS,
     watch: (control, context, options) =>
@@ -93,6 +106,9 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         membership: optionsOf(context),
         healUs: healUsOf(optionsOf(context)),
         judgesDetection: !variant.kinds.includes("clock-rho"),
+        judgesProtocol: isObserved(context),
+        // A small passive view may displace the last name of a running node. Then only the contacts are left.
+        needsContacts: context.settings.isTight,
       }),
     checks: [],
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
@@ -122,21 +138,11 @@ function suspicionOf({
   return { directUs, indirectUs, suspectUs };
 }
 
-/** A node that serves its map and its multicast. */
-function membershipNode(options: MembershipOptions): Program {
-  return async (host: Host) => {
-    const membership = await startMembership(host, options);
-    // Someone has to listen, or nothing is handed over.
-    membership.multicast.subscribe(MEMBERSHIP_TOPIC, () => {});
-    serveMembership(host, membership, SERVICE_PORT);
-  };
-}
-
 export function optionsOf({ nodes, settings }: MembershipContext): MembershipOptions {
   const paced = (timeUs: number): number => Math.max(1_000, Math.floor(timeUs / settings.pace));
   const round = { roundUs: settings.roundUs, startUs: 500_000, lateUs: 3 * settings.roundUs };
   const { activeViewMax } = settings;
-  return membershipOptions({
+  const options = membershipOptions({
     contacts: nodes.slice(0, settings.contacts),
     overlay: {
       activeViewMax,
@@ -177,6 +183,8 @@ export function optionsOf({ nodes, settings }: MembershipContext): MembershipOpt
       entropyEveryUs: paced(KV_DEFAULTS.entropyEveryUs),
       purgeUs: paced(KV_DEFAULTS.purgeUs),
       journalBytesMax: settings.journalBytesMax,
+      rejectBytes: VALUE_BYTES_MAX,
     },
   });
+  return settings.isTight ? tightened(options, nodes.length) : options;
 }

@@ -119,6 +119,8 @@ export const membershipLarge: Scenario = membershipScenario({
       max: 100_000,
       about: "interval between probes, each to the next neighbour",
     },
+    isObserved: { kind: "boolean", truePerMillion: 0, about: "check membership-protocol; off unless set" },
+    isTight: { kind: "boolean", truePerMillion: 0, about: "small limits; off unless set" },
     latencyUs: { kind: "integer", min: 500, max: 2_000, about: "mean one-way latency of a link" },
   },
   limits: { eventsMax: 200_000_000 },

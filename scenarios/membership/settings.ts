@@ -78,6 +78,16 @@ const OWN_SETTINGS = {
     about:
       "nodes refresh their records every 0.5 s and trim stale ones after 2.5 s, so that trimming happens within a run",
   },
+  isObserved: {
+    kind: "boolean",
+    truePerMillion: 50_000,
+    about: "check membership-protocol also in a cluster of more than six nodes",
+  },
+  isTight: {
+    kind: "boolean",
+    truePerMillion: 400_000,
+    about: "small pages, queues, caches and passive views, short random walks and a short time to live",
+  },
   journalBytesMax: {
     kind: "integer",
     min: 1_024,

@@ -4,6 +4,7 @@ import { DetectorFactMonitor } from "../../checkers/membership/detector-facts.ts
 import { KvMonitor } from "../../checkers/membership/kv.ts";
 import { MulticastMonitor, type Subscriber } from "../../checkers/membership/multicast.ts";
 import { HalfLinkMonitor, overlayFault } from "../../checkers/membership/overlay.ts";
+import type { ProtocolMonitor, ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import type { MembershipRecords } from "../../checkers/membership/record.ts";
 import { RecordMonitor } from "../../checkers/membership/records.ts";
 import { ReachMonitor } from "../../checkers/membership/routes.ts";
@@ -12,6 +13,7 @@ import type { Moment, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
+import { protocolMonitor } from "./protocol.ts";
 import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -27,6 +29,10 @@ export type MembershipWatchOptions = WatchOptions & {
   readonly healUs: number;
   /** False where faults break the bound of the clocks, which the bound of detection is made of. */
   readonly judgesDetection: boolean;
+  /** True if the nodes report their inputs and outputs. */
+  readonly judgesProtocol: boolean;
+  /** True if a majority cannot recover without the contacts, so that all nodes must be healed. */
+  readonly needsContacts: boolean;
 };
 
 /** Once the overlay is whole, changes of it are watched for this long without faults. */
@@ -54,6 +60,7 @@ class MembershipWatch {
   readonly #reach: ReachMonitor = new ReachMonitor();
   readonly #kv: KvMonitor = new KvMonitor();
   readonly #multicast: MulticastMonitor;
+  readonly #protocol: ProtocolMonitor;
   readonly #watched: MonitorWatch;
   readonly #active: Map<string, readonly string[]> = new Map();
   readonly #passiveSize: Map<string, number> = new Map();
@@ -80,7 +87,8 @@ class MembershipWatch {
       deliveryUsMax: MULTICAST_US_MAX,
       subscribers: () => this.#subscribers(),
     });
-    const monitors: Monitor<MembershipRecords>[] = [
+    this.#protocol = protocolMonitor(options.membership, (host) => control.host(host).clock.monotonicUs(control.nowUs));
+    const monitors: Monitor<ProtocolRecords>[] = [
       this.#view,
       this.#half,
       this.#records,
@@ -90,10 +98,17 @@ class MembershipWatch {
       this.#multicast,
     ];
     if (options.judgesDetection) monitors.push(this.#detection);
+    if (options.judgesProtocol && options.hasMonitors) monitors.push(this.#protocol);
     this.#watched = watchMonitors(control, this.#nodes, options, monitors);
     // Its figures are counted in any case.
     if (!options.judgesDetection) listenTo(control, this.#detection.listens, this.#nodes);
     this.#follow();
+    // The first boots precede the watch.
+    for (const node of this.#running()) {
+      this.#detection.up(control.nowUs, node);
+      this.#protocol.up(node, control.host(node).incarnationNumber);
+      this.#runsSinceUs.set(node, control.nowUs);
+    }
   }
 
   watch(): Watch {
@@ -112,8 +127,16 @@ class MembershipWatch {
         }),
         "membership.reach": ({ reachable }: MembershipRecords["membership.reach"]) => ({ reach: reachable.length }),
       },
-      canRecover: watchAcquaintance(this.#control),
-      eventually: this.#eventually(),
+      canRecover: this.#options.needsContacts ? () => false : watchAcquaintance(this.#control),
+      silently: this.#converged(),
+      eventually: [
+        ...this.#converged(),
+        {
+          name: "membership-stays-quiet",
+          withinUs: this.#options.healUs + QUIET_US + SETTLE_US,
+          pending: () => this.#quiet(),
+        },
+      ],
       counts: () => ({
         falseSuspicions: this.#detection.falseSuspicions,
         detections: this.#detection.detections.length,
@@ -168,13 +191,12 @@ class MembershipWatch {
   }
 
   /** In the order in which a reader wants them told: what is deepest first. */
-  #eventually(): Eventually[] {
+  #converged(): Eventually[] {
     const withinUs = this.#options.healUs;
     return [
       { name: "membership-overlay-heals", withinUs, pending: () => this.#overlayFault() },
       { name: "membership-reaches-all", withinUs, pending: () => this.#reach.fault(this.#running()) },
       { name: "membership-kv-converges", withinUs, pending: () => this.#kv.fault(this.#running()) },
-      { name: "membership-stays-quiet", withinUs: withinUs + QUIET_US + SETTLE_US, pending: () => this.#quiet() },
     ];
   }
 
@@ -186,6 +208,7 @@ class MembershipWatch {
   /** The first time that everything holds begins the quiet time, in which links and suspicions are judged. */
   #quiet(): string | null {
     const { nowUs } = this.#control;
+    this.#protocol.calm();
     if (this.#quietUs === null) {
       if (this.#overlayFault() !== null) return "the overlay is not whole";
       this.#quietUs = nowUs + SETTLE_US;

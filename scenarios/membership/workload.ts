@@ -4,12 +4,14 @@ import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { KvUpdate } from "../../systems/membership/membership.ts";
 import { createMembershipClient, type MembershipClient, type PlainContext } from "../../systems/membership/service.ts";
+import { MEMBERSHIP_TOPIC } from "./program.ts";
 import { MULTICAST_US_MAX } from "./watch.ts";
 import { paced } from "../pace.ts";
 import type { MembershipContext } from "./settings.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 
-export const MEMBERSHIP_TOPIC = "news";
+/** Nodes refuse larger values. Only the operation `oversize` makes one. */
+export const VALUE_BYTES_MAX = 16_384;
 
 const ATTEMPT_TIMEOUT_US = 300_000;
 const READ_ATTEMPTS = 3;
@@ -27,16 +29,40 @@ const ITEMS = 6;
  */
 const FUNCTIONS = ["add", "add", "add", "remove", "increment", "assign", "swap", "read", "send"] as const;
 
+/**
+ * These replace one operation in four. `drop` removes a field, and `batch` has several updates. Nodes must refuse
+ * `oversize` and `fraction`.
+ */
+const RARE_FUNCTIONS = [
+  "enable",
+  "enable",
+  "disable",
+  "drop",
+  "drop",
+  "batch",
+  "batch",
+  "oversize",
+  "fraction",
+] as const;
+const FIELDS = [
+  { of: "set", field: "members" },
+  { of: "counter", field: "count" },
+  { of: "register", field: "last" },
+  { of: "flag", field: "on" },
+] as const;
+
 export function membershipOperations(random: Random, context: MembershipContext): PlannedOperation[] {
   const { nodes, clients, settings } = context;
   const operations: PlannedOperation[] = [];
+  const rare = random.fork("rare");
+  const vary = (f: string): string => (rare.chance(250_000) ? rare.pick(RARE_FUNCTIONS) : f);
   for (let i = 0; i < OPERATIONS_PER_PROCESS; i++) {
     for (let process = 0; process < clients.length; process++) {
       const value = { node: random.pick(nodes), item: `item${random.below(ITEMS)}` };
       operations.push({
         process,
         afterUs: random.between(1_000, settings.thinkUsMax),
-        f: random.pick(FUNCTIONS),
+        f: vary(random.pick(FUNCTIONS)),
         key: `k${keyOf(random, i, settings)}`,
         value,
       });
@@ -99,6 +125,7 @@ class Process implements Client {
   /** Added to the place of the node that is asked for: grows when a node is silent. */
   #shift = 0;
   #asks = 0;
+  #invokedUs = 0;
 
   constructor(host: Host, client: MembershipClient, nodes: readonly string[]) {
     this.#host = host;
@@ -109,6 +136,7 @@ class Process implements Client {
   async invoke({ f, key, value }: PlannedOperation): Promise<Outcome> {
     const { node: wanted, item } = value as Request;
     const node = this.#nodes[(this.#nodes.indexOf(wanted) + this.#shift) % this.#nodes.length]!; // indexOf: it is one of them
+    this.#invokedUs = this.#host.clock.monotonicUs();
     if (f === "send") return this.#send(node, item);
     if (f === "read") return this.#read(node, key!); // reads have a key
     return this.#update(node, key!, f, item);
@@ -131,7 +159,7 @@ class Process implements Client {
     const context = f === "swap" ? (this.#contexts.get(key) ?? {}) : undefined;
     const ask = ++this.#asks;
     this.#host.observe("membership.asked", () => ask);
-    const request = { key, updates: [updateOf(f, item)], ...(context === undefined ? {} : { context }) };
+    const request = { key, updates: updatesOf(f, item), ...(context === undefined ? {} : { context }) };
     const answer = await this.#client.update(node, request);
     // A copy of the request may have happened in the boot before, which could not answer any more.
     if (answer?.type === "refused") return { type: "info", error: answer.error };
@@ -144,13 +172,35 @@ class Process implements Client {
   }
 
   #unanswered(type: "fail" | "info"): Outcome {
+    const waitedUs = this.#host.clock.monotonicUs() - this.#invokedUs;
+    const timeoutUs = ATTEMPT_TIMEOUT_US * (type === "fail" ? READ_ATTEMPTS : 1);
+    this.#host.always(waitedUs >= timeoutUs, "membership-client-waits", () => ({ waitedUs, timeoutUs }));
     this.#shift += 1;
     return { type, error: "no answer in time" };
   }
 }
 
+function updatesOf(f: string, item: string): KvUpdate[] {
+  if (f !== "batch") return [updateOf(f, item)];
+  const members = [item, "item0", "item1"];
+  return [
+    { kind: "add", field: "members", members },
+    { kind: "remove", field: "members", members: members.slice(1) },
+    { kind: "increment", field: "members", amount: -2 },
+  ];
+}
+
 function updateOf(f: string, item: string): KvUpdate {
   switch (f) {
+    case "enable":
+    case "disable":
+      return { kind: f, field: "on" };
+    case "drop":
+      return { kind: f, ...FIELDS[item.charCodeAt(item.length - 1) % FIELDS.length]! }; // within the list
+    case "oversize":
+      return { kind: "assign", field: "last", value: "x".repeat(VALUE_BYTES_MAX + 1) };
+    case "fraction":
+      return { kind: "increment", field: "count", amount: 0.5 };
     case "add":
     case "remove":
       return { kind: f, field: "members", members: [item] };

@@ -6,12 +6,13 @@ import {
   witnessLashup11,
   witnessLashup12,
   witnessLashup13,
+  witnessLashup14,
   witnessLashup2,
   witnessLashup3,
   witnessLashup4,
   witnessLashup7,
 } from "./layers.fixture.ts";
-import { witnessPing1, witnessSwim1 } from "./detectors.fixture.ts";
+import { witnessPing1, witnessPing2, witnessSwim1 } from "./detectors.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
 
 export const CASES: { readonly [id: string]: Case } = {
@@ -29,6 +30,8 @@ export const CASES: { readonly [id: string]: Case } = {
   "LASHUP-11": { witness: witnessLashup11, breaks: ["kv-durability"] },
   "LASHUP-12": { witness: witnessLashup12, breaks: ["records"] },
   "LASHUP-13": { witness: witnessLashup13, breaks: ["kv-durability"] },
+  "LASHUP-14": { witness: witnessLashup14, breaks: ["records"] },
   "PING-1": { witness: witnessPing1, breaks: ["evidence"] },
+  "PING-2": { witness: witnessPing2, breaks: ["accuracy"] },
   "SWIM-1": { witness: witnessSwim1, breaks: ["evidence"] },
 };

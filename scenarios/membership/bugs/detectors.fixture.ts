@@ -57,6 +57,29 @@ export const witnessPing1: Witness = async (root) => {
   return judge.verdict("the second copy of an answer counted for nothing");
 };
 
+/** n1 is paused for five seconds right after a ping, and runs its timer before it reads the reply. */
+export const witnessPing2: Witness = async (root) => {
+  const { PingCore } = await load<typeof import("../../../systems/membership/detector/ping-core.ts")>(
+    root,
+    "systems/membership/detector/ping-core.ts",
+  );
+  const { PING_DEFAULTS } = await load<Options>(root, "systems/membership/detector/options.ts");
+  const events: string[] = [];
+  const output = {
+    ping: () => void events.push("ping"),
+    down: () => void events.push("down"),
+    answered: () => {},
+    clusterSize: () => 2,
+  };
+  const core = new PingCore({ ...PING_DEFAULTS, startUs: 1 }, new Random("witness", "ping"), output, 0);
+  core.watch("n2", 0);
+  core.tick(core.dueUs);
+  expectStep(events.includes("ping"), "a ping before the pause");
+  core.tick(5_000 * MS);
+  if (events.includes("down")) return { violated: ["accuracy"], told: "n1 declared n2 dead after its own pause" };
+  return { violated: [], told: "n1 began to wait again after its pause" };
+};
+
 /** n2 is accused, refutes, and is accused again; n1 hears of the accusations only, and of the second one late. */
 export const witnessSwim1: Witness = async (root) => {
   const { SwimCore } = await load<typeof import("../../../systems/membership/detector/swim-core.ts")>(

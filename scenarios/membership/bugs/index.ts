@@ -8,10 +8,11 @@ const OVERLAY_CHECKS: Bug["checks"] = [
   "membership-overlay-heals",
   "membership-reaches-all",
   "membership-detection",
+  "membership-protocol",
 ];
 
 /** The checks of the replicated map. */
-const KV_CHECKS: Bug["checks"] = ["membership-kv", "membership-kv-converges"];
+const KV_CHECKS: Bug["checks"] = ["membership-kv", "membership-kv-converges", "membership-protocol"];
 
 export const BUGS: readonly Bug[] = [
   {
@@ -56,7 +57,7 @@ export const BUGS: readonly Bug[] = [
       "The random walk keeps its initial TTL and visited list, so it revisits nodes and never ends. Each join adds another endless walk.",
     invariant: "a walk visits no node twice and ends when its TTL expires",
     scenario: "membership",
-    checks: ["overlay-walk", "bounded"],
+    checks: ["overlay-walk", "bounded", "membership-protocol"],
     difficulty: "easy",
   },
   {
@@ -89,7 +90,13 @@ export const BUGS: readonly Bug[] = [
       "The probe that heals partitions picks only nodes with a known record. Two groups that never met have no records of each other, so they stay apart forever.",
     invariant: "after healing the overlay is one component within a bound",
     scenario: "membership-partitions",
-    checks: ["membership-overlay-heals", "membership-reaches-all", "membership-kv-converges", "membership-stays-quiet"],
+    checks: [
+      "membership-overlay-heals",
+      "membership-reaches-all",
+      "membership-kv-converges",
+      "membership-stays-quiet",
+      "membership-protocol",
+    ],
     difficulty: "easy",
   },
   {
@@ -133,7 +140,7 @@ export const BUGS: readonly Bug[] = [
       "The node counts from 1 again under its previous epoch. Its new records look older than those that the others hold, so they never learn its neighbours.",
     invariant: "the epoch of a node grows with every boot; newer records win",
     scenario: "membership-churn",
-    checks: ["membership-records", "membership-reaches-all"],
+    checks: ["membership-records", "membership-reaches-all", "membership-protocol"],
     difficulty: "easy",
   },
   {
@@ -167,8 +174,21 @@ export const BUGS: readonly Bug[] = [
       "After an exchange, the watermark is set to the latest change instead of the latest one at its start. Changes in between were not sent, and never arrive if the multicast lost them too.",
     invariant: "a neighbour has every change below its watermark",
     scenario: "membership",
-    checks: ["membership-kv", "membership-kv-converges"],
+    checks: KV_CHECKS,
     difficulty: "medium",
+  },
+  {
+    id: "LASHUP-14",
+    title: "A trimmed member's newer records are ignored",
+    source: "invented",
+    mechanism:
+      "The remembered version of a trimmed record blocks every record of that member, not only older ones. A member that returns stays unreachable until the version is forgotten, which takes a day by default.",
+    invariant: "a node accepts every record that is newer than all it has held",
+    scenario: "membership",
+    settings: { isForgetful: "true", nodes: "4" },
+    checks: ["membership-protocol"],
+    difficulty: "medium",
+    rule: 3,
   },
   {
     id: "PING-1",
@@ -179,8 +199,21 @@ export const BUGS: readonly Bug[] = [
     invariant: "the sequence numbers of a neighbour's accepted replies increase",
     scenario: "membership-churn",
     settings: { detector: "ping" },
-    checks: ["membership-detector"],
+    checks: ["membership-detector", "membership-protocol"],
     difficulty: "easy",
+  },
+  {
+    id: "PING-2",
+    title: "A node that was paused declares its neighbours dead",
+    source: "invented: based on a bug in systems/membership, which noticed only long pauses",
+    mechanism:
+      "A ping's timeout expires while the node is paused. On resuming, it runs the timer before it reads the waiting reply, and drops a healthy neighbour.",
+    invariant: "a suspicion needs a cause at the peer or on the link",
+    scenario: "membership",
+    settings: { detector: "ping", nodes: "4" },
+    checks: ["membership-protocol"],
+    difficulty: "medium",
+    rule: 5,
   },
   {
     id: "SWIM-1",
@@ -191,7 +224,7 @@ export const BUGS: readonly Bug[] = [
     invariant: "a node is declared dead only after a full suspicion timeout in its current incarnation",
     scenario: "membership",
     settings: { detector: "swim" },
-    checks: ["membership-detector"],
+    checks: ["membership-detector", "membership-protocol"],
     difficulty: "hard",
   },
 ];

@@ -249,6 +249,18 @@ export async function witnessLashup12(root: string): Promise<Verdict> {
   return { violated: kind === "new" ? ["records"] : [], told: `the old record of n2 is taken as ${kind}` };
 }
 
+/** A member returns with a newer record just after its old one was trimmed. */
+export async function witnessLashup14(root: string): Promise<Verdict> {
+  type Tables = typeof import("../../../systems/membership/gm/table.ts");
+  const { RecordTable } = await load<Tables>(root, "systems/membership/gm/table.ts");
+  const table = new RecordTable({ sizeMax: 10 });
+  const old = { node: "n2", epoch: 1, clock: 1, activeView: [], sizeBytes: 1 };
+  table.accept(old, 0);
+  expectStep(table.trim("n1", { beforeUs: 10, nowUs: 100 }).length === 1, "the trimming of the record");
+  const { kind } = table.accept({ ...old, epoch: 2 }, 115);
+  return { violated: kind === "new" ? [] : ["records"], told: `the record of n2's next boot is taken as ${kind}` };
+}
+
 /** A key changes all the time: some change is always on its way while a neighbour is walked. */
 export function witnessLashup13(root: string): Promise<Verdict> {
   return openWorld(root, async ({ kv, on, store }) => {

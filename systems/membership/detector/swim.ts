@@ -123,6 +123,7 @@ async function store(host: Host, folder: string, incarnation: number): Promise<b
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     host.mark("swim.incarnation-not-stored");
+    host.observe("membership.incarnation-refused", () => incarnation);
     return false;
   }
 }

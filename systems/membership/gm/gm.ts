@@ -203,7 +203,7 @@ class Members implements GlobalMembership {
         about: node,
         epoch,
         clock,
-        ...(after === null ? { removed: true } : {}),
+        ...(after === null ? { removed: true } : { activeView: after.activeView }),
       }),
     );
     if (before !== null && after !== null) this.#checkEvicted(before, after);

@@ -44,6 +44,7 @@ export function startProbe(parts: ProbeParts, options: ProbeOptions): void {
     for (const [other, atUs] of askedUs) if (nowUs - atUs > 2 * options.sweepUs) askedUs.delete(other);
     lastUs = nowUs;
     askedUs.set(node, nowUs);
+    host.observe("membership.recommended", () => node);
     overlay.recommend(node);
   };
   const schedule = (): void => {

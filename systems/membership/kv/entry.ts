@@ -51,7 +51,7 @@ export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry): KvEntry
 }
 
 /** The clock as plain data, for observations. */
-export function plainClock({ clock }: KvEntry): { readonly [actor: string]: number } {
+export function plainClock({ clock }: Pick<KvEntry, "clock">): { readonly [actor: string]: number } {
   const plain: { [actor: string]: number } = {};
   for (const { actor, counter } of clock.dots()) plain[actor] = counter;
   return plain;

@@ -3,6 +3,7 @@
  * disk does to them costs a join at most: what cannot be read counts as absent, what cannot be written is tried
  * again, and a full disk is waited for.
  */
+import type { ViewFileRecord } from "../../../checkers/membership/record.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { makeFolder, readFile, replaceFile } from "../../kit/files.ts";
 import { openMessage, readTexts, sealMessage, writeTexts } from "../wire.ts";
@@ -40,14 +41,18 @@ export class ViewFile {
 
   async #save(): Promise<void> {
     this.#isDirty = false;
-    const bytes = sealMessage(VERSION, (writer) => writeTexts(writer, this.#names()));
+    const names = this.#names();
+    const bytes = sealMessage(VERSION, (writer) => writeTexts(writer, names));
+    observe(this.#host, "saving", names);
     try {
       const { folder } = this.#options;
       await makeFolder(this.#host, folder);
       await replaceFile(this.#host, { folder, name: NAME }, bytes);
+      observe(this.#host, "saved", names);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#host.mark("overlay.views-not-saved");
+      observe(this.#host, "failed", names);
       this.#isDirty = true;
     }
     this.#isBusy = false;
@@ -59,14 +64,21 @@ export class ViewFile {
 export async function loadViews(host: Host, folder: string): Promise<readonly string[]> {
   try {
     const bytes = await readFile(host, `${folder}/${NAME}`);
-    if (bytes === null) return [];
-    return openMessage(bytes, (version, reader) => {
-      if (version !== VERSION) reader.failBefore(`version ${version} is unknown.`);
-      return readTexts(reader, "names");
-    });
-  } catch {
-    // The disk refused it, or it is damaged.
+    return observe(host, "loaded", bytes === null ? [] : decode(bytes));
+  } catch (error) {
     host.mark("overlay.views-unreadable");
-    return [];
+    return observe(host, error instanceof DiskError ? "unreadable" : "loaded", []);
   }
+}
+
+function decode(bytes: Uint8Array): readonly string[] {
+  return openMessage(bytes, (version, reader) => {
+    if (version !== VERSION) reader.failBefore(`version ${version} is unknown.`);
+    return readTexts(reader, "names");
+  });
+}
+
+function observe(host: Host, step: ViewFileRecord["step"], names: readonly string[]): readonly string[] {
+  host.observe("membership.view-file", (): ViewFileRecord => ({ step, names }));
+  return names;
 }

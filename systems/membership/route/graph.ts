@@ -16,8 +16,8 @@ export type Tree = {
   readonly distances: Int32Array;
 };
 
-const DEGREE_FIRST = 8;
-const VERTICES_FIRST = 16;
+const DEGREE_FIRST = 2;
+const VERTICES_FIRST = 4;
 
 export class Graph {
   readonly #ids: Map<string, number> = new Map();
@@ -45,7 +45,7 @@ export class Graph {
   setNeighbours(node: string, neighbours: readonly string[]): void {
     const vertex = this.#vertex(node);
     for (const neighbour of neighbours) this.#vertex(neighbour);
-    if (neighbours.length > this.#stride) this.#resize(this.#degrees.length, neighbours.length * 2);
+    if (neighbours.length > this.#stride) this.#resize(this.#degrees.length, neighbours.length);
     this.#degrees[vertex] = neighbours.length;
     neighbours.forEach((neighbour, i) => {
       this.#edges[vertex * this.#stride + i] = this.#ids.get(neighbour)!; // made above

@@ -6,6 +6,8 @@ export type RouteOptions = {
   readonly advertiseUs: number;
   /** Trees kept, by root. */
   readonly treesMax: number;
+  /** The graph is rebuilt when it has this many more vertices than twice the number of records. */
+  readonly straysMax: number;
 };
 
-export const ROUTE_DEFAULTS: RouteOptions = { advertiseBurst: 5, advertiseUs: 225_000, treesMax: 16 };
+export const ROUTE_DEFAULTS: RouteOptions = { advertiseBurst: 5, advertiseUs: 225_000, treesMax: 16, straysMax: 64 };

@@ -15,9 +15,6 @@ import { Graph, type Tree } from "./graph.ts";
 import type { RouteOptions } from "./options.ts";
 import { Reach } from "./reach.ts";
 
-/** Vertices without a record that are kept before the graph is made again. */
-const STRAYS_MAX = 64;
-
 export function startRoutes(host: Host, gm: GlobalMembership, options: RouteOptions): Routes {
   return new RouteTable(host, gm, options);
 }
@@ -155,7 +152,7 @@ class RouteTable implements Routes {
   }
 
   get #hasStrays(): boolean {
-    return this.#graph.size > 2 * this.#gm.size + STRAYS_MAX;
+    return this.#graph.size > 2 * this.#gm.size + this.#options.straysMax;
   }
 
   /** Makes the graph again without the names that no record has any more. What is told has to be what is reached. */

@@ -1,0 +1,162 @@
+/**
+ * What crosses the boundary of a node: its datagrams, and the calls and callbacks of the program that uses it. The
+ * scenario reports these, so they do not depend on what the system says of itself.
+ */
+import type { KvClock } from "../record.ts";
+
+export type Names = readonly string[];
+export type Numbers<Name extends string> = { readonly [name in Name]: number };
+
+export type OverlayWire =
+  | { readonly kind: "join" | "neighbour-accept"; readonly ref: number }
+  | { readonly kind: "join-success" | "neighbour-deny"; readonly ref: number; readonly passive: Names }
+  | { readonly kind: "join-deny"; readonly ref: number; readonly active: Names }
+  | { readonly kind: "forward-join"; readonly node: string; readonly ttl: number; readonly seen: Names }
+  | { readonly kind: "neighbour"; readonly ref: number; readonly isHigh: boolean }
+  | { readonly kind: "disconnect" }
+  | {
+      readonly kind: "shuffle";
+      readonly node: string;
+      readonly ttl: number;
+      readonly active: Names;
+      readonly passive: Names;
+    }
+  | { readonly kind: "shuffle-reply"; readonly combined: Names };
+
+export type News = {
+  readonly node: string;
+  readonly condition: "alive" | "suspect" | "dead";
+  readonly incarnation: number;
+};
+
+export type PingWire = { readonly kind: "ping" | "pong" } & Numbers<"boot" | "sequence" | "sentUs">;
+
+export type SwimWire = { readonly sequence: number; readonly incarnation: number; readonly news: readonly News[] } & (
+  | { readonly kind: "ping"; readonly isRelayed: boolean }
+  | { readonly kind: "ack" }
+  | { readonly kind: "ping-request"; readonly target: string }
+  | { readonly kind: "relayed-ack"; readonly target: string; readonly targetIncarnation: number }
+);
+
+export type Version = { readonly node: string; readonly epoch: number; readonly clock: number };
+export type Member = Version & { readonly activeView: Names };
+
+export type GmWire =
+  | { readonly type: "records"; readonly records: readonly Member[]; readonly ttls: readonly number[] }
+  | { readonly type: "summary"; readonly summary: Numbers<"count" | "high" | "low">; readonly isAnswer: boolean }
+  | {
+      readonly type: "digest";
+      readonly after: string;
+      readonly through: string | null;
+      readonly versions: readonly Version[];
+    }
+  | { readonly type: "want"; readonly nodes: Names };
+
+export type Branch = { readonly node: string; readonly children: readonly Branch[] };
+export type PacketName = { readonly origin: string; readonly boot: number; readonly number: number };
+
+export type MulticastWire =
+  | {
+      readonly type: "packet";
+      readonly packet: PacketName & { readonly topic: string };
+      readonly children: readonly Branch[];
+      readonly ttl: number;
+    }
+  | { readonly type: "have" | "graft"; readonly names: readonly PacketName[] };
+
+export type KeyClock = { readonly key: string; readonly clock: KvClock };
+
+export type EntropyWire =
+  | ({ readonly type: "page"; readonly keys: readonly KeyClock[] } & Numbers<"boot" | "walk" | "page">)
+  | ({ readonly type: "answer"; readonly wanted: Names } & Numbers<"boot" | "walk" | "page">)
+  | ({ readonly type: "entry" } & KeyClock);
+
+export type Update =
+  | { readonly kind: "add" | "remove"; readonly field: string; readonly members: Names }
+  | { readonly kind: "assign"; readonly field: string; readonly value: string }
+  | { readonly kind: "enable" | "disable"; readonly field: string }
+  | { readonly kind: "increment"; readonly field: string; readonly amount: number }
+  | { readonly kind: "drop"; readonly field: string; readonly of: "set" | "register" | "flag" | "counter" };
+
+export type Value = {
+  readonly sets: { readonly [field: string]: Names };
+  readonly registers: { readonly [field: string]: Names };
+  readonly flags: { readonly [field: string]: boolean };
+  readonly counters: { readonly [field: string]: number };
+};
+
+export type Operation = { readonly key: string; readonly context: KvClock | null; readonly updates: readonly Update[] };
+
+export type ServiceWire = { readonly id: number; readonly command: string } & (
+  | ({ readonly type: "update" } & Operation)
+  | { readonly type: "read"; readonly key: string }
+  | { readonly type: "send"; readonly topic: string }
+  | { readonly type: "value"; readonly key: string; readonly value: Value; readonly context: KvClock }
+  | { readonly type: "sent"; readonly multicast: string }
+  | { readonly type: "refused"; readonly error: string }
+);
+
+/** The messages of each layer. A node runs either `ping` or `swim`. */
+export type Wires = {
+  readonly overlay: OverlayWire;
+  readonly ping: PingWire;
+  readonly swim: SwimWire;
+  readonly gm: GmWire;
+  readonly multicast: MulticastWire;
+  readonly entropy: EntropyWire;
+  readonly service: ServiceWire;
+};
+
+export type Layer = keyof Wires;
+export type Datagram<L extends Layer = Layer> = {
+  readonly layer: L;
+  readonly peer: string;
+  readonly message: Wires[L];
+};
+
+/** What routes and global membership answered about the way from `root` to `node`. */
+export type RouteAnswers = {
+  readonly root: string;
+  readonly node: string;
+  readonly answers: {
+    readonly isReachable: boolean;
+    readonly path: Names | null;
+    readonly distance: number | null;
+    readonly children: Names;
+    readonly tree: Branch | null;
+    readonly unreachable: Names;
+    readonly advertised: Names;
+    readonly records: readonly Version[];
+    readonly size: number;
+  };
+};
+
+export type BoundaryEvents = {
+  /** A layer opened its port. */
+  readonly opened: { readonly layer: Layer };
+  /** Every `received` is followed by `handled` when its handler returns. */
+  readonly received: Datagram;
+  readonly handled: null;
+  readonly sent: Datagram;
+  /** All layers run, and the program has subscribed to `topics`. */
+  readonly started: { readonly topics: Names };
+  readonly delivered: {
+    readonly id: string;
+    readonly origin: string;
+    readonly topic: string;
+    readonly entry?: KeyClock;
+  };
+  readonly reachChanged: { readonly added: Names; readonly removed: Names };
+  readonly routed: RouteAnswers;
+  readonly subscribed: { readonly id: number; readonly prefix: string };
+  readonly unsubscribed: { readonly id: number };
+  readonly notified: { readonly id: number; readonly kind: string; readonly entries: readonly KeyClock[] };
+  readonly listed: { readonly keys: Names };
+};
+
+/** "membership.boundary". The event is nested so that traces, which list datagrams already, leave it out. */
+export type BoundaryRecord = {
+  readonly event: {
+    [Name in keyof BoundaryEvents]: { readonly name: Name; readonly data: BoundaryEvents[Name] };
+  }[keyof BoundaryEvents];
+};

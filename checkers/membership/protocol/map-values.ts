@@ -1,0 +1,92 @@
+/** The value that a key must have at a given clock, computed from the operations that the clock covers. */
+import type { KvClock } from "../record.ts";
+import type { Update, Value } from "./boundary.ts";
+import { joined, sorted } from "./values.ts";
+
+type Applied = {
+  readonly actor: string;
+  readonly count: number;
+  /** The key's clock before the operation. */
+  readonly seen: KvClock;
+  readonly updates: readonly Update[];
+};
+
+/** One write to a field. It lasts until an operation that has seen it removes or replaces it. */
+type Write = { readonly by: Applied; readonly field: string; readonly value: string | number | boolean };
+
+const KIND_OF = {
+  add: "set",
+  remove: "set",
+  assign: "register",
+  enable: "flag",
+  disable: "flag",
+  increment: "counter",
+} as const;
+
+export class MapValues {
+  readonly #applied: Map<string, Applied[]> = new Map();
+
+  /** Call in the order in which operations happen, which is a causal order. */
+  apply(key: string, actor: string, seen: KvClock, updates: readonly Update[]): KvClock {
+    const count = (seen[actor] ?? 0) + 1;
+    this.#applied.set(key, [...(this.#applied.get(key) ?? []), { actor, count, seen, updates }]);
+    return joined(seen, { [actor]: count });
+  }
+
+  /** The fields that are not empty, zero or false, as sorted lines. */
+  linesAt(key: string, clock: KvClock): string[] {
+    let writes: Write[] = [];
+    for (const by of this.#applied.get(key) ?? []) {
+      if (by.count > (clock[by.actor] ?? 0)) continue;
+      for (const update of by.updates) writes = after(writes, by, update);
+    }
+    const counters = new Map<string, number>();
+    const lines = new Set<string>();
+    for (const { field, value } of writes) {
+      if (typeof value === "number") counters.set(field, (counters.get(field) ?? 0) + value);
+      else if (value !== false) lines.add(`${field}: ${value}`);
+    }
+    for (const [field, sum] of counters) if (sum !== 0) lines.add(`${field}: ${sum}`);
+    return sorted(lines);
+  }
+}
+
+function after(writes: Write[], by: Applied, update: Update): Write[] {
+  const field = `${update.kind === "drop" ? update.of : KIND_OF[update.kind]} ${update.field}`;
+  const isSeen = (write: Write): boolean =>
+    write.field === field && (write.by === by || write.by.count <= (by.seen[write.by.actor] ?? 0));
+  const unseen = (): Write[] => writes.filter((write) => !isSeen(write));
+  switch (update.kind) {
+    case "add":
+      return [...writes, ...update.members.map((value) => ({ by, field, value }))];
+    case "remove":
+      return writes.filter((write) => !(isSeen(write) && update.members.includes(write.value as string)));
+    case "increment":
+      return [...writes, { by, field, value: update.amount }];
+    case "assign":
+      return [...unseen(), { by, field, value: update.value }];
+    case "drop":
+      return unseen();
+    default:
+      return [...unseen(), { by, field, value: update.kind === "enable" }];
+  }
+}
+
+/** A value in the form of `linesAt`. */
+export function linesOf({ sets, registers, flags, counters }: Value): string[] {
+  const lines = (kind: string, fields: Value[keyof Value]): string[] =>
+    Object.entries(fields).flatMap(([name, values]) =>
+      [values]
+        .flat()
+        .filter((value) => value !== false && value !== 0)
+        .map((value) => `${kind} ${name}: ${value}`),
+    );
+  return sorted(
+    new Set([
+      ...lines("set", sets),
+      ...lines("register", registers),
+      ...lines("flag", flags),
+      ...lines("counter", counters),
+    ]),
+  );
+}

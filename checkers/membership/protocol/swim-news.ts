@@ -1,0 +1,113 @@
+/**
+ * SWIM's news: a node accepts exactly the newer news that it receives, passes it on the set number of times, and
+ * refutes accusations of itself.
+ */
+import type { News, Numbers } from "./boundary.ts";
+import type { NodeModel } from "./node.ts";
+import { matches, shown } from "./values.ts";
+
+export type NewsLimits = Numbers<"repeatFactor" | "newsMax">;
+
+const RANK = { alive: 0, suspect: 1, dead: 2 } as const;
+
+/** Returns what the node must hold of a peer. */
+export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: string) => News | undefined {
+  const rules = node.rules("membership-news");
+  const refute = rules.duties(() => "refute an accusation");
+  const held = new Map<string, News>();
+  const queue = new Map<string, { readonly news: News; left: number }>();
+  let accepted: News[] = [];
+  let own: News | null = null;
+  /** The highest incarnation in which the node has heard itself accused. */
+  let accusedIn = -1;
+  let refuteAbove = -1;
+
+  const spread = (news: News): void => {
+    const left = limits.repeatFactor * Math.max(1, node.records.size).toString(2).length;
+    queue.set(news.node, { news, left });
+  };
+
+  const hearOfSelf = ({ condition, incarnation }: News): void => {
+    if (condition === "alive" || own === null) return;
+    if (incarnation < own.incarnation) {
+      spread(own);
+      return;
+    }
+    accusedIn = Math.max(accusedIn, incarnation);
+    refuteAbove = Math.max(refuteAbove, incarnation);
+    refute.oweAfterDisk();
+  };
+
+  /** Returns whether the news is newer than what is held. */
+  const hear = (news: News): boolean => {
+    if (news.node === node.self) {
+      hearOfSelf(news);
+      return false;
+    }
+    const known = held.get(news.node);
+    const wasAccused = known !== undefined && known.condition !== "alive";
+    if (
+      known !== undefined &&
+      (news.incarnation - known.incarnation || RANK[news.condition] - RANK[known.condition]) <= 0
+    ) {
+      if (wasAccused && news.condition === "alive") spread(known);
+      return false;
+    }
+    held.set(news.node, news);
+    if (wasAccused || news.condition !== "alive") spread(news);
+    return true;
+  };
+
+  node.onReceived("swim", (message, peer) => {
+    const all: News[] = [{ node: peer, condition: "alive", incarnation: message.incarnation }, ...message.news];
+    if (message.kind === "relayed-ack")
+      all.push({ node: message.target, condition: "alive", incarnation: message.targetIncarnation });
+    const expected = all.filter(hear);
+    accepted = [];
+    return () => rules.equal(accepted, expected, "accepted the wrong news");
+  });
+
+  node.on("fact", (fact) => {
+    if (fact.kind === "answered") return;
+    if (fact.kind === "own") {
+      const isFirst = own === null;
+      own = { node: node.self, condition: "alive", incarnation: fact.version };
+      if (isFirst) return;
+      if (fact.version > accusedIn + 1) rules.fail(`raised its incarnation to ${fact.version} without an accusation`);
+      if (fact.version > refuteAbove) refute.settle();
+      spread(own);
+      return;
+    }
+    const news = { node: fact.peer, condition: fact.condition, incarnation: fact.version };
+    if (node.step !== null) {
+      accepted.push(news);
+      return;
+    }
+    const condition = fact.kind === "concluded" ? "dead" : "suspect";
+    rules.equal(news, { condition, incarnation: held.get(fact.peer)?.incarnation ?? 0 }, "drew a wrong conclusion");
+    held.set(news.node, news);
+    spread(news);
+  });
+
+  node.on("incarnationRefused", () => {
+    refute.settle();
+    refuteAbove = -1;
+  });
+
+  node.onSent("swim", ({ incarnation, news }, peer) => {
+    rules.equal(incarnation, own?.incarnation, "sent a wrong incarnation");
+    rules.equal(
+      new Set(news.map((one) => one.node)).size,
+      Math.min(limits.newsMax, queue.size),
+      "sent a wrong amount of news",
+    );
+    if (queue.has(peer) && !news.some((one) => one.node === peer)) rules.fail(`did not tell ${peer} the news about it`);
+    for (const one of news) {
+      const waiting = queue.get(one.node);
+      if (waiting === undefined || !matches(one, waiting.news)) rules.fail(`passed on ${shown(one)}, which is not due`);
+      else if (--waiting.left === 0) queue.delete(one.node);
+    }
+  });
+
+  return (peer) => held.get(peer);
+}

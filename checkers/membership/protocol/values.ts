@@ -1,0 +1,60 @@
+/** Comparisons of the plain data that the protocol rules work with. */
+import type { KvClock } from "../record.ts";
+import type { Names, PacketName, Version } from "./boundary.ts";
+
+/** True if `actual` has every field of `expected`, at any depth. Lists must have the same length. */
+export function matches(actual: unknown, expected: unknown): boolean {
+  if (actual === expected) return true;
+  if (typeof expected !== "object" || expected === null || typeof actual !== "object" || actual === null) return false;
+  if (Array.isArray(expected)) {
+    const list = actual as readonly unknown[];
+    return list.length === expected.length && expected.every((item, i) => matches(list[i], item));
+  }
+  const [has, wanted] = [actual, expected] as [Record<string, unknown>, Record<string, unknown>];
+  for (const name in wanted) if (!matches(has[name], wanted[name])) return false;
+  return true;
+}
+
+export function without(names: Names, others: Names): string[] {
+  return names.filter((name) => !others.includes(name));
+}
+
+export function sorted(names: Iterable<string>): string[] {
+  return [...names].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+}
+
+export function pagesOf<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
+}
+
+/** Positive if `a` is newer. */
+export function compareVersions(a: Version, b: Version): number {
+  return a.epoch - b.epoch || a.clock - b.clock;
+}
+
+export function covers(a: KvClock | undefined, b: KvClock): boolean {
+  if (a === undefined) return false;
+  for (const actor in b) if ((a[actor] ?? 0) < b[actor]!) return false;
+  return true;
+}
+
+export function equalClocks(a: KvClock, b: KvClock): boolean {
+  return covers(a, b) && covers(b, a);
+}
+
+export function joined(a: KvClock, b: KvClock): KvClock {
+  const clock = { ...a };
+  for (const actor in b) clock[actor] = Math.max(a[actor] ?? 0, b[actor]!);
+  return clock;
+}
+
+export function idOf({ origin, boot, number }: PacketName): string {
+  return `${origin}#${boot}/${number}`;
+}
+
+const SHOWN_MAX = 300;
+
+export function shown(value: unknown): string {
+  const text = JSON.stringify(value, (name, field) => (name === "payload" || name === "sizeBytes" ? undefined : field));
+  return text === undefined ? "nothing" : text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
+}

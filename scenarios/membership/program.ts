@@ -1,0 +1,112 @@
+/** The program of a node: it serves clients, uses the rest of the stack's interface, and reports what it gets. */
+import type { KeyClock, Layer } from "../../checkers/membership/protocol/boundary.ts";
+import type { Host, Program } from "../../sim/host.ts";
+import { plainClock, readEntry } from "../../systems/membership/kv/entry.ts";
+import type { Membership, MembershipKv } from "../../systems/membership/membership.ts";
+import { startMembership } from "../../systems/membership/node.ts";
+import type { MembershipOptions } from "../../systems/membership/options.ts";
+import { serveMembership } from "../../systems/membership/service.ts";
+import { type Report, reporter, tapped } from "./tap.ts";
+
+export const SERVICE_PORT = 7200;
+export const MEMBERSHIP_TOPIC = "news";
+
+/** Routes are queried after one record in this many. */
+const QUERY_EVERY = 16;
+/** A subscription is replaced after this many notices. */
+const NOTICES_MAX = 7;
+const PREFIXES = ["", "k0", "k1", "k"];
+
+/** A node that only serves clients. */
+export function plainNode(options: MembershipOptions): Program {
+  return async (host) => {
+    const membership = await startMembership(host, options);
+    membership.multicast.subscribe(MEMBERSHIP_TOPIC, () => {});
+    serveMembership(host, membership, SERVICE_PORT);
+  };
+}
+
+/** A node whose inputs and outputs go to the protocol monitor. */
+export function observedNode(options: MembershipOptions, isSubscriber: boolean): Program {
+  const { overlay, detector, gm, multicast, kv } = options;
+  const layers = new Map<number, Layer>([
+    [overlay.port, "overlay"],
+    [detector.kind === "ping" ? detector.ping.port : detector.swim.port, detector.kind],
+    [gm.port, "gm"],
+    [multicast.port, "multicast"],
+    [kv.port, "entropy"],
+    [SERVICE_PORT, "service"],
+  ]);
+  return async (bare: Host) => {
+    const host = tapped(bare, layers);
+    const report = reporter(host);
+    const membership = await startMembership(host, options);
+    const topics = [MEMBERSHIP_TOPIC, kv.topic];
+    for (const subscribed of topics)
+      membership.multicast.subscribe(subscribed, ({ id, origin, topic, payload }) =>
+        report("delivered", { id, origin, topic, ...(topic === kv.topic ? { entry: keyClockOf(payload) } : {}) }),
+      );
+    membership.routes.onReach((change) => report("reachChanged", change));
+    queryRoutes(membership, report);
+    if (isSubscriber) subscribe(membership.kv, report);
+    serveMembership(host, membership, SERVICE_PORT);
+    report("started", { topics });
+  };
+}
+
+function keyClockOf(bytes: Uint8Array): KeyClock {
+  const entry = readEntry(bytes);
+  return { key: entry.key, clock: plainClock(entry) };
+}
+
+function queryRoutes({ self, gm, routes }: Membership, report: Report): void {
+  let changes = 0;
+  gm.onChange(({ after }) => {
+    if (after === null || ++changes % QUERY_EVERY !== 0) return;
+    const turn = changes / QUERY_EVERY;
+    const records = gm.records();
+    const node = records[turn % (records.length + 1)]?.node ?? "nobody";
+    const root = turn % 2 === 0 ? undefined : after.node;
+    const answers = {
+      isReachable: routes.reachable(node),
+      path: routes.pathTo(node, root),
+      distance: routes.distance(node, root),
+      children: routes.children(node, root),
+      tree: routes.tree(root),
+      unreachable: routes.unreachableNodes(),
+      advertised: routes.advertisedNodes(),
+      records: records.flatMap((record) => gm.record(record.node) ?? []),
+      size: gm.size,
+    };
+    report("routed", { root: root ?? self, node, answers });
+  });
+}
+
+/** Keeps two subscriptions. Each in turn cancels the other, which may have a notice pending. */
+function subscribe(kv: MembershipKv, report: Report): void {
+  const cancels: (() => void)[] = [];
+  let ids = 0;
+  const add = (slot: number): void => {
+    const id = ids++;
+    const prefix = PREFIXES[id % PREFIXES.length]!; // within the list
+    let notices = 0;
+    report("subscribed", { id, prefix });
+    const cancel = kv.subscribe(prefix, ({ kind, entries }) => {
+      report("notified", {
+        id,
+        kind,
+        entries: entries.map(({ key, context }) => ({ key, clock: plainClock({ clock: context }) })),
+      });
+      if (++notices % NOTICES_MAX !== 0) return;
+      report("listed", { keys: kv.keys() });
+      cancels[1 - slot]?.();
+      add(1 - slot);
+    });
+    cancels[slot] = () => {
+      cancel();
+      report("unsubscribed", { id });
+    };
+  };
+  add(0);
+  add(1);
+}

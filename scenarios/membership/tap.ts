@@ -1,0 +1,52 @@
+/** Reports a node's datagrams as they cross its sockets, so that monitors see its inputs and not only its decisions. */
+import type { BoundaryEvents, BoundaryRecord, Layer, Wires } from "../../checkers/membership/protocol/boundary.ts";
+import type { DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
+import { plainClock, readEntry } from "../../systems/membership/kv/entry.ts";
+import type { EntropyMessage } from "../../systems/membership/kv/message.ts";
+import { codecChecker } from "./codec-check.ts";
+
+export type Report = <Name extends keyof BoundaryEvents>(name: Name, data: BoundaryEvents[Name]) => void;
+
+export function reporter(host: Host): Report {
+  const channel = host.channel<BoundaryRecord>("membership.boundary");
+  return (name, data) => channel.publish({ event: { name, data } as BoundaryRecord["event"] });
+}
+
+/** The host with tapped sockets. `layers` names the layer of each port. */
+export function tapped(host: Host, layers: ReadonlyMap<number, Layer>): Host {
+  const report = reporter(host);
+  const open = <M>(options: DatagramOptions<M>): DatagramSocket<M> => {
+    const layer = layers.get(options.port);
+    if (layer === undefined) return host.net.open(options);
+    const plain = (message: M): Wires[Layer] =>
+      layer === "entropy" ? plainEntropy(message as EntropyMessage) : (message as Wires[Layer]);
+    const check = layer === "service" ? null : codecChecker(host, options.codec);
+    const socket = host.net.open<M>({
+      ...options,
+      onMessage: (message, from) => {
+        report("received", { layer, peer: from.host, message: plain(message) });
+        const result = options.onMessage(message, from);
+        report("handled", null);
+        return result;
+      },
+    });
+    report("opened", { layer });
+    return {
+      ...socket,
+      send: (to, message) => {
+        check?.(message);
+        report("sent", { layer, peer: to.host, message: plain(message) });
+        socket.send(to, message);
+      },
+    };
+  };
+  return { ...host, net: { ...host.net, open } };
+}
+
+function plainEntropy(message: EntropyMessage): Wires["entropy"] {
+  if (message.type === "answer") return message;
+  if (message.type === "page")
+    return { ...message, keys: message.keys.map((one) => ({ key: one.key, clock: plainClock(one) })) };
+  const entry = readEntry(message.bytes);
+  return { type: "entry", key: entry.key, clock: plainClock(entry) };
+}
