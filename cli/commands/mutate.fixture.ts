@@ -6,6 +6,7 @@ const SCENARIOS = `import { linearizable, scenario } from "seedbed";
 import { guestClient } from "seedbed/guests";
 import common from "./common.cjs";
 import { isBusy } from "./src/busy.mjs";
+import typed from "./src/typed.cts";
 import { same } from "./src/same.js";
 
 const shared = {
@@ -29,7 +30,7 @@ export const host = scenario({
   name: "host",
   client: () => {
     while (isBusy());
-    if (!common.isSound) throw new Error("unsound");
+    if (!common.isSound || !typed.isSound) throw new Error("unsound");
     return answering(() => same("é") ?? "lost")();
   },
 });
@@ -50,6 +51,7 @@ export const invoke = async ({ f }) => ({ type: "ok", value: isKept || f === "wr
   "src/same.ts":
     "\uFEFF/* 😀 */ export function same(größe: string) { return größe; }\r\nexport function unused(n: number) {\r\n  return n;\r\n}\r\n",
   "src/same.test.ts": "export const isTest = true;\n",
+  "src/typed.cts": "const isSound: boolean = true;\nexports.isSound = isSound;\n",
   "src/sound.js": '"use strict";\nexports.isSound = true;\n',
 };
 

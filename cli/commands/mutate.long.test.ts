@@ -21,7 +21,7 @@ function project() {
 
 test("every kind of file is mutated and none is edited, across an interruption", async () => {
   const { mutate, read, write } = project();
-  const onErr = (text: string, kill: (signal: string) => void) => /\n1\/7 [^\n]*\n$/.test(text) && kill("SIGINT");
+  const onErr = (text: string, kill: (signal: string) => void) => /\n1\/8 [^\n]*\n$/.test(text) && kill("SIGINT");
   const first = await mutate("all.scenario.ts --grep host|guest --files src --seeds 2 -j 1 --out out", { onErr });
   expect(first.code, first.stderr).toBe(130);
   expect(first.stderr).toContain("no scenario loads src/orphan.ts");
@@ -54,6 +54,7 @@ test("every kind of file is mutated and none is edited, across an interruption",
     "src/same.ts:1 check",
     "src/same.ts:2 unreached",
     "src/sound.js:2 exception",
+    "src/typed.cts:1 exception",
   ]);
   expect(report.mutants[4].diff).toContain("\n+/* 😀 */ export function same(größe: string) {}\n");
   expect(JSON.parse(read("out/report.json"))).toEqual(report);

@@ -2,7 +2,8 @@
 // with the texts; what is built from them is kept there too, apart from the ordinary caches.
 //
 // This file is also the loader hook that applies it, called by Node either in the main thread or, on old majors, in the loader's.
-import * as fs from "node:fs";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -27,6 +28,25 @@ export function overlayFolder() {
 /** Undefined for a file that is read from disk. */
 export function overlaidText(file) {
   return texts.get(file);
+}
+
+let areReadsOverlaid = false;
+
+/** Node and tsx read CommonJS files themselves, past every hook. Needed once in each thread that loads modules. */
+export function overlayReads() {
+  if (areReadsOverlaid) return;
+  areReadsOverlaid = true;
+  const { readFileSync, promises } = fs;
+  const { readFile } = promises;
+  const textOf = (file, encoding) =>
+    encoding === "utf8" ? texts.get(file instanceof URL ? fileURLToPath(file) : file) : undefined;
+  fs.readFileSync = (file, encoding) => textOf(file, encoding) ?? readFileSync(file, encoding);
+  promises.readFile = async (file, encoding) => textOf(file, encoding) ?? readFile(file, encoding);
+  syncBuiltinESMExports();
+}
+
+export function initialize() {
+  overlayReads();
 }
 
 export function load(url, context, nextLoad) {

@@ -2,9 +2,8 @@
 //
 // tsx keeps the names of functions by a defineProperty for each closure that is made, also inside hot paths: a kv run takes a
 // third longer with it. names.mjs takes that away again.
-import Module from "node:module";
 import { registerHooks } from "./hooks.mjs";
-import { overlaidText, overlayFolder } from "./overlay.mjs";
+import { overlayFolder, overlayReads } from "./overlay.mjs";
 
 let ready = null;
 
@@ -17,10 +16,7 @@ export function registerTypeScript() {
 /** Before tsx, which then compiles the overlay's text. */
 async function registerOverlay() {
   await registerHooks(new URL("./overlay.mjs", import.meta.url));
-  const { _compile } = Module.prototype;
-  Module.prototype._compile = function (text, file, ...rest) {
-    return _compile.call(this, (/\.[cm]?js$/.test(file) ? overlaidText(file) : undefined) ?? text, file, ...rest);
-  };
+  overlayReads();
 }
 
 async function register() {

@@ -29,6 +29,11 @@ test("a built-in guest scenario without its packages is one usage error, and no 
   expect(project.has(".seedbed/runs")).toBe(false);
 });
 
+test("mutate names the packages that it needs", async () => {
+  await project.follow(await project.expect("seedbed mutate register.scenario.mjs --files register.scenario.mjs", 64));
+  await FEATURES.mutate(project);
+});
+
 test("postgres() uses a second PGlite under an alias", async () => {
   project.write({ "start.mjs": 'import { postgres } from "seedbed/guests"; postgres();' });
   const message = await project.expect("node start.mjs", 1);
