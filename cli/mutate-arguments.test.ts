@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { choiceOf, demandSameChoice, minScoreOf } from "./mutate-arguments.ts";
 
-const NONE = { scenarios: [], files: [], only: [], set: [], all: false };
+const NONE = { scenarios: [], files: [], only: [], set: [], all: false, corpus: true };
 const GIVEN = { ...NONE, scenarios: ["kv"], files: ["src"] };
 
 test("flags become a choice", () => {

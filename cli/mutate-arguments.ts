@@ -10,7 +10,10 @@ export type MutateArguments = Readonly<
   Record<"scenarios" | "files" | "only" | "set", readonly string[]> &
     Record<"sample" | "sampleSeed" | "budget" | "seeds" | "base" | "minScore" | "grep", Text> &
     Record<"workers" | "out" | "resume", Text> &
-    Record<"all" | "json" | "quiet" | "verbose", boolean> & { validate: Text | false; color: boolean | undefined }
+    Record<"all" | "corpus" | "json" | "quiet" | "verbose", boolean> & {
+      validate: Text | false;
+      color: boolean | undefined;
+    }
 >;
 
 const DEFAULTS: Omit<MutationChoice, "base"> = {
@@ -19,6 +22,7 @@ const DEFAULTS: Omit<MutationChoice, "base"> = {
   grep: null,
   set: {},
   validate: "sampled",
+  corpus: true,
   files: [],
   sample: 30,
   sampleSeed: "seedbed",
@@ -71,6 +75,7 @@ function givenOf(args: MutateArguments): Partial<MutationChoice> {
     ...(files.length === 0 ? {} : { files }),
     ...(only.length === 0 ? {} : { only: only.flatMap((names) => names.split(",")) }),
     ...(set.length === 0 ? {} : { set: pairs("--set", set) }),
+    ...(args.corpus ? {} : { corpus: false }),
     ...(all ? { all } : {}),
     ...(grep === undefined ? {} : { grep }),
     ...(validate === undefined ? {} : { validate: validationMode(validate) }),

@@ -51,11 +51,11 @@ export class Baseline {
     for (const [mutant, hits] of entry.hits) this.#reaching[mutant]!.push({ run: entry, hits });
   }
 
-  /** The runs that a mutant can change, those that execute it most often first. */
+  /** The runs that a mutant can change, those that execute it most often for their processor time first. */
   reaching(mutant: number): BaselineEntry[] {
-    const runs = this.#reaching[mutant]!.toSorted((a, b) => b.hits - a.hits || a.run.index! - b.run.index!).map(
-      ({ run }) => run,
-    );
+    const runs = this.#reaching[mutant]!.toSorted(
+      (a, b) => b.hits * a.run.cpuMs - a.hits * b.run.cpuMs || a.run.index! - b.run.index!,
+    ).map(({ run }) => run);
     return this.statics.has(mutant) ? [...new Set([...runs, ...this.runs.values()])] : runs;
   }
 

@@ -22,6 +22,8 @@ export type MutationChoice = {
   readonly grep: string | null;
   readonly set: { readonly [name: string]: string };
   readonly validate: ValidationMode;
+  /** The repros of the corpus run first. */
+  readonly corpus: boolean;
   readonly files: readonly string[];
   /** Null: every mutant. */
   readonly sample: number | null;
@@ -50,6 +52,7 @@ const CONFIG_SCHEMA = z.object({
     grep: z.string().nullable(),
     set: z.record(z.string(), z.string()),
     validate: z.enum(["sampled", "all", "none"]),
+    corpus: z.boolean(),
     files: z.array(z.string()),
     sample: count.nullable(),
     sampleSeed: z.string(),

@@ -50,6 +50,12 @@ test("runs that reach a mutant come first, then new seeds of their scenarios by 
   expect([...scheduleOf(bench, baseline, 0)]).toEqual([3, 4, 0, 6, 9, 7, 12, 10, 13, 1]);
 });
 
+test("of runs that reach a mutant equally often, the quicker comes first", () => {
+  const { bench, baseline } = setUp([1, 0, 0, 0, 0, 0]);
+  baseline.add({ ...outcome("held"), scenario: "a", index: 6, hits: [[0, 1]], cpuMs: 10 });
+  expect([...scheduleOf(bench, baseline, 0)].slice(0, 2)).toEqual([6, 0]);
+});
+
 test("a mutant that is executed while modules load gets every scenario, and one that nothing reaches gets no run", async () => {
   const { bench, baseline, attempt } = setUp([0, 0, 0, 0, 0, 0]);
   expect(await attempt()).toMatchObject({ status: "unreached", runs: 0 });

@@ -1,10 +1,10 @@
 /** The command that tests scenarios with mutants of the code under test. */
 import { type Command, command } from "./command.ts";
-import { list, OUTPUT, RESULTS_FOLDER, SET, text, toggle, VALIDATE, WORKERS, zeroOrMore } from "./flags.ts";
+import { enabled, list, OUTPUT, RESULTS_FOLDER, SET, text, toggle, VALIDATE, WORKERS, zeroOrMore } from "./flags.ts";
 
 export const MUTATE: Command = command({
   name: "mutate",
-  summary: "plant small bugs in the code and report those a campaign misses",
+  summary: "plant small bugs and report those that a campaign misses",
   positionals: { scenarios: zeroOrMore("names, globs, or files that export scenarios") },
   flags: {
     files: list("the code to mutate: a file, a directory or a glob; !glob excludes"),
@@ -15,6 +15,7 @@ export const MUTATE: Command = command({
     seeds: text("at most this many seeds for each scenario (default: no limit)"),
     base: text("prefix of the seeds of the runs (default: the seed of the sample)"),
     "min-score": text("exit with 1 if less than this percentage is killed (default 100)"),
+    corpus: enabled("also run the repros of the corpus (--no-corpus: only new seeds)"),
     set: SET,
     grep: text("run only scenarios whose name matches this regular expression", "g"),
     all: toggle("let globs match scenarios that are not run by default"),
