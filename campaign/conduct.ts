@@ -16,7 +16,7 @@ import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
-import { FailureKinds, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
+import { FailureKinds, type FailureLimits, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
 import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";
@@ -46,6 +46,7 @@ export type CampaignRequest = {
   readonly onEvent?: (event: CampaignEvent) => void;
   /** The campaign waits for the returned promise. */
   readonly onStep?: (step: CampaignStep) => void | Promise<void>;
+  readonly onShrinking?: FailureLimits["onProgress"];
   readonly onShrunk?: (failure: ShrunkFailure) => void;
 };
 
@@ -57,7 +58,9 @@ export type CampaignStep =
   | { readonly type: "started"; readonly folder: string; readonly base: string | null }
   /** The runs have ended, and the report is in the store. */
   | { readonly type: "reported"; readonly folder: string; readonly report: CampaignReport }
-  | { readonly type: "shrinking"; readonly kinds: number };
+  | { readonly type: "shrinking"; readonly kinds: number }
+  /** `left`: the kinds of failure for which no smaller repro was written. */
+  | { readonly type: "shrunk"; readonly left: number };
 
 export type CampaignResult = {
   readonly exitCode: number;
@@ -171,7 +174,7 @@ async function runAndShrink(
 
 /** Shrinks the first failure of each kind, within what is left of the campaign's time limit. */
 async function shrinkAfterwards(
-  { shrinking, running, signal, onStep, onShrunk, onNotice }: CampaignRequest,
+  { shrinking, running, signal, onStep, onShrinking, onShrunk, onNotice }: CampaignRequest,
   failures: FailureKinds,
   scenarios: readonly Cataloged[],
   leftMs: number,
@@ -182,10 +185,12 @@ async function shrinkAfterwards(
   await onStep?.({ type: "shrinking", kinds: kinds.length });
   const shrunk: ShrunkFailure[] = [];
   try {
-    await shrinkFailures(kinds, scenarios, { ...shrinking, budgetMs, workers: running.workers, signal }, (failure) => {
+    const limits = { ...shrinking, budgetMs, workers: running.workers, signal, onProgress: onShrinking };
+    await shrinkFailures(kinds, scenarios, limits, (failure) => {
       shrunk.push(failure);
       onShrunk?.(failure);
     });
+    await onStep?.({ type: "shrunk", left: kinds.length - shrunk.length });
   } catch (error) {
     // An error here must not change the verdict of the campaign.
     onNotice(`Shrinking ended early: ${error instanceof Error ? error.message : String(error)}`);

@@ -64,7 +64,15 @@ async function ofRepro(command: string, args: TracedArguments, { through, ...mor
       terminal.err(`This run has digest ${digest}; the recorded digest is ${repro.digest}.\n`);
     const as = { scenario: entry.ref, ...recorded };
     const replay = `${toolCommand()} replay ${shellPath(target)}`;
-    return { outcome, replay, run, scenario: entry.scenario, as, runnerEntry: opened.runnerEntry };
+    return {
+      outcome,
+      replay,
+      run,
+      scenario: entry.scenario,
+      as,
+      execute: opened.execute,
+      runnerEntry: opened.runnerEntry,
+    };
   } catch (error) {
     throw asUsageError(error, reproPlaces(target));
   }
@@ -82,7 +90,7 @@ async function ofSeed(command: string, args: TracedArguments, { through, ...more
   const { outcome } = await timed({ ...entry, scenario }, inputOf(args, seed), options, args.plan);
   const run = (input: RunInput): Promise<RunOutcome> => execute(scenario, input, options);
   const replay = commandFor("replay", target, seed, args);
-  return { outcome, replay, run, scenario: entry.scenario, as: { scenario: entry.ref } };
+  return { outcome, replay, run, execute, scenario: entry.scenario, as: { scenario: entry.ref } };
 }
 
 /** The value of --around. */

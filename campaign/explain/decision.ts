@@ -3,7 +3,7 @@
  * it was at the start to all of them at the end; where it rises most, the failure was decided.
  */
 import type { TraceRecord } from "../../sim/trace.ts";
-import { FUTURES, type Share } from "./futures.ts";
+import type { Share } from "./futures.ts";
 
 /** Of `futures` schedules that match the run up to and including `event`, `failed` fail. */
 export type CurvePoint = {
@@ -32,7 +32,7 @@ const STEPS = 4;
 /** Beyond the steps. Halving a million events takes 17; the others are for a second rise. */
 const LOOKS_MAX = 24;
 
-/** The share when everything before this event is kept. `round`: each asks other futures. */
+/** The share when everything before this event is kept; of none when the budget is spent. `round`: each asks other futures. */
 export type FuturesAfter = (atEvent: number, round: number) => Promise<Share>;
 
 /** Null as decision: no single event made a clear difference. */
@@ -44,12 +44,14 @@ export async function decide(
 ): Promise<{ readonly curve: readonly CurvePoint[]; readonly decision: Decision | null }> {
   const timeUs = timesOf(trace);
   const curve: CurvePoint[] = [];
-  const add = (event: number, { failed, of }: Share): void => {
+  const add = (event: number, { failed, of }: Share): boolean => {
+    if (of === 0) return false;
     curve.push({ event, timeUs: timeUs(event), failed, futures: of });
     curve.sort((x, y) => x.event - y.event);
+    return true;
   };
-  add(0, whole);
-  add(events, { failed: FUTURES, of: FUTURES });
+  if (!add(0, whole)) return { curve, decision: null };
+  add(events, { failed: whole.of, of: whole.of });
   if (whole.failed > whole.of * LIKELY) return { curve, decision: null };
   for (let step = 1; step < STEPS; step++) {
     const event = Math.floor((step * events) / STEPS);
@@ -57,10 +59,10 @@ export async function decide(
   }
   for (let looks = 0; looks < LOOKS_MAX; looks++) {
     const [low, high] = steepest(curve);
-    if (high.failed - low.failed < FUTURES * CLEAR) break;
+    if (high.failed - low.failed < whole.of * CLEAR) break;
     if (high.event - low.event === 1) return { curve, decision: await confirm(futuresAfter, low, high) };
     const middle = (low.event + high.event) >> 1;
-    add(middle, await futuresAfter(middle + 1, 0));
+    if (!add(middle, await futuresAfter(middle + 1, 0))) break;
   }
   return { curve, decision: null };
 }
@@ -69,7 +71,7 @@ export async function decide(
 async function confirm(futuresAfter: FuturesAfter, low: CurvePoint, high: CurvePoint): Promise<Decision | null> {
   const before = await futuresAfter(low.event + 1, 1);
   const after = await futuresAfter(high.event + 1, 1);
-  if (after.failed - before.failed < after.of * CLEAR) return null;
+  if (before.of === 0 || after.of === 0 || after.failed - before.failed < after.of * CLEAR) return null;
   return { event: high.event, timeUs: high.timeUs, before, after };
 }
 

@@ -101,3 +101,17 @@ test("says nothing when it was stopped before the end", async () => {
   const details = await detailsOf(STALE_READ);
   expect(await explain(laboratory(20), subjectOf(details, []))).toBeNull();
 });
+
+test("a small budget allows fewer reruns, leaves the rest unmeasured, and says so", async () => {
+  const details = await detailsOf(STALE_READ);
+  const spent: number[] = [];
+  const explanation = await explain(laboratory(), subjectOf(details, []), {
+    costMax: 5_000,
+    onRerun: (_reruns, share) => spent.push(share),
+  });
+  expect(explanation).toMatchObject({ whole: { of: 5 }, decision: null, effort: { reruns: 10, isCutShort: true } });
+  expect(explanation!.faults.filter(({ without }) => without.of === 0)).toMatchObject([{}, {}]);
+  expect(explanation!.faults.some(({ isNeeded }) => isNeeded)).toBe(false);
+  expect(spent).toEqual(spent.toSorted());
+  expect(spent.at(-1)).toBeLessThan(1);
+});

@@ -12,7 +12,7 @@ import type { Failing } from "../shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../shrink/laboratory.ts";
 import { type CurvePoint, type Decision, decide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
-import { FUTURES, type Futures, futuresOf, Interrupted, type Share } from "./futures.ts";
+import { type Effort, Futures, Interrupted, type RerunOptions, type Share } from "./futures.ts";
 
 /** Why a run failed, measured by running it under other schedules (docs/explaining.md). */
 export type Explanation = FaultAnswers & {
@@ -26,6 +26,23 @@ export type Explanation = FaultAnswers & {
   readonly decision: Decision | null;
   /** Where the history first became invalid. Null for a monitor, whose violation is in the trace. */
   readonly wrong: FirstWrong | null;
+  /** How many reruns were made. A share that the budget left unmeasured is 0 of 0. */
+  readonly effort?: Effort;
+  /** What the text says below the violated property, sentence by sentence and step by step. */
+  readonly story?: readonly StoryLine[];
+};
+
+export type StoryLine = {
+  /** "fault": what the failure needs. "step": what a host did. "end": where a stalled run stands. "note": the rest. */
+  readonly part: "fault" | "step" | "end" | "note";
+  readonly text: string;
+  /** Where the line is in the trace; null for a sentence about the whole run. */
+  readonly step: {
+    readonly event: number;
+    readonly timeUs: number;
+    /** Why the step stands out, such as "violation"; empty for most. */
+    readonly mark: string;
+  } | null;
 };
 
 /** The run to explain. */
@@ -36,13 +53,17 @@ export type Subject = {
   readonly trace: readonly TraceRecord[];
 };
 
-/** When fewer fail from the start, one more or less is chance, and says nothing about a fault. */
-const TELLING = 8;
+/** When a smaller share fails from the start, one more or less is chance, and says nothing about a fault. */
+const TELLING = 0.4;
 
 /** Null when the laboratory was stopped before the end. */
-export async function explain(laboratory: Laboratory, subject: Subject): Promise<Explanation | null> {
+export async function explain(
+  laboratory: Laboratory,
+  subject: Subject,
+  options: RerunOptions = {},
+): Promise<Explanation | null> {
   try {
-    return await explainBy(futuresOf(laboratory, subject.as, subject.failing), subject);
+    return await explainBy(new Futures(laboratory, subject.as, subject.failing, options), subject);
   } catch (error) {
     if (error instanceof Interrupted) return null;
     throw error;
@@ -52,20 +73,24 @@ export async function explain(laboratory: Laboratory, subject: Subject): Promise
 async function explainBy(futures: Futures, { scenario, failing, trace }: Subject): Promise<Explanation> {
   const { plan, choices } = failing.input;
   const { events } = failing.details.result;
-  const whole = await futures({}, () => 1);
-  const futuresAfter = (atEvent: number, round: number): Promise<Share> => futures({}, () => atEvent, round);
-  const { curve, decision } = await decide(futuresAfter, whole, events, trace);
-  // A rare failure has to be given what decided it. Without a fault that may come some events later: the futures begin
-  // at different ones.
-  const decided = whole.failed < TELLING && decision !== null ? decision.event + 1 : null;
-  const begin = (i: number): number =>
-    decided === null ? 1 : decided + Math.floor((i * (events - decided)) / FUTURES);
-  const all = decided === null ? whole : await futures({}, begin);
-  const answers = await neededFaults(plan, all, (changed) => futures({ plan: changed }, begin));
+  const whole = await futures.whole();
   const others = choices.filter((choice) => !isFate(choice));
+  const hasFaults = plan.faults.length > 0 || others.length < choices.length;
+  const search = (budgetShare: number): ReturnType<typeof decide> =>
+    decide((atEvent, round) => futures.ask({}, () => atEvent, { round, budgetShare }), whole, events, trace);
+  // A rare failure has to be given what decided it, so that comes first. Without a fault that may come some events
+  // later: the futures begin at different ones.
+  const early = hasFaults && whole.failed < whole.of * TELLING ? await search(0.6) : null;
+  const decided = early === null || early.decision === null ? null : early.decision.event + 1;
+  const begin = (i: number): number =>
+    decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
+  const all = decided === null ? whole : await futures.ask({}, begin);
+  const answers = await neededFaults(plan, all, (changed) => futures.ask({ plan: changed }, begin));
   const messages =
     others.length === choices.length
       ? {}
-      : { messages: { with: all, without: await futures({ choices: others }, begin) } };
-  return { whole, curve, decision, ...answers, ...messages, wrong: firstWrong(scenario, failing.details) };
+      : { messages: { with: all, without: await futures.ask({ choices: others }, begin) } };
+  const { curve, decision } = early ?? (await search(1));
+  const wrong = firstWrong(scenario, failing.details);
+  return { whole, curve, decision, ...answers, ...messages, wrong, effort: futures.effort };
 }

@@ -43,14 +43,16 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
   const without = (group: readonly number[]): Promise<Share> =>
     ask({ ...plan, faults: plan.faults.filter((_, index) => !group.includes(index)) });
   const part = (index: number, share: Share, withDummy: Share | null): FaultPart => {
-    const isNeeded = withDummy !== null && isClearlyLess(withDummy, all);
+    const isNeeded = withDummy !== null && isClearlyLess(withDummy.of === 0 ? share : withDummy, all);
     return { index, kind: plan.faults[index]!.kind, with: all, without: share, withDummy, isNeeded };
   };
   /** The smallest groups that matter only as a whole. */
   const together: (readonly number[])[] = [];
+  let isWhole = true;
   const search = async (group: readonly number[]): Promise<boolean> => {
     if (group.length === 0) return false;
     const share = await without(group);
+    if (share.of === 0) isWhole = false;
     if (!isClearlyLess(share, all)) {
       parts.push(...group.map((index) => part(index, share, null)));
       return false;
@@ -71,7 +73,10 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
   parts.sort((x, y) => x.index - y.index);
   const isAnyNeeded = parts.some(({ isNeeded }) => isNeeded);
   const [group] = together;
-  return { faults: parts, redundant: isAnyNeeded || group === undefined ? null : await redundancyIn(group) };
+  return {
+    faults: parts,
+    redundant: isAnyNeeded || !isWhole || group === undefined ? null : await redundancyIn(group),
+  };
 
   /** Leaves out of the group what can stay away from it. */
   async function redundancyIn(whole: readonly number[]): Promise<Redundancy> {
@@ -90,7 +95,7 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
   }
 }
 
-/** Too many fewer for chance. */
+/** Too many fewer for chance. False for a share that was not measured. */
 export function isClearlyLess(share: Share, than: Share): boolean {
-  return share.failed * 2 < than.failed;
+  return share.of > 0 && share.failed * 2 < than.failed;
 }

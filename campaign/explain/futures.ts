@@ -10,33 +10,121 @@ import type { PoolResult } from "../pool.ts";
 /** How many schedules failed, out of how many. */
 export type Share = { readonly failed: number; readonly of: number };
 
-/** Each question is asked of this many. */
-export const FUTURES = 20;
+export type Effort = {
+  readonly reruns: number;
+  /** The simulator's events in all of them. */
+  readonly events: number;
+  /** The budget left a question unasked, or allowed fewer reruns for each. */
+  readonly isCutShort: boolean;
+};
+
+export type RerunOptions = {
+  /** The budget, in events. */
+  readonly costMax?: number;
+  /** `spent`: the share of the budget, from 0 to 1. */
+  readonly onRerun?: (reruns: number, spent: number) => void;
+};
+
+/** Each question is asked of this many, or of fewer where that would leave less than QUESTIONS_MIN questions. */
+const FUTURES = 20;
+const FUTURES_MIN = 5;
+const QUESTIONS_MIN = 5;
+/** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
+const COST_MAX = 600_000;
+/** To set up and judge a run takes as long as this many events. */
+const COST_OF_RUN = 400;
+/** Guests load their program at every boot, and run each event through Node's own library. */
+const GUEST_FACTOR = 6;
+
+const UNMEASURED: Share = { failed: 0, of: 0 };
 
 /** The laboratory was stopped. */
 export class Interrupted extends Error {}
 
-/**
- * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its own; `round`: each
- * asks other futures. Throws Interrupted.
- */
-export type Futures = (
-  changes: Pick<RunInput, "plan" | "choices">,
-  begin: (future: number) => number,
-  round?: number,
-) => Promise<Share>;
+type Changes = Pick<RunInput, "plan" | "choices">;
+type Asking = { readonly round?: number; readonly budgetShare?: number };
 
-export function futuresOf(laboratory: Laboratory, as: RunsAs, { input, details }: Failing): Futures {
-  const broken = details.result.properties.find(({ verdict }) => verdict === "invalid")?.name;
-  return async (changes, begin, round = 0) => {
-    const inputs = Array.from({ length: FUTURES }, (_, i): RunInput => {
-      const own = { atEvent: begin(i), seed: `future/${round * FUTURES + i}` };
+/** Asks questions of the futures of one run, within a budget. Its methods throw Interrupted. */
+export class Futures {
+  readonly #laboratory: Laboratory;
+  readonly #as: RunsAs;
+  readonly #failing: Failing;
+  readonly #costMax: number;
+  readonly #onRerun: RerunOptions["onRerun"];
+  #count = 0;
+  #reruns = 0;
+  #events = 0;
+  #isCutShort = false;
+
+  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, { costMax = COST_MAX, onRerun }: RerunOptions) {
+    this.#laboratory = laboratory;
+    this.#failing = failing;
+    this.#costMax = costMax / (failing.details.result.programs === undefined ? 1 : GUEST_FACTOR);
+    // A rerun that never ends must not take the whole budget.
+    const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
+    this.#as = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
+    this.#onRerun = onRerun;
+  }
+
+  get effort(): Effort {
+    return { reruns: this.#reruns, events: this.#events, isCutShort: this.#isCutShort };
+  }
+
+  /** The share with nothing kept. It is the first question, and its first runs show how many each question can afford. */
+  async whole(): Promise<Share> {
+    if (costOf(1, this.#failing.details.result.events) * FUTURES_MIN * 2 > this.#costMax) return this.#unmeasured();
+    const first = await this.#failed({}, () => 1, 0, FUTURES_MIN);
+    const affordable = Math.floor(this.#costMax / QUESTIONS_MIN / (this.#cost / this.#reruns));
+    this.#count = Math.max(FUTURES_MIN, Math.min(FUTURES, affordable));
+    this.#isCutShort = this.#count < FUTURES;
+    return { failed: first + (await this.#failed({}, () => 1, FUTURES_MIN, this.#count)), of: this.#count };
+  }
+
+  /**
+   * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its
+   * own. Each `round` asks other futures. 0 of 0 if it would spend more than `budgetShare` of the budget.
+   */
+  async ask(
+    changes: Changes,
+    begin: (future: number) => number,
+    { round = 0, budgetShare = 1 }: Asking = {},
+  ): Promise<Share> {
+    const count = this.#count;
+    if (count === 0 || this.#cost * (1 + count / this.#reruns) > this.#costMax * budgetShare) return this.#unmeasured();
+    return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
+  }
+
+  get #cost(): number {
+    return costOf(this.#reruns, this.#events);
+  }
+
+  #unmeasured(): Share {
+    this.#isCutShort = true;
+    return UNMEASURED;
+  }
+
+  async #failed(changes: Changes, begin: (i: number) => number, from: number, to: number, round = 0): Promise<number> {
+    const { input, details } = this.#failing;
+    const broken = details.result.properties.find(({ verdict }) => verdict === "invalid")?.name;
+    const inputs = Array.from({ length: to - from }, (_, i): RunInput => {
+      const own = { atEvent: begin(from + i), seed: `future/${round * FUTURES + from + i}` };
       return { ...input, ...changes, reseeds: [...input.reseeds.filter(({ atEvent }) => atEvent < own.atEvent), own] };
     });
-    const results = await laboratory.run(as, inputs);
-    if (results.some((result) => result === undefined)) throw new Interrupted();
-    return { failed: results.filter((result) => breaks(result!, broken)).length, of: FUTURES };
-  };
+    let failed = 0;
+    for (const result of await this.#laboratory.run(this.#as, inputs)) {
+      if (result === undefined) throw new Interrupted();
+      this.#reruns++;
+      // A run that was killed has taken at least its share.
+      this.#events += result.type === "done" ? result.summary.events : Math.ceil(this.#costMax / FUTURES_MIN);
+      if (breaks(result, broken)) failed++;
+    }
+    this.#onRerun?.(this.#reruns, Math.min(1, this.#cost / this.#costMax));
+    return failed;
+  }
+}
+
+function costOf(runs: number, events: number): number {
+  return runs * COST_OF_RUN + events;
 }
 
 /**

@@ -14,7 +14,7 @@ import { StoredFailure } from "../stored-failure.ts";
 import { RunnerLaboratory } from "./laboratory.ts";
 import { reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
-import { shrink } from "./shrink.ts";
+import { type ShrinkProgress, shrink } from "./shrink.ts";
 
 /** Failures with one signature. */
 export type FailureKind = {
@@ -37,6 +37,7 @@ export type FailureLimits = {
   /** For each failure. */
   readonly attemptsMax?: number;
   readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
 };
 
 /** Sorts failures by kind as they come. What is kept does not grow with the campaign. */
@@ -72,7 +73,7 @@ export class FailureKinds {
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
-  { workers, budgetMs, attemptsMax, signal }: FailureLimits,
+  { workers, budgetMs, attemptsMax, signal, onProgress }: FailureLimits,
   onShrunk: (failure: ShrunkFailure) => void,
 ): Promise<void> {
   const endMs = performance.now() + budgetMs;
@@ -96,6 +97,7 @@ export async function shrinkFailures(
       const limits = {
         untilMs,
         pass: everyPass(entry.scenario),
+        onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);

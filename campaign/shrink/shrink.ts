@@ -4,7 +4,7 @@
  * Attempts are a sequence (attempts.ts); runners look ahead in it, and what they find is taken in its order. So any
  * number of workers comes to the same result, and a budget only cuts the sequence short.
  */
-import { hashJson, type ShrinkRecord } from "../repro.ts";
+import { hashJson, type InputSize, type ShrinkRecord } from "../repro.ts";
 import type { Signature } from "../signature.ts";
 import type { Attempt, Pass } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
@@ -17,7 +17,11 @@ export type ShrinkLimits = {
   readonly untilMs?: number;
   /** What is tried, in its order: `everyPass`, but for a comparison. */
   readonly pass: Pass;
+  readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
 };
+
+/** `size`: of the smallest failing run so far. */
+export type ShrinkProgress = { readonly attempts: number; readonly size: InputSize };
 
 export type Shrunk = { readonly smallest: Failing; readonly record: ShrinkRecord };
 
@@ -27,7 +31,7 @@ export async function shrink(
   as: RunsAs,
   failing: Failing,
   kept: readonly Signature[],
-  { attemptsMax = Number.POSITIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY, pass }: ShrinkLimits,
+  { attemptsMax = Number.POSITIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY, pass, onProgress }: ShrinkLimits,
 ): Promise<Shrunk> {
   const refused = new Set<string>();
   const candidates = new Candidates(laboratory, as, failing, kept);
@@ -43,6 +47,7 @@ export async function shrink(
     refused,
   );
   while (next !== null && attempts < attemptsMax && performance.now() < untilMs) {
+    onProgress?.({ attempts, size: sizeOf(smallest.input) });
     const ahead = lookAhead(next, Math.min(laboratory.workers, attemptsMax - attempts), refused);
     const mayFail = await candidates.mayFail(
       ahead.map(({ input }) => input),

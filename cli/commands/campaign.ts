@@ -19,7 +19,8 @@ import {
 } from "../campaign-arguments.ts";
 import { writeGithub } from "../github-report.ts";
 import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
-import { shrunkFailureText } from "../report/shrunk.ts";
+import { progressPrinter } from "../report/progress.ts";
+import { shrinkingText, shrunkFailureText } from "../report/shrunk.ts";
 import { counted } from "../report/style.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { shrinkBudgetOf } from "../shrink-flags.ts";
@@ -50,7 +51,9 @@ export async function campaignWithShrinking(
   let print = (event: CampaignEvent): void => {
     for (const reporter of reporters) reporter.onEvent(event);
   };
+  const progress = progressPrinter(terminal);
   const onStep = async (step: CampaignStep): Promise<void> => {
+    progress.clear();
     if (step.type === "started") {
       // Until now there was nothing to keep, and a signal ended the process.
       releaseSignals = abortOnSignals(interrupt);
@@ -80,7 +83,11 @@ export async function campaignWithShrinking(
       onNotice: (message) => terminal.err(`${message}\n`),
       onEvent: (event) => print(event),
       onStep,
-      onShrunk: (failure) => printShrunk(failure, terminal),
+      onShrinking: (kind, state) => progress.show(shrinkingText(state, kind)),
+      onShrunk: (failure) => {
+        progress.clear();
+        printShrunk(failure, terminal);
+      },
     });
     const { stored, shrunk } = result;
     if (stored === undefined) return result;
@@ -108,6 +115,8 @@ function printStep(step: CampaignStep, { json, quiet }: CampaignArguments, { err
     const found = counted(step.kinds, "kind of failure", "kinds of failure");
     err(`${found}; shrinking the first run of each (--no-shrink skips this) …\n`);
   }
+  if (step.type === "shrunk" && step.left > 0)
+    err(`not shrunk: ${counted(step.left, "kind of failure", "kinds of failure")}; seedbed shrink has no time limit\n`);
   if (json) return;
   if (step.type === "started" && step.base !== null)
     err(`seed prefix ${step.base}: ${shellFlag("--base", step.base)} repeats these seeds\n`);

@@ -4,6 +4,7 @@ import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { explainRepro } from "../library/explain.ts";
 import { noticePrinter } from "../print-notice.ts";
+import { progressPrinter } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type ExplainArguments = {
@@ -18,13 +19,15 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
+  const progress = progressPrinter(terminal);
   try {
     const result = await explainRepro(args.target, {
       scenarioFile: args.scenario,
       workers: workerCount(args.workers),
       signal: interrupt.signal,
       onNotice: noticePrinter(terminal),
-    });
+      onProgress: progress.show,
+    }).finally(progress.clear);
     if (result.kind === "unexplained") {
       terminal.err(`${result.reason}\n`);
       return exitOfVerdict(result.verdict);

@@ -6,6 +6,7 @@ import { interruptible } from "../interruptible.ts";
 import { type ReportOptions, type ReportResult, writeReport, writeRunReport } from "../library/report.ts";
 import { openInBrowser } from "../open-in-browser.ts";
 import { noticePrinter } from "../print-notice.ts";
+import { progressPrinter } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";
 
@@ -21,13 +22,18 @@ export type ReportArguments = TracedArguments & {
 
 export async function reportCommand(args: ReportArguments): Promise<number> {
   const terminal = makeTerminal(args);
+  const progress = progressPrinter(terminal);
   const result = await write(args, {
     out: args.out,
     scenarioFile: args.scenario,
     hasExplanation: args.explain,
     aroundEvent: eventNumber(args.around),
-    onNotice: noticePrinter(terminal),
-  });
+    onNotice: (notice) => {
+      progress.clear();
+      noticePrinter(terminal)(notice);
+    },
+    onProgress: progress.show,
+  }).finally(progress.clear);
   terminal.out(`${args.json ? JSON.stringify(result) : result.file}\n`);
   if (args.open) openInBrowser(result.file);
   return EXIT.held;

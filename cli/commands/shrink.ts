@@ -6,6 +6,7 @@ import { workerCount } from "../arguments.ts";
 import { type ShrinkResult, shrinkRepro } from "../library/shrink.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { failureOf, formatFailure } from "../report/failure.ts";
+import { progressPrinter } from "../report/progress.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { shrunkLines } from "../report/shrunk.ts";
 import { attemptsOf, budgetOf } from "../shrink-flags.ts";
@@ -38,6 +39,7 @@ export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
+  const progress = progressPrinter(terminal);
   try {
     const result = await shrinkRepro(args.target, {
       scenarioFile: args.scenario,
@@ -47,7 +49,8 @@ export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
       timeLimitMs: budgetOf(args),
       signal: interrupt.signal,
       onNotice: noticePrinter(terminal),
-    });
+      onProgress: progress.show,
+    }).finally(progress.clear);
     print(result, args.json, terminal);
     return interrupt.signal.aborted ? EXIT.interrupted : EXIT_OF[result.kind];
   } finally {

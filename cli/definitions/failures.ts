@@ -51,7 +51,7 @@ export const DEBUGGING: CommandGroup = {
     }),
     command({
       name: "explain",
-      summary: "find the faults and the event that caused a failure",
+      summary: "find the faults and the steps that led to a failure",
       positionals: { target: REPRO },
       flags: { scenario: SCENARIO_FILE, workers: WORKERS, json: JSON_OUTPUT },
       run: async (args) => (await import("../commands/explain.ts")).explainCommand(args),

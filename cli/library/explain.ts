@@ -43,10 +43,16 @@ export async function explainRepro(target: string, options: ReproOptions = {}): 
     throw asUsageError(error, reproPlaces(target));
   });
   const { verdict } = outcome.result;
-  const failing = failingIn(outcome);
-  if (failing === null) return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
-  const run = { outcome, scenario, as: { scenario: ref, ...how }, runnerEntry: opened.runnerEntry };
-  const explanation = await explainRun(run, failing, { workers: workersOf(options), signal });
+  if (failingIn(outcome) === null)
+    return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
+  const run = {
+    outcome,
+    scenario,
+    as: { scenario: ref, ...how },
+    execute: opened.execute,
+    runnerEntry: opened.runnerEntry,
+  };
+  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
   if (explanation === null) throw signal.reason;
   return { kind: "explained", explanation, lines: explanationLines(explanation, outcome) };
 }

@@ -23,6 +23,8 @@ export type ReproOptions = {
   readonly signal?: AbortSignal | undefined;
   /** Receives what the command would print to stderr. */
   readonly onNotice?: ((notice: Notice) => void) | undefined;
+  /** Receives a line of text, many times a second, that says how far shrinking or explaining has come. */
+  readonly onProgress?: ((text: string) => void) | undefined;
 };
 
 export const PATH_OPTION: z.ZodType = z.string().min(1).optional();
@@ -36,6 +38,7 @@ export const REPRO_OPTIONS: z.ZodRawShape = {
   workers: z.int().min(1).optional(),
   signal: z.custom((value) => value instanceof AbortSignal, "expected an AbortSignal").optional(),
   onNotice: NOTICE_OPTION,
+  onProgress: NOTICE_OPTION,
 };
 
 /** Throws UsageError for an invalid or unknown option of the function `name`. */

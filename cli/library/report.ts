@@ -103,18 +103,25 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
   if (digest !== repro.digest)
     options.onNotice?.({ kind: "info", message: `The digest is now ${digest}; the repro recorded ${repro.digest}.` });
   const as = { scenario: entry.ref, ...recorded };
-  return { outcome, run, as, runnerEntry, scenario: entry.scenario, replay: replayCommand(target) };
+  return {
+    outcome,
+    run,
+    as,
+    execute: opened.execute,
+    runnerEntry,
+    scenario: entry.scenario,
+    replay: replayCommand(target),
+  };
 }
 
 /** Null when there is nothing to explain, or when it takes too long. */
 async function explanationOf(run: TracedRun, options: ReproOptions): Promise<PageExplanation | null> {
-  const failing = failingIn(run.outcome);
-  if (failing === null) return null;
+  if (failingIn(run.outcome) === null) return null;
   const timeout = AbortSignal.timeout(EXPLAIN_MS_MAX);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
-  const explanation = await explainRun(run, failing, { workers: workersOf(options), signal });
-  if (explanation !== null) return explanationPart(explanation, run.outcome);
-  const message = `The report has no explanation, because it took longer than ${EXPLAIN_MS_MAX / 1000} s. Shrink the failure first, or use explain, which has no time limit.`;
+  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
+  if (explanation !== null) return explanationPart(explanation);
+  const message = `The report has no explanation, because it took longer than ${EXPLAIN_MS_MAX / 1000} s. Shrink the failure first, or use explain, which bounds its work instead.`;
   if (timeout.aborted) options.onNotice?.({ kind: "info", message });
   return null;
 }

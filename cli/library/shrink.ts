@@ -7,7 +7,7 @@ import { makeRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "..
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
-import { shrink } from "../../campaign/shrink/shrink.ts";
+import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store.ts";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
@@ -15,7 +15,7 @@ import { hasSpecification } from "../../run/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
 import type { OpenedRepro } from "../open-repro.ts";
-import { unshrunkText } from "../report/shrunk.ts";
+import { shrinkingText, unshrunkText } from "../report/shrunk.ts";
 import { TIMER_MS_MAX } from "../shrink-flags.ts";
 import {
   demandOptions,
@@ -80,7 +80,8 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
     const { found, as } = await reproduced(laboratory, opened);
     if (found.kind !== "failing")
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
-    const limits = { attemptsMax, pass: everyPass(entry.scenario) };
+    const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
+    const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
     const repro = { ...makeRepro(entry.ref, smallest.details.result, new Provenance(), recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));

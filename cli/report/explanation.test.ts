@@ -1,85 +1,120 @@
 import { expect, test } from "vitest";
 import type { Explanation } from "../../campaign/explain/explain.ts";
 import { STALE_READ } from "../../campaign/explain/stale-read.fixture.ts";
+import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
 import { execute } from "../../run/execute.ts";
-import { firstWrong } from "../../run/first-wrong.ts";
-import type { RunOutcome } from "../../run/result.ts";
+import type { RunInput, RunOutcome } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
+import { explainIn } from "../explain-run.ts";
 import { explanationLines } from "./explanation.ts";
+import { explanationPart } from "./html/explanation-data.ts";
+import { warningsOf } from "./run.ts";
+import { counterScenario } from "./story/counter.fixture.ts";
 
-const share = (failed: number) => ({ failed, of: 12 });
-const part = (index: number, without: number) => ({
-  index,
-  kind: "partition",
-  with: share(12),
-  without: share(without),
-  withDummy: share(without),
-  isNeeded: without === 0,
-});
+type Explained = { outcome: RunOutcome; explanation: Explanation; lines: readonly string[]; progress: string[] };
 
-async function staleRead(): Promise<{ readonly outcome: RunOutcome; readonly explanation: Explanation }> {
-  const outcome = await execute(lessonStaleRead, STALE_READ, { isTracing: true, isTracingContents: true });
-  const sent = outcome.trace.findLast(({ action, data }) => action === "net.send" && data!["to"] === "n3")!;
-  return {
-    outcome,
-    explanation: {
-      whole: share(3),
-      curve: [],
-      faults: [part(0, 0), part(1, 12)],
-      redundant: null,
-      decision: { event: sent.event, timeUs: sent.timeUs, before: share(3), after: share(12) },
-      wrong: firstWrong(lessonStaleRead, outcome),
-    },
-  };
+async function explained(scenario: Scenario, input: RunInput): Promise<Explained> {
+  const outcome = await execute(scenario, input, { isTracing: true });
+  const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
+  const progress: string[] = [];
+  const options = { signal: new AbortController().signal, onProgress: (text: string) => progress.push(text) };
+  const explanation = (await explainIn(localLaboratory(execute, scenario), run, options))!;
+  return { outcome, explanation, lines: explanationLines(explanation, outcome), progress };
 }
 
-test("a stale read: what is violated, the fault, what led to the wrong answer, and what decided", async () => {
-  const { outcome, explanation } = await staleRead();
-  expect(explanationLines(explanation, outcome)).toEqual([
-    "linearizable fails: the register would have to hold two values at once",
-    '  process 0   write "v70" ok                       1032.8 - 1087.6 ms',
-    '  process 0   read -> "v70"                        2089.0 - 2093.8 ms',
-    "  process 1   read -> null                         2089.0 - 2093.8 ms",
-    "needs 1 of 2 faults, partition: 12 of 12 randomized reruns fail with it, 0",
-    "  without",
-    "   1037.570 ms  n1 loses its copy message to n3 (partition)",
-    "   2089.000 ms  c2 invokes read",
-    "   2089.000 ms  c2 sends read to n3  <- turning point",
-    "   2091.387 ms  n3 sends value to c2",
-    "   2093.774 ms  c2 completes read -> null  <- violation",
-    "turning point at 2089.000 ms (event 18): 12 of 12 reruns fail, up from 3",
+function counterInput(...faults: readonly object[]): RunInput {
+  const settings = { nodes: 2, clients: 1, chaosUs: 200_000, latencyUs: 1000, isSteady: true, healing: "all" };
+  return { seed: "1", settings, plan: { format: 1, faults }, workload: [] };
+}
+
+const KILL = { kind: "kill", hosts: ["n2"], atUs: 460_000, forUs: 10_000 };
+
+test("a crash that loses state: the fault, the state before and after it, and the step that fails", async () => {
+  const { lines, progress } = await explained(counterScenario(true), counterInput(KILL));
+  expect(lines.join("\n")).toMatchInlineSnapshot(`
+    "follows fails: n2 at 501.007 ms (event 18): follows is violated.
+    Needs the kill on n2 at 460.000 ms for 10.000 ms. 20 of 20 reruns with other timing fail with it, 0
+      without.
+    Steps that led to it:
+          0.000 ms  n2: counter (count 0)
+        460.000 ms  n2 is killed (fault)  <- fault
+        470.000 ms  n2 restarts (boot 2)
+        470.000 ms  n2 after its restart: counter (count 5→0)  <- first difference
+        500.007 ms  n1: counter (count 5→6); sends copy to n2
+        501.007 ms  n2 gets copy from n1: copy-out-of-order; fails an assertion with {sent:6,count:0}
+                      <- violation"
+  `);
+  expect(progress).toContainEqual(expect.stringMatching(/^explaining: 20 reruns, \d+% of the budget$/));
+});
+
+test("a stall: the last change of state, what is repeated from then on, and where each node stands", async () => {
+  const partition = { kind: "partition", shape: "isolate", hosts: ["n2"], atUs: 390_000, forUs: 20_000 };
+  const { lines, explanation } = await explained(counterScenario(false), counterInput(partition));
+  expect(lines.join("\n")).toMatchInlineSnapshot(`
+    "catches-up fails: 1000 ms after the faults ended, the property still does not hold: n2 has count 3
+    Needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet (copy) on
+      n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
+    First difference in state, at 401.005 ms: only without it, n2 gets copy from n1: counter (count 3→4)
+    Steps that led to it:
+        350.005 ms  n1: counter (count 2→3); sends copy to n2
+        351.005 ms  n2 gets copy from n1: counter (count 2→3)
+        400.005 ms  n1 loses its copy message to n2 (partition)  <- fault
+        451.006 ms  n2 gets copy from n1: copy-out-of-order
+                      <- repeats from here on, only with the fault
+        600.008 ms  n1: counter (count 7→8); sends copy to n2  <- last change of state
+    At the end of the run:
+      n2: count 3; repeats copy-out-of-order (10 times)
+      n1: count 8; keeps sending copy to n2 and gets no answer"
+  `);
+  const page = explanationPart(explanation);
+  expect(page.lines.filter(({ isHeading }) => isHeading !== true).map(({ text }) => text)).toEqual(
+    explanation.story!.map(({ text }) => text),
+  );
+  expect(page.decisiveEvent).toBeNull();
+});
+
+test("a fault that replay calls ineffective is never called needed", async () => {
+  const idle = { kind: "partition", shape: "isolate", hosts: ["n2"], atUs: 310_000, forUs: 1000 };
+  const { lines, outcome } = await explained(counterScenario(true), counterInput(idle, KILL));
+  expect(warningsOf(outcome.result)).toContain("partition was injected 1 time and had no observable effect");
+  expect(lines.filter((line) => line.includes("partition"))).toEqual([
+    "1 other fault (partition) had no observable effect before the failure.",
   ]);
 });
 
-test("is at most 15 lines of 80 columns, whatever is in the run", async () => {
-  const { outcome, explanation } = await staleRead();
-  const long = "x".repeat(500);
-  const trace = outcome.trace.map((record) =>
-    record.action === "client.ok" ? { ...record, data: { ...record.data, value: long } } : record,
-  );
-  const proof = Array.from({ length: 30 }, (_, id) => ({ id, process: id, f: long, key: long }) as never);
-  const evidence = { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof };
-  const wrong = { ...explanation.wrong!, evidence };
-  const lines = explanationLines({ ...explanation, wrong }, { ...outcome, trace });
-  expect(lines.length).toBeLessThanOrEqual(15);
-  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
-  expect(lines.filter((line) => line.includes("<- violation"))).toHaveLength(1);
+test("a system that reports nothing is explained by its messages, with the step whose timing decides", async () => {
+  const { lines, explanation } = await explained(lessonStaleRead, STALE_READ);
+  expect(lines.join("\n")).toMatchInlineSnapshot(`
+    "linearizable fails: the register would have to hold two values at once
+      process 0   write "v70" ok                       1032.8 - 1087.6 ms
+      process 0   read -> "v70"                        2089.0 - 2093.8 ms
+      process 1   read -> null                         2089.0 - 2093.8 ms
+    Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
+      n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
+    First difference in state, at 1037.570 ms: only without it, n3 gets copy from n1: sends copied to n1
+    1 other fault (partition) had no observable effect before the failure.
+    Steps that led to it:
+       1035.183 ms  n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
+       1037.570 ms  n1 loses its copy message to n3 (partition)  <- fault
+       1085.180 ms  n1 sends written {id:-1} to c1
+       2089.000 ms  c2 invokes read: sends read {id:1} to n3  <- timing decides
+       2091.387 ms  n2 gets read from c1: sends value {value:v70,id:-2} to c1
+       2091.387 ms  n3 gets read from c2: sends value {value:null,id:-1} to c2
+       2093.774 ms  c2 completes read -> null  <- violation
+    Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
+  `);
+  expect(explanationPart(explanation).decisiveEvent).toBe(explanation.decision!.event);
 });
 
-test.each([
-  ["needs no fault", { faults: [], redundant: null }],
-  [
-    "needs none of 2 faults: 12 of 12 randomized reruns fail with them, 11 without",
-    { faults: [part(0, 11), part(1, 11)] },
-  ],
-  [
-    "needs any one of partition (2x): 12 of 12 randomized reruns fail with all of",
-    {
-      faults: [part(0, 11), part(1, 11)],
-      redundant: { faults: [0, 1], without: share(0), alone: [share(12), share(11)] },
-    },
-  ],
-])("says %s", async (line, answers) => {
-  const { outcome, explanation } = await staleRead();
-  expect(explanationLines({ ...explanation, ...answers }, outcome)).toContain(line);
+test("no line is wider than 100 columns, whatever is in the run", async () => {
+  const outcome = await execute(lessonStaleRead, STALE_READ);
+  const long = "x".repeat(500);
+  const proof = Array.from({ length: 30 }, (_, id) => ({ id, process: id, f: long, key: long }) as never);
+  const wrong = { entry: 0, evidence: { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof } };
+  const story = [{ part: "step", text: `${long} ${long}`, step: { event: 1, timeUs: 1, mark: "violation" } }];
+  const lines = explanationLines({ wrong, story } as unknown as Explanation, outcome);
+  expect(lines.length).toBeLessThanOrEqual(12);
+  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
+  expect(lines.at(-1)).toContain("<- violation");
 });

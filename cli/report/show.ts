@@ -5,7 +5,7 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
-import { wrongRecord } from "./story.ts";
+import { wrongRecord } from "./story/leads.ts";
 import { counted } from "./style.ts";
 import { causesOf, chainOf } from "./trace/causes.ts";
 import { formatRecord } from "./trace/describe.ts";

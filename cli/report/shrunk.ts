@@ -1,7 +1,8 @@
 /** What a shrinker left, and why it left nothing. */
 import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
-import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import type { FailureKind, ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { Reproduced } from "../../campaign/shrink/recorded.ts";
+import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";
 
 /** How much was taken away. */
@@ -31,7 +32,16 @@ export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, re
 export function shrunkFailureText({ first, signature, runs, record }: ShrunkFailure, replay: string): string {
   const size = describeParts(record.after);
   const also = runs === 1 ? "" : ` (${counted(runs, "run")})`;
-  return `shrunk: ${first.scenario}  ${signature}${also}\n  ${size}: ${replay}`;
+  const more = record.isComplete
+    ? ""
+    : `\n  gave up at a limit after ${counted(record.attempts, "attempt")}; seedbed shrink may make it smaller`;
+  return `shrunk: ${first.scenario}  ${signature}${also}\n  ${size}: ${replay}${more}`;
+}
+
+/** `kind`: in a campaign, the failure that is being shrunk. */
+export function shrinkingText({ attempts, size }: ShrinkProgress, kind?: FailureKind): string {
+  const what = kind === undefined ? "" : ` ${kind.first.scenario}`;
+  return `shrinking${what}: ${describeParts(size)} after ${counted(attempts, "attempt")}`;
 }
 
 /** "1 fault, 2 message faults, 3 operations" */

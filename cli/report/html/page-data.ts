@@ -83,6 +83,7 @@ export type PageExplanation = {
   readonly lines: readonly {
     readonly text: string;
     readonly step: { readonly event: number; readonly timeUs: number; readonly mark: string } | null;
+    readonly isHeading?: boolean;
   }[];
   /** Of the futures that keep everything up to an event, the share that fails. */
   readonly curve: readonly { readonly event: number; readonly timeUs: number; readonly share: number }[];

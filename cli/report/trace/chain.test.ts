@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { causalTrace, chainTo } from "./chain.ts";
-import { leadsIn } from "./roles.ts";
+import { unsyncedAt } from "./unsynced.ts";
 import { contradictedBy } from "./state.ts";
 
 const record = (event: number, host: string, action: string, data: object, cause = 0): TraceRecord =>
@@ -54,23 +54,6 @@ test("of what a client tried several times the last time is there, with its coun
   expect(told(trace)).toEqual(["c1 invokes get k", "c1 sends get to n2 (attempt 2)", "n2 sends value to c1"]);
 });
 
-test("who led when, by the roles that hosts observe; a boot ends a role", () => {
-  const state = (event: number, host: string, data: object) => record(event, host, "host.observe", data);
-  const leads = leadsIn([
-    state(1, "n1", { observed: "state", role: "follower", term: 1 }),
-    state(2, "n1", { observed: "state", role: "leader" }),
-    state(3, "n1", { observed: "state", commit: 4 }),
-    state(4, "n2", { observed: "state", role: "leader", term: 2 }),
-    record(5, "n1", "host.boot", { incarnation: 2 }),
-    state(6, "n1", { observed: "state", role: "leader", term: 3 }),
-  ]);
-  expect(leads.map(({ at, host, term }) => [at, host, term])).toEqual([
-    [1, "n1", 1],
-    [3, "n2", 2],
-    [5, "n1", 3],
-  ]);
-});
-
 test("a violation contradicts what the host observed last of the same thing", () => {
   const held = (event: number, key: string, cause: number) =>
     record(event, "n1", "host.observe", { observed: "held", key, hash: event }, cause);
@@ -114,4 +97,17 @@ test("where nothing else of the kind was observed, a violation is set beside wha
     record(3, "n1", "property.violated", { property: "p", details: "n5 was drawn for tcp/api:80" }),
   ];
   expect(contradictedBy(causalTrace(trace), 3).map(({ at }) => at)).toEqual([0]);
+});
+
+test("a power loss names the changes that no sync had followed", () => {
+  const disk = (event: number, action: string, path: string) => record(event, "n1", action, { path, result: "ok" });
+  const trace = [
+    disk(1, "disk.write", "/d/safe"),
+    disk(2, "disk.sync", "/d/safe"),
+    disk(3, "disk.rename", "/d/new"),
+    disk(4, "disk.write", "/d/wal"),
+    record(5, "n1", "disk.power-loss", {}),
+  ];
+  expect(unsyncedAt(trace, 4)).toBe(" (not synced: write of /d/wal at 4.000 ms, rename of /d/new at 3.000 ms)");
+  expect(unsyncedAt(trace, 2)).toBe("");
 });

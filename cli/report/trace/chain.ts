@@ -17,6 +17,8 @@ export type ChainLine = {
   /** Its index in the trace. */
   readonly at: number;
   readonly text: string;
+  /** Says so if it is a reply that left before what it rests on was durable. */
+  readonly unsynced?: string;
 };
 
 export function causalTrace(trace: readonly TraceRecord[]): CausalTrace {
@@ -71,7 +73,8 @@ export function chainTo(causal: CausalTrace, last: number): readonly ChainLine[]
     const step = isViolation ? stepOf(trace, at) : null;
     if (step !== null) notes.push(step);
     const promise = answers.has(at) || isViolation ? unsynced(trace, records, i) : null;
-    return [{ at, text: inWords(record, promise === null ? notes : [...notes, promise]) }];
+    if (promise === null) return [{ at, text: inWords(record, notes) }];
+    return [{ at, text: inWords(record, [...notes, promise]), unsynced: promise }];
   });
 }
 

@@ -39,7 +39,7 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
 }
 
 /** What a fault did to a packet or a disk stands behind its effect, what it did to a machine before. */
-function shownAt(trace: readonly TraceRecord[], effect: number): number {
+export function shownAt(trace: readonly TraceRecord[], effect: number): number {
   const isNear = (i: number, parts: RegExp): boolean =>
     trace[i]?.event === trace[effect]!.event && parts.test(trace[i]!.action);
   if (isNear(effect - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return effect - 1;

@@ -38,6 +38,8 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "nemesis.heal": ({ kind, effects }) => `ends ${kind} (${counted(Number(effects), "effect")})`,
   "nemesis.effect": ({ kind }, host) => (host === null ? `applies ${kind}` : `is affected by ${kind}`),
   "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
+  "nemesis.quarantine": () => "is quarantined: nothing that it sends arrives",
+  "host.stop": () => "is asked to stop",
   "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
 };
 

@@ -2,6 +2,7 @@
 import type { TraceRecord } from "../../../sim/trace.ts";
 
 const WRITES: readonly string[] = ["disk.write", "disk.append"];
+const UNSYNCED_MAX = 2;
 
 /** In words, of the record at `place` of a chain; null when nothing is amiss. */
 export function unsynced(trace: readonly TraceRecord[], chain: readonly number[], place: number): string | null {
@@ -15,4 +16,24 @@ export function unsynced(trace: readonly TraceRecord[], chain: readonly number[]
     (record) => record.cause === event && record.host === host && WRITES.includes(record.action),
   );
   return isFollowed ? "before it writes" : null;
+}
+
+/** " (not synced: write of /wal at 5.000 ms, …)": the last changes to a host's disk that no sync had followed by this record. */
+export function unsyncedAt(trace: readonly TraceRecord[], at: number): string {
+  const { host } = trace[at]!;
+  const synced = new Set<string>();
+  const found = new Map<string, string>();
+  for (let i = at - 1; i >= 0 && found.size < UNSYNCED_MAX; i--) {
+    const { action, data, timeUs, host: on } = trace[i]!;
+    if (on !== host || !action.startsWith("disk.")) continue;
+    if (action === "disk.power-loss") break;
+    const path = String(data?.["path"]);
+    if (data?.["result"] !== "ok") continue;
+    if (action === "disk.sync" || action === "disk.syncDir") synced.add(path);
+    const isOfName = action === "disk.rename" || action === "disk.unlink";
+    const needs = isOfName ? path.replace(/\/[^/]*$/, "") || "/" : path;
+    if ((isOfName || action === "disk.truncate" || WRITES.includes(action)) && !synced.has(needs) && !found.has(needs))
+      found.set(needs, `${action.slice("disk.".length)} of ${path} at ${(timeUs / 1000).toFixed(3)} ms`);
+  }
+  return found.size === 0 ? "" : ` (not synced: ${[...found.values()].join(", ")})`;
 }

@@ -17,7 +17,8 @@ export function recordOf(model: RunModel, operation: number): number | null {
  * violation that a monitor found; else the end, as an uncaught error stops the run.
  */
 export function failureOf(model: RunModel): number | null {
-  const wrong = model.page.explanation?.lines.find(({ step }) => step?.mark.includes("wrong") === true)?.step?.event;
+  const wrong = model.page.explanation?.lines.find(({ step }) => step?.mark.includes("violation") === true)?.step
+    ?.event;
   const proof = provingOf(model);
   if (wrong !== undefined) return recordIn(model, wrong, "client.") ?? model.firstOf(wrong);
   if (proof.length > 0) return recordOf(model, proof.at(-1)!);

@@ -151,7 +151,7 @@ function Comparison(props: Props & { readonly comparison: PageComparison }): JSX
 /** A line of the explanation; a step leads to its place in the diagram. */
 function Reason({ model, line, onSelect }: Props & { readonly line: PageExplanation["lines"][number] }): JSX.Element {
   const { text, step } = line;
-  if (step === null) return <p>{text}</p>;
+  if (step === null) return line.isHeading === true ? <h3>{text}</h3> : <p>{text}</p>;
   return (
     <p class="step">
       <small>{milliseconds(step.timeUs)}</small>

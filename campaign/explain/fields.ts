@@ -1,0 +1,50 @@
+/** The value of an observation as named texts, which can be compared and printed. */
+
+/** A nested object's fields are named `outer.inner`. A list is one field. */
+export type Fields = { readonly [name: string]: string };
+
+const DEPTH_MAX = 4;
+const ITEMS_MAX = 12;
+const FIELDS_MAX = 40;
+const TEXT_MAX = 200;
+
+/** Copies at once: a system may go on to change what it has reported. Functions, bytes and class instances are left out. */
+export function fieldsOf(value: unknown): Fields {
+  const fields = new Map<string, string>();
+  const add = (name: string, each: unknown, depth: number): void => {
+    if (isPlainObject(each) && depth < 2) {
+      for (const [key, inner] of Object.entries(each)) add(name === "" ? key : `${name}.${key}`, inner, depth + 1);
+      return;
+    }
+    const text = textOf(each, depth);
+    if (text !== null && fields.size < FIELDS_MAX) fields.set(name === "" ? "value" : name, text.slice(0, TEXT_MAX));
+  };
+  if (value !== null) add("", value, 0);
+  return Object.fromEntries(fields);
+}
+
+function textOf(value: unknown, depth: number): string | null {
+  if (value === undefined || typeof value === "function" || typeof value === "symbol") return null;
+  if (value === null || typeof value !== "object") return String(value);
+  if (depth >= DEPTH_MAX) return "…";
+  if (Array.isArray(value) || value instanceof Set) {
+    const items = Array.isArray(value) ? value : [...value];
+    const shown = items.slice(0, ITEMS_MAX).map((item) => textOf(item, depth + 1) ?? "…");
+    return `[${[...shown, ...(items.length > ITEMS_MAX ? [`${items.length - ITEMS_MAX} more`] : [])].join(" ")}]`;
+  }
+  const entries = value instanceof Map ? [...value] : isPlainObject(value) ? Object.entries(value) : null;
+  if (entries === null) return null;
+  const shown = entries.slice(0, ITEMS_MAX).flatMap(([key, inner]) => {
+    // In a nested object, what is empty would crowd out the rest.
+    const text = inner === null || inner === "" || inner === false ? null : textOf(inner, depth + 1);
+    return text === null ? [] : [`${textOf(key, depth + 1)}:${text}`];
+  });
+  return `{${shown.join(" ")}}`;
+}
+
+function isPlainObject(value: unknown): value is object {
+  if (typeof value !== "object" || value === null) return false;
+  // A guest's objects come from another realm, with another Object.prototype.
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}

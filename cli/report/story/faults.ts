@@ -1,0 +1,126 @@
+/** The faults of a failing run in sentences: where and how long each struck, what it did, and whether it is needed. */
+import type { Explanation } from "../../../campaign/explain/explain.ts";
+import type { Share } from "../../../campaign/explain/futures.ts";
+import { isTelling, type Suspect } from "../../../campaign/explain/without.ts";
+import type { RunOutcome } from "../../../run/result.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { describeFates } from "../fates.ts";
+import { counted } from "../numbers.ts";
+import { shownAt } from "../trace/deeds.ts";
+import { groupedBy } from "./habits.ts";
+import { listed, ms } from "./words.ts";
+
+/** A trace has this many effects of a fault at most. */
+const EFFECTS_TRACED_MAX = 1_000;
+
+export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
+  if (suspect === "messages") return trace.filter(isMessageFault);
+  return trace.filter(({ action, data }) => action === "nemesis.strike" && suspect.includes(Number(data!["fault"])));
+}
+
+/** `replay` counts a fault as effective by the same calls that write these records. */
+export function hasEffect(fault: number, trace: readonly TraceRecord[]): boolean {
+  return trace.some(({ action, data }) => action === "nemesis.effect" && data!["fault"] === fault);
+}
+
+export function isMessageFault({ action, data }: TraceRecord): boolean {
+  return action === "net.late" || (action === "net.drop" && data!["reason"] === "choice");
+}
+
+/** "Needs the partition of n3 at 250.000 ms for 1,200 ms, which dropped …. Reruns: 20 of 20 fail with it, 0 without." */
+export function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
+  const { faults, redundant, messages } = explanation;
+  if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
+  const texts = strikesOf(suspect, outcome.trace).map((strike) => faultText(strike, outcome));
+  const part = faults[suspect[0]!]!;
+  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}`;
+  const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
+  const evidence = `${rerunsText(part.with)} fail with all of them, ${redundant.without.failed} with none.`;
+  return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
+}
+
+/** What is left to say when `told` faults have had their sentences; null if nothing. */
+export function otherFaultsSentence(
+  told: readonly Suspect[],
+  explanation: Explanation,
+  outcome: RunOutcome,
+): string | null {
+  const { faults, whole } = explanation;
+  const struck = strikesOf(
+    faults.map(({ index }) => index),
+    outcome.trace,
+  ).map(({ data }) => faults[Number(data!["fault"])]!);
+  const others = struck.filter(
+    ({ index }) => !told.some((suspect) => suspect !== "messages" && suspect.includes(index)),
+  );
+  const fates = told.includes("messages") ? null : describeFates(outcome.result.input.choices);
+  if (others.length === 0 && fates === null) {
+    if (told.length > 0) return null;
+    return `Fails without any injected fault.${whole.of === 0 ? "" : ` ${rerunsText(whole)} fail.`}`;
+  }
+  const named = (parts: typeof others): string =>
+    `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(({ kind }) => kind))})`;
+  const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
+  const effective = others.filter((part) => !idle.includes(part));
+  const needed = effective.filter(({ isNeeded }) => isNeeded);
+  const open = effective.filter((part) => !part.isNeeded && !isTelling(part.with, part.without));
+  const spare = effective.filter((part) => !needed.includes(part) && !open.includes(part));
+  return [
+    ...(needed.length === 0 ? [] : [`Also needs ${named(needed)}.`]),
+    ...(spare.length === 0 ? [] : [`Reruns also fail without the ${named(spare)}.`]),
+    ...(idle.length === 0 ? [] : [`${named(idle)} had no observable effect before the failure.`]),
+    ...(open.length === 0 ? [] : [`The reruns could not tell whether the failure depends on ${named(open)}.`]),
+    ...(fates === null ? [] : [`The failure was not shown to depend on its ${fates}.`]),
+  ].join(" ");
+}
+
+function rerunsText({ failed, of }: Share): string {
+  return `${failed} of ${of} reruns with other timing`;
+}
+
+function evidenceText(part: { readonly with: Share; readonly without: Share }): string {
+  if (!isTelling(part.with, part.without)) return "The same run without it does not fail in this way.";
+  return `${rerunsText(part.with)} fail with it, ${part.without.failed} without.`;
+}
+
+function faultText({ timeUs, data }: TraceRecord, { trace, result }: RunOutcome): string {
+  const { fault, kind, hosts, links } = data!;
+  const isOwn = (record: TraceRecord, action: string): boolean =>
+    record.action === action && record.data!["fault"] === fault;
+  const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
+  const names = (Array.isArray(hosts) && hosts.length > 0 ? hosts : Array.isArray(links) ? links : []).map(String);
+  const where = names.length === 0 ? "" : ` on ${listed(names)}`;
+  const when = heal === undefined ? `from ${ms(timeUs)} on` : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
+  const effects = trace.flatMap((record, at) => (isOwn(record, "nemesis.effect") ? [trace[shownAt(trace, at)]!] : []));
+  const quarantined = trace.filter((record) => record.action === "nemesis.quarantine" && record.timeUs === timeUs);
+  const quarantine =
+    quarantined.length === 0 ? "" : `; Seedbed quarantined ${listed(quarantined.map(({ host }) => host!))} for it`;
+  const { shape } = result.input.plan!.faults[Number(fault)] as { readonly shape?: string };
+  return `the ${kind}${shape === undefined ? "" : ` (${shape})`}${where} ${when}${effectsText(effects)}${quarantine}`;
+}
+
+function effectsText(effects: readonly TraceRecord[]): string {
+  if (effects.length === 0) return ", which had no observable effect before the failure";
+  const count = (some: readonly unknown[], noun: string): string =>
+    `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
+  const texts = [...groupedBy(effects, ({ action }) => action)].flatMap(([action, all]) => {
+    const of = (field: string): string =>
+      listed(
+        all.flatMap(({ data }) => ((data?.[field] ?? null) === null ? [] : [String(data![field])])),
+        3,
+      );
+    if (action === "net.drop")
+      return [
+        `dropped ${count(all, "packet")}${of("type") === "" ? "" : ` (${of("type")})`} on ${listed(
+          all.map(({ host, data }) => `${host}→${data!["to"]}`),
+          3,
+        )}`,
+      ];
+    if (action === "disk.harm") return [`damaged ${of("path") || "the disk"}`];
+    if (action.startsWith("disk.") && of("path") !== "")
+      return [`hit ${count(all, action.slice("disk.".length))} of ${of("path")}`];
+    // A crash or a pause is its own effect.
+    return action.startsWith("host.") ? [] : [`took effect ${count(all, "time")}`];
+  });
+  return texts.length === 0 ? "" : `, which ${texts.slice(0, 2).join(" and ")}`;
+}

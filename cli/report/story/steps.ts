@@ -1,0 +1,106 @@
+/** A run as steps: all that one host did in one event, with what made it act, what it reported and what it sent. */
+import type { Recording } from "../../../campaign/explain/recording.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { describeRecord } from "../trace/describe.ts";
+import { unsyncedAt } from "../trace/unsynced.ts";
+import { type Fact, FactReader, notice } from "./facts.ts";
+import type { Habit } from "./habits.ts";
+
+export type Sent = { readonly type: string; readonly to: string; readonly content: string };
+
+export type Step = {
+  readonly event: number;
+  readonly timeUs: number;
+  readonly host: string;
+  /** The event that sent what arrived; 0 if nothing did. */
+  cause: number;
+  /** What arrived: a message's type, or "data" on a connection. Null for a timer, a boot or the disk. */
+  received: { readonly type: string; readonly from: string; readonly isCopy: boolean } | null;
+  /** The `client.invoke` of the operation whose request arrived. */
+  request: TraceRecord | null;
+  /** The record in which a client invokes or completes an operation. */
+  operation: TraceRecord | null;
+  /** These are the first reports since the host restarted. */
+  isAfterRestart: boolean;
+  readonly facts: Fact[];
+  readonly sent: Sent[];
+};
+
+const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop)|disk\.harm|nemesis\.quarantine)$/;
+
+/** The steps up to and with the record `end`, and the reader, which knows the state of each host at that point. */
+export function stepsOf(
+  { outcome: { trace }, reports }: Recording,
+  habits: ReadonlyMap<string, Habit>,
+  end: number = trace.length,
+): { readonly steps: readonly Step[]; readonly reader: FactReader } {
+  const reader = new FactReader(habits);
+  const steps: Step[] = [];
+  const requests = new Map<string, TraceRecord>();
+  const restarted = new Map<string, Set<string>>();
+  const stepAt = ({ event, timeUs }: { event: number; timeUs: number }, host: string): Step => {
+    for (let i = steps.length - 1; steps[i]?.event === event && steps[i]!.timeUs === timeUs; i--)
+      if (steps[i]!.host === host) return steps[i]!;
+    const nothing = { cause: 0, received: null, request: null, operation: null, isAfterRestart: false };
+    steps.push({ event, timeUs, host, ...nothing, facts: [], sent: [] });
+    return steps.at(-1)!;
+  };
+  let next = 0;
+  for (let at = 0; at <= Math.min(end, trace.length); at++) {
+    for (; next < reports.length && reports[next]!.at <= at; next++) {
+      const report = reports[next]!;
+      const fact = reader.read(report);
+      const since = restarted.get(report.host);
+      const isFirst = since?.has(report.kind) === false;
+      since?.add(report.kind);
+      if (fact === null) continue;
+      const step = stepAt(report, report.host);
+      step.facts.push(fact);
+      if (isFirst && since.size === 1) step.isAfterRestart = true;
+    }
+    const record = trace[at];
+    if (record === undefined || record.host === null) continue;
+    const { action, host, data = {} } = record;
+    if (action === "net.deliver" || action === "net.data") {
+      const from = String(data["from"] ?? data["peer"]);
+      const step = stepAt(record, host);
+      step.received = { type: String(data["type"] ?? "data"), from, isCopy: data["isCopy"] === true };
+      step.cause = record.cause;
+      step.request = requests.get(from) ?? null;
+    } else if (action === "net.send" || action === "net.write") {
+      const sent = { type: String(data["type"] ?? "data"), to: String(data["to"]) };
+      stepAt(record, host).sent.push({ ...sent, content: String(data["content"] ?? "") });
+    } else if (action.startsWith("client.")) {
+      stepAt(record, host).operation = record;
+      if (action === "client.invoke") requests.set(host, record);
+    } else {
+      const fact = noticeOf(trace, at);
+      if (fact !== null) stepAt(record, host).facts.push(fact);
+      if (action === "host.boot" && fact !== null) restarted.set(host, new Set());
+    }
+  }
+  return { steps, reader };
+}
+
+function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null {
+  const record = trace[at]!;
+  const { action, data = {} } = record;
+  if (OF_MACHINE.test(action) || (action === "host.boot" && data["incarnation"] !== 1))
+    return notice(action, describeRecord(record));
+  if (action === "host.log" || action === "host.print") {
+    const text = String(data["message"] ?? data["text"]);
+    return notice(`says ${text.replace(/\d+/g, "").slice(0, 30)}`, describeRecord(record));
+  }
+  if (action === "disk.power-loss") {
+    const isHarmful = Object.entries(data).some(([name, count]) => name !== "sectorsKept" && Number(count) > 0);
+    return isHarmful ? notice(action, `loses unsynced data${unsyncedAt(trace, at)}`) : null;
+  }
+  const isFailedDisk = action.startsWith("disk.") && ["EIO", "ENOSPC"].includes(String(data["result"]));
+  if (isFailedDisk) return notice(`${action} fails`, describeRecord(record));
+  return action === "net.refused" ? notice(action, `is refused a connection by ${data["peer"]}`) : null;
+}
+
+/** Whether the host's state changed or it reported something, as opposed to passing messages and naming steps. */
+export function isChange({ facts }: Step): boolean {
+  return facts.some(({ sort }) => sort !== "step");
+}

@@ -1,0 +1,170 @@
+/**
+ * Why a run failed, from what its hosts reported: the faults that it needs and what they changed, the few steps that
+ * led to the violation, and where a stalled run stands.
+ */
+import type { Explanation, StoryLine } from "../../../campaign/explain/explain.ts";
+import type { Recording } from "../../../campaign/explain/recording.ts";
+import { isTelling, type Suspect } from "../../../campaign/explain/without.ts";
+import type { Evidence } from "../../../checkers/verdict.ts";
+import { chaosEndUs, contextOf } from "../../../run/resolve.ts";
+import type { RunOutcome } from "../../../run/result.ts";
+import type { Settings } from "../../../run/settings.ts";
+import { counted } from "../numbers.ts";
+import { causalTrace } from "../trace/chain.ts";
+import { Ranking } from "./choose.ts";
+import { firstDifference } from "./difference.ts";
+import { hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
+import { habitsOf } from "./habits.ts";
+import { leadsTo, wrongRecord } from "./leads.ts";
+import { stallOf, waitingLines } from "./stall.ts";
+import { isChange, type Step, stepsOf } from "./steps.ts";
+import { Terms } from "./terms.ts";
+import { Timeline } from "./timeline.ts";
+import { ms } from "./words.ts";
+
+/** The same run without a fault that the failure may depend on. */
+export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
+
+/** The mark of the step at which the share of failing reruns rises. */
+export const DECISIVE = "timing decides";
+
+const FAULTS_TOLD_MAX = 3;
+/** No operation and no fault comes earlier. */
+const SETUP_US = 250_000;
+
+/** The first property that failed. */
+export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
+  for (const { name, verdict } of verdicts) if (verdict.kind === "invalid") return { name, evidence: verdict.evidence };
+  throw new RangeError("only a run that failed can be explained");
+}
+
+export function storyOf(
+  explanation: Explanation,
+  recording: Recording,
+  contrasts: readonly Contrast[],
+): readonly StoryLine[] {
+  const { outcome } = recording;
+  const { trace, result } = outcome;
+  const failed = failedIn(outcome);
+  const evidence = explanation.wrong?.evidence ?? failed.evidence;
+  const context = contextOf(result.input.settings as Settings);
+  const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
+  const habits = new Map(
+    [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...habitsOf(reports)]),
+  );
+  const end = wrongRecord(outcome, explanation.wrong);
+  const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
+  const causal = causalTrace(trace);
+  const clients = new Set<string | null>(context.clients);
+  const leads = leadsTo(causal, end, evidence.proof);
+  const stepAt = (at: number | null): Step | undefined =>
+    at === null
+      ? undefined
+      : steps.findLast(({ event, host }) => event === trace[at]!.event && host === trace[at]!.host);
+  const workloadEndUs = chaosEndUs(context.settings);
+  const stall = end === null && failed.evidence.proof.length === 0 ? stallOf(steps, outcome, workloadEndUs) : null;
+  const act = stepAt(leads.act);
+  const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
+  const others = needed.map((each) => stepsOf(each.recording, habits).steps);
+  const strikes = needed.map(({ suspect }) => strikesOf(suspect, trace));
+  const ranking = new Ranking(steps, {
+    terms,
+    culprit: act?.host ?? null,
+    struck: new Set(strikes.flat().flatMap(({ data }) => [data!["hosts"], data!["to"]].flat().map(String))),
+    clients,
+    leads: leads.events,
+    usual: others[0] === undefined ? null : new Set(others[0].flatMap(({ facts }) => facts.map(({ label }) => label))),
+    workloadEndUs,
+    setupEndUs: result.virtualUs > SETUP_US ? SETUP_US : 0,
+    anchor: steps.indexOf(stall?.onsets[0] ?? stall?.last ?? steps.at(-1)!),
+  });
+  const timeline = new Timeline(steps, ranking, terms, leads.notes);
+
+  if (end !== null) timeline.addViolation(trace[end]!, stepAt(end));
+  if (act !== undefined && act !== stepAt(end))
+    timeline.add(act, "", stepsOf(recording, habits, leads.act!).reader.stateOf(act.host));
+  for (const onset of stall?.onsets ?? []) timeline.add(onset, "repeats from here on");
+  if (stall !== null && stall.last !== null) timeline.add(stall.last, "last change of state");
+  const near = { before: end ?? trace.length, host: act?.host ?? null, events: new Set(leads.events.keys()) };
+  const faults = needed.flatMap(({ suspect }, i): readonly string[] => {
+    timeline.addFault(trace, suspect, near);
+    const { here, there } = firstDifference(steps, others[i]!, clients, strikes[i]![0]?.timeUs ?? 0);
+    const sentence = neededSentence(suspect, explanation, outcome);
+    const isHereFirst = here !== null && (there === null || here.timeUs <= there.timeUs);
+    if (
+      here !== null &&
+      (isHereFirst ||
+        (i === 0 && here.facts.some(({ sort }) => sort !== "step" && sort !== "change" && sort !== "event")))
+    )
+      timeline.add(here, isHereFirst ? "first difference" : "only with the fault");
+    if (isHereFirst || there === null) return [sentence];
+    return [sentence, `First difference in state, at ${ms(there.timeUs)}: only without it, ${timeline.brief(there)}`];
+  });
+  const decisive = decisiveIn(steps, explanation);
+  if (decisive !== undefined) timeline.add(decisive, DECISIVE);
+  timeline.fill();
+
+  const rest = otherFaultsSentence(
+    needed.map(({ suspect }) => suspect),
+    explanation,
+    outcome,
+  );
+  const waiting =
+    stall === null
+      ? []
+      : waitingLines(steps, stall, { nodes: context.nodes, named: terms.hosts }, (host) =>
+          reader.stateOf(host).toSorted((x, y) => Number(terms.names(y)) - Number(terms.names(x))),
+        );
+  const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
+    texts.map((text) => ({ part, text, step: null }));
+  return [
+    ...sentences("fault", rest === null ? faults : [...faults, rest]),
+    ...timeline.lines(),
+    ...sentences("end", waiting),
+    ...sentences("note", notesOf(explanation, decisive, recording)),
+  ];
+}
+
+/** The same run without the fault decides where the reruns could not, or where the fault had no effect in this run. */
+function isNeeded({ suspect, recording }: Contrast, explanation: Explanation, outcome: RunOutcome): boolean {
+  const part = suspect === "messages" ? explanation.messages! : explanation.faults[suspect[0]!]!;
+  const isEffective = suspect === "messages" || suspect.some((fault) => hasEffect(fault, outcome.trace));
+  const isGroup = suspect !== "messages" && explanation.redundant !== null;
+  if (isEffective && (isGroup || isTelling(part.with, part.without))) return true;
+  const broken = recording.outcome.result.properties.filter(({ verdict }) => verdict === "invalid");
+  return !broken.some(({ name }) => name === failedIn(outcome).name || name === "bounded");
+}
+
+/** An event in which no host receives or changes anything only draws a random number, which tells a reader nothing. */
+function decisiveIn(steps: readonly Step[], { decision }: Explanation): Step | undefined {
+  const started = steps.find(({ received }) => received !== null)?.event ?? 0;
+  return steps.find(
+    (step) =>
+      step.event === decision?.event &&
+      (step.operation !== null || (step.event >= started && (step.received !== null || isChange(step)))),
+  );
+}
+
+function notesOf(
+  { decision, effort }: Explanation,
+  decisive: Step | undefined,
+  { reports }: Recording,
+): readonly string[] {
+  const notes: string[] = [];
+  if (decision !== null && decisive !== undefined) {
+    const { before, after, timeUs } = decision;
+    notes.push(
+      `Timing decides at ${ms(timeUs)}: ${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not.`,
+    );
+  }
+  if (effort?.isCutShort === true) {
+    const what =
+      effort.reruns === 0
+        ? "This run is too long for reruns"
+        : `The reruns were cut short after ${counted(effort.reruns, "run")}`;
+    notes.push(`${what}, to bound the time. A smaller run allows more.`);
+  }
+  if (reports.length === 0)
+    notes.push("The system reports no state, so these steps are its messages. host.observe adds state changes.");
+  return notes;
+}
