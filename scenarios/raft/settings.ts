@@ -97,7 +97,7 @@ const OWN_SETTINGS = {
   },
   hasInputChecks: {
     kind: "boolean",
-    truePerMillion: 500_000,
+    truePerMillion: 300_000,
     about: "monitors verify each node's response to each input",
   },
 } as const;
