@@ -56,10 +56,12 @@ function classFault(record: ChoiceRecord, candidates: readonly string[], knowled
     if (found !== candidateClass)
       return `${backend} was drawn for ${vip} from class ${candidateClass}, but is in class ${found}`;
   }
+  if (pool > 1 && record.other === null) return `the choice for ${vip} drew only one of ${pool} backends`;
   const members = classes.filter((each) => each === candidateClass).length;
   if (pool > members)
     return `the choice for ${vip} drew from ${pool} backends of class ${candidateClass}, but the class has ${members}`;
-  if (candidates.length > knowledge.wholeScanMax) return null;
+  if (candidates.length > knowledge.wholeScanMax)
+    return candidateClass === 0 && pool > 2 ? `the scan for ${vip} went on after it had two good candidates` : null;
   const best = Math.min(...classes);
   if (best !== candidateClass)
     return `the choice for ${vip} drew from class ${candidateClass}, but the better class ${best} has members`;

@@ -19,6 +19,15 @@ export type BalancerRecords = {
   readonly "balancer.publish": PublishRecord;
   readonly "balancer.task": TaskRecord;
   readonly "balancer.verified": VerifiedRecord;
+  readonly "balancer.received": DatagramRecord;
+  readonly "balancer.sent": DatagramRecord;
+  /** The balancer is done with the packet that it received last. */
+  readonly "balancer.handled": Origin;
+  readonly "balancer.poll": PollRecord;
+  readonly "balancer.write": MapWriteRecord;
+  readonly "balancer.written": MapWrittenRecord;
+  /** The test withheld a notice of the replicated map from this balancer. */
+  readonly "balancer.notice-lost": Origin;
   /** A client has waited long enough for all its activity to end. */
   readonly "balancer.rested": null;
   readonly "membership.reach": BalancerReachRecord;
@@ -146,3 +155,31 @@ export type VerifiedRecord = {
   /** The names of the tasks that responded. */
   readonly servers: readonly string[];
 };
+
+/** "balancer.received", "balancer.sent": a packet at the balancer's socket. Reported by the test, not by the balancer. */
+export type DatagramRecord = Origin & {
+  readonly peer: { readonly host: string; readonly port: number };
+  readonly packet: { readonly [field: string]: string | number };
+};
+
+/** "balancer.poll": the publisher asked for its node's tasks. Reported by the test, with the state of the node. */
+export type PollRecord = Origin & {
+  readonly isAnswered: boolean;
+  /** The replicated map at this node, including malformed keys and members. */
+  readonly map: readonly ServiceRecord[];
+  readonly installed: readonly ServiceRecord[];
+  /** The address of each installed service's name, if it has one. */
+  readonly names: { readonly [name: string]: string };
+};
+
+/** "balancer.write": a change of the replicated map was requested at this node. Reported by the test. */
+export type MapWriteRecord = Origin & {
+  readonly vip: string;
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** True if another program than the publisher requested it. */
+  readonly isForeign: boolean;
+};
+
+/** "balancer.written": the map answered the publisher's last write. */
+export type MapWrittenRecord = Origin & { readonly isRefused: boolean };

@@ -8,6 +8,7 @@
 import type { Listeners, Monitor } from "../monitor.ts";
 import { byText, withoutDoubles } from "./backends.ts";
 import type { BalancerRecords, DiffRecord, EntriesRecord, Origin, ServiceRecord, StepRecord } from "./record.ts";
+import { hostOf, isVip } from "./texts.ts";
 import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
 
 type Tables = {
@@ -95,7 +96,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
   #checkNext(tables: Tables, record: DiffRecord): void {
     const expected: ServiceRecord[] = [];
     for (const [vip, entries] of tables.entries) {
-      if (entries.length > 0) expected.push({ vip, backends: withoutDoubles(entries) });
+      if (entries.length > 0 && isVip(vip)) expected.push({ vip, backends: withoutDoubles(entries) });
     }
     expected.sort((x, y) => byText(x.vip, y.vip));
     if (describe(expected) === describe(record.next)) return;
@@ -131,19 +132,19 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     const { endpoint, vip } = record;
     if (!tables.services.has(vip))
       this.#violate("balancer.service-before-route", record, `${endpoint} routes to ${vip} before that service exists`);
-    const address = addressOf(endpoint);
+    const address = hostOf(endpoint);
     for (const [other, otherVip] of tables.routes) {
-      if (addressOf(other) === address && hostOf(otherVip) !== hostOf(vip))
+      if (hostOf(other) === address && hostOf(otherVip) !== hostOf(vip))
         this.#violate(
           "balancer.name-bijection",
           record,
           `${address} is assigned to both ${hostOf(otherVip)} and ${hostOf(vip)}`,
         );
-      if (addressOf(other) !== address && hostOf(otherVip) === hostOf(vip))
+      if (hostOf(other) !== address && hostOf(otherVip) === hostOf(vip))
         this.#violate(
           "balancer.name-bijection",
           record,
-          `${hostOf(vip)} has the addresses ${addressOf(other)} and ${address}`,
+          `${hostOf(vip)} has the addresses ${hostOf(other)} and ${address}`,
         );
     }
     tables.routes.set(endpoint, vip);
@@ -164,7 +165,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
 
   /** Whatever name is told, something leads to its address. */
   #checkNames(tables: Tables, record: StepRecord): void {
-    const led = new Set([...tables.routes.keys()].map(addressOf));
+    const led = new Set([...tables.routes.keys()].map(hostOf));
     for (const [name, address] of tables.names) {
       if (!led.has(address))
         this.#violate(
@@ -214,10 +215,3 @@ function applied({ old, added, removed, changed }: DiffRecord): readonly Service
 function describe(services: readonly ServiceRecord[]): string {
   return `{${services.map(({ vip, backends }) => `${vip}: ${backends.join(" ")}`).join("; ")}}`;
 }
-
-/** `11.0.0.1` of `tcp/11.0.0.1:80`. */
-function addressOf(endpoint: string): string {
-  return endpoint.slice(endpoint.indexOf("/") + 1, endpoint.lastIndexOf(":"));
-}
-
-const hostOf = addressOf;

@@ -23,6 +23,7 @@ import type {
   TaskRecord,
   VerifiedRecord,
 } from "./record.ts";
+import { entriesOf } from "./texts.ts";
 import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
 
 export type TruthOptions = {
@@ -188,6 +189,12 @@ export class TruthMonitor {
   /** Checks the final tables of nodes whose balancers ran long enough. Call once, after the last record. */
   finish(runningNodes: readonly string[]): void {
     if (this.#settledUs === null) return;
+    for (const { message, ...origin } of this.differences(runningNodes))
+      this.#violate("balancer.installed-union", origin, `after the cluster settled, ${message}`);
+  }
+
+  /** Where the tables of these nodes differ from what their tasks require. Entries of other nodes are ignored. */
+  differences(runningNodes: readonly string[]): readonly (Origin & { readonly message: string })[] {
     const live = new Set(runningNodes);
     const wanted = new Map<string, string[]>();
     for (const node of runningNodes) {
@@ -196,17 +203,17 @@ export class TruthMonitor {
         wanted.set(entry.slice(0, place), [...(wanted.get(entry.slice(0, place)) ?? []), entry.slice(place + 1)]);
       }
     }
-    for (const node of runningNodes) {
-      const view = this.#views.get(node);
-      if (view === undefined) continue;
-      for (const vip of new Set([...wanted.keys(), ...view.services.keys()])) {
+    return runningNodes.flatMap((host) => {
+      const view = this.#views.get(host);
+      if (view === undefined) return [];
+      return [...new Set([...wanted.keys(), ...view.services.keys()])].flatMap((vip) => {
         const installed = (view.services.get(vip) ?? []).filter((backend) => live.has(agentOf(backend)));
         const expected = [...new Set(wanted.get(vip) ?? [])].sort(byText);
-        if (installed.join(" ") === expected.join(" ")) continue;
-        const message = `after the cluster settled, ${vip} has [${installed.join(" ")}] on the running nodes, but their tasks require [${expected.join(" ")}]`;
-        this.#violate("balancer.installed-union", { host: node, incarnation: view.incarnation }, message);
-      }
-    }
+        if (installed.join(" ") === expected.join(" ")) return [];
+        const message = `${vip} has [${installed.join(" ")}] on the running nodes, but their tasks require [${expected.join(" ")}]`;
+        return [{ host, incarnation: view.incarnation, message }];
+      });
+    });
   }
 
   #checkReach(view: View, record: ChoiceRecord, nowUs: number): void {
@@ -263,14 +270,4 @@ export class TruthMonitor {
     this.#views.set(origin.host, view);
     return view;
   }
-}
-
-/** `vip backend*weight` for each label of a task that asks for a VIP. */
-function entriesOf({ protocol, framework, labels, backend, weight }: TaskRecord): readonly string[] {
-  return labels.flatMap((label) => {
-    const match = /^(\/?)([a-z0-9._-]+):(\d+)$/.exec(label);
-    if (match === null) return [];
-    const host = match[1] === "/" ? `${match[2]}.${framework}` : match[2];
-    return [`${protocol}/${host}:${match[3]} ${backend}*${weight}`];
-  });
 }

@@ -25,7 +25,19 @@ export type BalancerProperty =
   | "balancer.traffic-to-unreachable"
   | "balancer.traffic-to-dead"
   | "balancer.installed-union"
-  | "balancer.settled-requests";
+  | "balancer.settled-requests"
+  | "balancer.forwarding"
+  | "balancer.unjustified-end"
+  | "balancer.own-pause"
+  | "balancer.overdue"
+  | "balancer.cost"
+  | "balancer.forgot"
+  | "balancer.publish-exact"
+  | "balancer.poll-interval"
+  | "balancer.unrequested"
+  | "balancer.needless-step"
+  | "balancer.tables-behind"
+  | "balancer.reach-ignored";
 
 export type BalancerViolation = Violation & Origin & { readonly property: BalancerProperty };
 

@@ -3,7 +3,7 @@ import { countMax } from "../../checkers/balancer/load.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
-import { balancerClient, balancerNode, type ConnectionResult, type TaskValue, WEB } from "./nodes.ts";
+import { balancerClient, balancerNode, type ConnectionResult, sureWeb, type TaskValue } from "./nodes.ts";
 import { BALANCER_SETTINGS } from "./settings.ts";
 import { BALANCER_STATES, BALANCER_TARGETS, watchBalancer } from "./watch.ts";
 import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from "./workload.ts";
@@ -64,6 +64,10 @@ function balancerScenario(variant: {
         mark: ["balancer.attempt-overdue"],
         state: BALANCER_STATES,
       },
+      episodes: () => ({
+        recovery: { state: BALANCER_STATES, message: ["kv-entry"] },
+        transfers: ["kv-page", "kv-answer", "kv-entry"],
+      }),
     },
     targets: BALANCER_TARGETS,
     watch: watchBalancer,
@@ -119,15 +123,15 @@ export function keepsBackend(history: readonly HistoryEvent[]): Verdict {
  * While one of n web tasks is an order slower than the others it answers less than half of one n-th of the requests,
  * luck apart.
  */
-function slowGetsLittle(run: RunData): Verdict {
-  const { history, nodes } = run;
+function slowGetsLittle(run: RunData<typeof BALANCER_SETTINGS>): Verdict {
+  const { history, nodes, settings } = run;
   const slow = slowNode(run);
   const command = history.findLast(({ f, type, value }) => f === "task" && type === "ok" && isSlow(value, slow));
   if (command === undefined) return validVerdict("slow-gets-little", history.length);
   let answers = 0;
   let ofSlow = 0;
   for (const { index, type, f, key, result } of history) {
-    if (index < command.index || type !== "ok" || f !== "request" || key !== WEB) continue;
+    if (index < command.index || type !== "ok" || f !== "request" || key !== sureWeb(settings)) continue;
     for (const { server } of (result as unknown as readonly ConnectionResult[]).flatMap((made) => made.answers)) {
       answers += 1;
       if (server.startsWith("web.") && server.endsWith(`@${slow}`)) ofSlow += 1;

@@ -7,13 +7,14 @@
  */
 import type { VerifiedRecord } from "../../checkers/balancer/record.ts";
 import type { Host, Program } from "../../sim/host.ts";
-import { startBalancer } from "../../systems/balancer/balancer.ts";
 import { BALANCER_DEFAULTS, type BalancerOptions } from "../../systems/balancer/options.ts";
 import { type AgentOptions, type Command, TaskAgent, type TaskSpec } from "../../systems/balancer/simulated/agent.ts";
 import { type Answer, BalancerClient, type Burst, type Exchange } from "../../systems/balancer/simulated/client.ts";
 import { parseVip, type Protocol } from "../../systems/balancer/vip.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import { scaledMembership } from "./membership.ts";
+import { oddLabels, writeOddEntries } from "./odd-input.ts";
+import { startTapped, withCheckedPackets } from "./tap.ts";
 import type { BalancerContext } from "./settings.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 
@@ -21,8 +22,11 @@ const AGENT_PORT = 9200;
 const CLIENT_PORT = 9300;
 const FRAMEWORK = "shop";
 
-/** Runs at every node, and no operation ends it: requests for it must succeed once all is well. */
+/** Runs at every node, and no operation ends it. */
 export const WEB = "tcp/web.shop:80";
+/** With fewer addresses than this, any name may be left without one. */
+const NAMES_MAX = 16;
+const WEB_ADDRESS = "10.1.2.4";
 const API = "tcp/api.shop:80";
 const LOG = "udp/log.shop:514";
 const FIXED = "tcp/10.1.2.3:443";
@@ -36,6 +40,11 @@ export function vipOfLaunched(name: string): string {
 
 export const VIPS: readonly string[] = [WEB, API, LOG, FIXED, ...LAUNCHED.map(vipOfLaunched)];
 
+/** A VIP of the web tasks, for which requests must succeed once all is well. */
+export function sureWeb({ addresses }: BalancerContext["settings"], port: 80 | 8080 = 80): string {
+  return `tcp/${addresses < NAMES_MAX ? WEB_ADDRESS : "web.shop"}:${port}`;
+}
+
 export function taskSpec(name: string, port: number, more: Partial<TaskSpec["port"]> = {}): TaskSpec {
   const base = { protocol: "tcp" as Protocol, port, labels: [`/${name}:80`], weight: 1 };
   return { name, framework: FRAMEWORK, port: { ...base, ...more }, serviceUs: 400 };
@@ -45,10 +54,13 @@ export function taskSpec(name: string, port: number, more: Partial<TaskSpec["por
 export function tasksOf(node: string, { nodes, settings }: BalancerContext): readonly TaskSpec[] {
   const place = nodes.indexOf(node);
   const serviceUs = settings.serviceUs;
-  const tasks = [taskSpec("web", 9001, { labels: ["/web:80", "/web:8080"] })];
+  const labels = settings.addresses < NAMES_MAX ? [`${WEB_ADDRESS}:80`, `${WEB_ADDRESS}:8080`] : ["/web:8080"];
+  const tasks = [taskSpec("web", 9001, { labels: ["/web:80", ...labels] })];
   if (place % 2 === 0) tasks.push(taskSpec("api", 9002, { weight: 1 + (place % 3) }));
   if (place % 3 !== 1) tasks.push(taskSpec("log", 9003, { protocol: "udp", labels: ["/log:514"] }));
   if (place < 2) tasks.push(taskSpec("fixed", 9004, { labels: ["10.1.2.3:443", "no VIP"] }));
+  if (place === 2 && settings.hasOddInput)
+    tasks.push(taskSpec("odd", 65_535, { labels: oddLabels(balancerOptions(settings).names), weight: 65_535 }));
   return tasks.map((task) => ({ ...task, serviceUs }));
 }
 
@@ -66,7 +78,7 @@ export function balancerOptions(settings: BalancerContext["settings"]): Balancer
     responseTimeoutUs: settings.responseTimeoutUs,
     wholeScanMax: settings.wholeScanMax,
     idleUs: settings.idleUs,
-    connectionsMax: 400,
+    connectionsMax: settings.connectionsMax,
   };
 }
 
@@ -81,10 +93,11 @@ export function balancerNode(name: string, context: BalancerContext): Program {
     endedMax: 10,
   };
   return async (host) => {
-    const tasks = new TaskAgent(host, agent);
+    const tasks = new TaskAgent(withCheckedPackets(host), agent);
     const membership = await startMembership(host, scaledMembership(context));
     const addressOf = ({ address }: { readonly address: string }) => ({ host: address, port: AGENT_PORT });
-    startBalancer(host, { membership, tasks, options, addressOf });
+    startTapped(host, { membership, tasks, options, addressOf }, settings.chaosUs);
+    if (settings.hasOddInput && name === context.nodes[0]) await writeOddEntries(host, membership.kv);
   };
 }
 

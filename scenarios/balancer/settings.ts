@@ -24,8 +24,14 @@ const OWN_SETTINGS = {
   reconcileUs: { kind: "integer", min: 300_000, max: 1_500_000, about: "interval at which tables are recomputed" },
   addresses: {
     kind: "choice",
-    of: [8, 8, 16, 16_777_215],
-    about: "size of the address block for named VIPs; 8 is one address per name",
+    of: [4, 6, 16, 16_777_215],
+    about: "size of the address block for named VIPs; below 16, names may have to wait for an address",
+  },
+  connectionsMax: { kind: "choice", of: [48, 400, 400], about: "connections that a balancer tracks at once" },
+  hasOddInput: {
+    kind: "boolean",
+    truePerMillion: 200_000,
+    about: "adds malformed and borderline labels and map entries",
   },
   decayUs: { kind: "integer", min: 15_000, max: 40_000, about: "time constant of the latency average" },
   failuresMax: { kind: "integer", min: 2, max: 5, about: "consecutive failures that open a circuit breaker" },
@@ -52,7 +58,7 @@ const OWN_SETTINGS = {
     min: 400_000,
     max: 2_000_000,
     isLogarithmic: true,
-    about: "idle timeout of a connection; longer than any client timeout",
+    about: "idle timeout of a connection",
   },
   wholeScanMax: {
     kind: "choice",

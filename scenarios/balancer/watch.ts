@@ -1,4 +1,8 @@
 /** Watches balancers from inside: monitors, whom faults may aim at, and the numbers that floors are stated in. */
+import { ForwardingMonitor } from "../../checkers/balancer/forwarding-monitor.ts";
+import { HistoryMonitor } from "../../checkers/balancer/history-monitor.ts";
+import { ListenerMonitor } from "../../checkers/balancer/listener-monitor.ts";
+import { PublisherMonitor } from "../../checkers/balancer/publisher-monitor.ts";
 import { IdleMonitor } from "../../checkers/balancer/idle-monitor.ts";
 import { TablesMonitor } from "../../checkers/balancer/tables-monitor.ts";
 import { TrafficMonitor } from "../../checkers/balancer/traffic-monitor.ts";
@@ -29,6 +33,10 @@ const DEAD_US_MAX = 1_500_000;
 const SETTLE_US = 3_000_000;
 /** Steps of a plan, the notices of the map, and events that waited for the disk. */
 const STALE_US_MAX = 250_000;
+/** By a node's own clock: the delay of the map's notices, and the steps of two plans. */
+const APPLY_US_MAX = 50_000;
+/** The longest that a task lingers, a run of failed polls, and anti-entropy over a mended overlay. */
+const CONVERGE_US_MAX = 10_000_000;
 
 export function watchBalancer(control: Control, context: BalancerContext, options: WatchOptions): Watch {
   const { nodes } = context;
@@ -44,7 +52,8 @@ export function watchBalancer(control: Control, context: BalancerContext, option
       if (truth.violations.length === 0) truth.finish(settledNodes(control, nodes, started));
     },
   };
-  const { monitors } = watchMonitors(control, nodes, options, [idle, traffic, tables, judgedToTheEnd]);
+  const all = [idle, traffic, tables, judgedToTheEnd, ...inputMonitors(control, context)];
+  const { monitors } = watchMonitors(control, nodes, options, all);
   const { last, counts, started } = follow(control);
   sampleStates(control, context, { truth, steadySince });
   return {
@@ -54,6 +63,13 @@ export function watchBalancer(control: Control, context: BalancerContext, option
       publisher: () => named(last.publisher),
     },
     monitors,
+    silently: [
+      {
+        name: "balancer-converges",
+        withinUs: CONVERGE_US_MAX,
+        pending: () => divergence(control, nodes, started, truth),
+      },
+    ],
     states: {
       "balancer.reach": ({ reachable }: BalancerRecords["balancer.reach"]) => ({ reach: reachable.length }),
       "balancer.choice": ({ candidateClass }: BalancerRecords["balancer.choice"]) => ({ class: `${candidateClass}` }),
@@ -78,6 +94,22 @@ function settledNodes(control: Control, nodes: readonly string[], started: Progr
     const isThis = start !== undefined && start.incarnation === control.host(node).incarnationNumber;
     return isThis && control.stateOf(node) === "up" && control.nowUs - start.atUs >= SETTLE_US;
   });
+}
+
+/** Why the tables of the running nodes do not match their tasks yet. A node with a damaged disk may never start. */
+function divergence(
+  control: Control,
+  nodes: readonly string[],
+  started: Progress["started"],
+  truth: TruthMonitor,
+): string | null {
+  const sound = nodes.filter(
+    (node) => control.stateOf(node) === "up" && control.host(node).disk.lastingHarm.length === 0,
+  );
+  const late = sound.find((node) => started.get(node)?.incarnation !== control.host(node).incarnationNumber);
+  if (late !== undefined) return `the balancer of ${late} has not started`;
+  const [first] = truth.differences([...new Set([...sound, ...settledNodes(control, nodes, started)])]);
+  return first === undefined ? null : `at ${first.host}, ${first.message}`;
 }
 
 type Progress = {
@@ -147,6 +179,18 @@ function makeMonitors(
       },
     }),
   };
+}
+
+/** The monitors that compare a balancer with its inputs. */
+function inputMonitors(control: Control, { settings }: BalancerContext): readonly Monitor<BalancerRecords>[] {
+  const clockOf = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
+  const options = { ...balancerOptions(settings), clockOf, applyUsMax: APPLY_US_MAX };
+  return [
+    new ForwardingMonitor(options),
+    new HistoryMonitor(options),
+    new PublisherMonitor(options),
+    new ListenerMonitor(options),
+  ];
 }
 
 /** Since when a node is down, or runs this boot. */

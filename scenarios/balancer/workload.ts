@@ -3,11 +3,13 @@
  * silent.
  *
  * Tasks are launched at few ports for few names, so that ports get new tenants and a small block of addresses runs out.
+ * Operators leave tasks in intermediate states (staging, starting, draining, unreachable, out of service) for longer
+ * than the polling and reconciliation intervals, and clients stall for longer than the idle timeout.
  */
 import type { Random } from "../../sim/random.ts";
 import type { Command } from "../../systems/balancer/simulated/agent.ts";
 import type { TaskState } from "../../systems/balancer/tasks.ts";
-import { LAUNCHED, taskSpec, tasksOf, type TaskValue, VIPS, vipOfLaunched, WEB } from "./nodes.ts";
+import { LAUNCHED, sureWeb, taskSpec, tasksOf, type TaskValue, VIPS, vipOfLaunched } from "./nodes.ts";
 import { paced } from "../pace.ts";
 import type { BalancerContext } from "./settings.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
@@ -18,6 +20,12 @@ const OPERATION_US = 15_000;
 const ONE_REQUEST = { threads: 1, requests: 1 };
 /** Bursts whose client goes away without ending its connections. */
 const SILENT_PER_MILLION = 150_000;
+const STALLED_PER_MILLION = 20_000;
+const CONFUSED_PER_MILLION = 50_000;
+/** Bursts that fill a small connection table. */
+const FLOOD_PER_MILLION = 20_000;
+const FLOOD_THREADS_MAX = 50;
+const LINGERING_PER_MILLION = 300_000;
 const ENDS: readonly TaskState[] = [
   "TASK_FINISHED",
   "TASK_FAILED",
@@ -29,7 +37,7 @@ const ENDS: readonly TaskState[] = [
   "TASK_GONE_BY_OPERATOR",
 ];
 
-type Kind = "request" | "launch" | "end" | "drain" | "slow" | "mute" | "well";
+type Kind = "request" | "launch" | "end" | "drain" | "slow" | "mute" | "well" | "weigh" | "lose" | "hush";
 
 /** Usual weights; a run doubles, keeps or drops each but requests. */
 const WEIGHTS: { readonly [kind in Kind]: number } = {
@@ -40,8 +48,11 @@ const WEIGHTS: { readonly [kind in Kind]: number } = {
   slow: 3,
   mute: 4,
   well: 2,
+  weigh: 3,
+  lose: 1,
+  hush: 1,
 };
-const KINDS: readonly Kind[] = ["request", "launch", "end", "drain", "slow", "mute", "well"];
+const KINDS: readonly Kind[] = Object.keys(WEIGHTS) as Kind[];
 
 export function balancerOperations(random: Random, context: BalancerContext): PlannedOperation[] {
   const weights = { ...WEIGHTS };
@@ -49,7 +60,6 @@ export function balancerOperations(random: Random, context: BalancerContext): Pl
     if (kind !== "request") weights[kind] *= random.fork(`weight/${kind}`).pick([0, 1, 1, 1, 2]);
   const operations: PlannedOperation[] = [];
   const launched: TaskPlace[] = [];
-  const leaving = random.fork("leaving");
   const thinkUsMax = context.settings.thinkUsMax;
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn += 1) {
     for (let process = 0; process < context.clients.length; process += 1) {
@@ -57,7 +67,7 @@ export function balancerOperations(random: Random, context: BalancerContext): Pl
       const kind = pickKind(random, weights);
       const made =
         kind === "request"
-          ? drawRequest(random, leaving.chance(SILENT_PER_MILLION))
+          ? drawRequest(random, context.settings)
           : drawTask(random, kind, context, { id: `t${process}.${turn}`, launched });
       operations.push({ process, afterUs, ...made });
     }
@@ -65,16 +75,26 @@ export function balancerOperations(random: Random, context: BalancerContext): Pl
   return paced(operations, random, context.settings, {
     operationUs: OPERATION_US,
     // Requests change nothing: tasks stay as they are.
-    asRead: (operation) => (operation.f === "request" ? operation : { f: "request", key: WEB, value: ONE_REQUEST }),
+    asRead: (operation) =>
+      operation.f === "request" ? operation : { f: "request", key: sureWeb(context.settings), value: ONE_REQUEST },
   });
 }
 
 type RequestDraw = Pick<PlannedOperation, "f" | "key" | "value">;
 
-function drawRequest(random: Random, isSilent: boolean): RequestDraw {
-  const vip = random.chance(600_000) ? WEB : random.pick(VIPS);
-  const size = { threads: random.pick([1, 2, 2, 4, 8]), requests: random.between(1, 3) };
-  return { f: "request", key: vip, value: isSilent ? { ...size, isSilent } : size };
+function drawRequest(random: Random, settings: BalancerContext["settings"]): RequestDraw {
+  const { connectionsMax, idleUs } = settings;
+  const key = random.chance(600_000) ? sureWeb(settings) : random.pick(VIPS);
+  if (connectionsMax < FLOOD_THREADS_MAX && random.chance(FLOOD_PER_MILLION))
+    return { f: "request", key, value: { threads: connectionsMax + 1, requests: 1 } };
+  const value = {
+    threads: random.pick([1, 2, 2, 4, 8]),
+    requests: random.between(1, 3),
+    ...(random.chance(SILENT_PER_MILLION) ? { isSilent: true } : {}),
+    ...(random.chance(STALLED_PER_MILLION) ? { stallUs: random.between(idleUs >> 2, idleUs + (idleUs >> 2)) } : {}),
+    ...(random.chance(CONFUSED_PER_MILLION) ? { isConfused: true } : {}),
+  };
+  return { f: "request", key, value };
 }
 
 /** A task and where it should be by the plan. */
@@ -91,16 +111,20 @@ function drawTask(
   const node = random.pick(context.nodes);
   if (kind === "launch") {
     const name = random.pick(LAUNCHED);
-    const spec = taskSpec(name, random.between(9_005, 9_007), { weight: random.between(1, 2) });
+    // A second port lets one service of a name go while another stays.
+    const labels = [`/${name}:${random.pick([80, 80, 80, 81])}`];
+    const spec = taskSpec(name, random.between(9_005, 9_007), { labels, weight: random.between(1, 2) });
+    const linger = random.chance(LINGERING_PER_MILLION) ? { lingerUs: random.between(50_000, 500_000) } : {};
     launched.push({ node, task: id });
-    return taskOperation({ node, task: id, command: { action: "launch", spec } }, vipOfLaunched(name));
+    return taskOperation({ node, task: id, command: { action: "launch", spec, ...linger } }, vipOfLaunched(name));
   }
   const command = drawCommand(random, kind);
+  if (kind === "hush") return taskOperation({ node, task: "web", command });
   if (kind === "slow" || kind === "mute" || kind === "well") {
     const own = tasksOf(node, context).map(({ name }) => name);
     return taskOperation({ node, task: random.chance(600_000) ? "web" : random.pick(own), command });
   }
-  // web is never ended: it is what must always work.
+  // web is never ended or taken out of service: it is what must always work.
   const others = tasksOf(node, context).flatMap(({ name }) => (name === "web" ? [] : [{ node, task: name }]));
   const recent = launched.slice(-8);
   const isLaunched = recent.length > 0 && (others.length === 0 || random.chance(700_000));
@@ -115,7 +139,14 @@ function drawCommand(random: Random, kind: Exclude<Kind, "request" | "launch">):
     case "end":
       return { action: "end", state: random.pick(ENDS) };
     case "drain":
-      return { action: "drain", forUs: random.between(50_000, 400_000) };
+      return {
+        action: "drain",
+        forUs: random.between(50_000, random.chance(LINGERING_PER_MILLION) ? 2_000_000 : 400_000),
+      };
+    case "weigh":
+      return { action: "weigh", weight: random.pick([0, 0, 1, 2, 3]) };
+    case "hush":
+      return { action: "hush", forUs: random.between(100_000, 1_200_000) };
     case "slow":
       return { action: "slow", factor: random.pick([5, 20, 60]) };
     default:
@@ -164,7 +195,13 @@ function wellOperations(process: number, context: BalancerContext, isGrey: boole
 export function balancerLiveness(process: number, context: BalancerContext, isGrey: boolean): PlannedOperation[] {
   const operations = wellOperations(process, context, isGrey);
   const request = (afterUs: number, threads: number): void => {
-    operations.push({ process, afterUs, f: "request", key: WEB, value: { threads, requests: 1 } });
+    operations.push({
+      process,
+      afterUs,
+      f: "request",
+      key: sureWeb(context.settings),
+      value: { threads, requests: 1 },
+    });
   };
   for (let i = 0; i < 30; i += 1) {
     request(60_000, process < 2 ? 2 : 1);
@@ -201,7 +238,7 @@ export function balancerFinal(
   return context.clients.flatMap((_, process) => [
     ...wellOperations(process, context, rest.isGrey),
     { process, afterUs: 0, f: "rest", value: rest.restUs },
-    { process, afterUs: 0, f: "verify", key: WEB, value: { threads, requests: 2 } },
-    { process, afterUs: 0, f: "verify", key: "tcp/web.shop:8080", value: { threads, requests: 1 } },
+    { process, afterUs: 0, f: "verify", key: sureWeb(context.settings), value: { threads, requests: 2 } },
+    { process, afterUs: 0, f: "verify", key: sureWeb(context.settings, 8080), value: { threads, requests: 1 } },
   ]);
 }

@@ -111,13 +111,10 @@ class Listener {
     this.#applySoon();
   }
 
-  /** Everything, as the map has it now. */
+  /** Everything, as the map has it now. The map never removes a key. */
   takeAll(): void {
     const { kv } = this.#parts.membership;
-    const keys = kv.keys(VIP_PREFIX);
-    const known = new Set(keys.map(vipOfKey));
-    for (const vip of this.#services.keys()) if (!known.has(vip)) this.#services.delete(vip);
-    this.take(keys.map((key) => kv.read(key)));
+    this.take(kv.keys(VIP_PREFIX).map((key) => kv.read(key)));
   }
 
   #applySoon(): void {

@@ -29,19 +29,18 @@ test("a connection keeps its backend, and is gone without a trace when it was fo
   expect(table.byFlow("c1:1")).toMatchObject({ id, backend: BACKENDS[0] });
   table.forget(id, 5);
   expect([table.byFlow("c1:1"), table.byId(id), table.size, table.nextDeadlineUs()]).toEqual([null, null, 0, null]);
-  table.forgetBackends(() => false);
-  expect(table.backends).toEqual([]);
+  expect(table.forgetBackends(() => false)).toEqual([backendKey(BACKENDS[0]!)]);
+  expect(table.forgetBackends(() => false)).toEqual([]);
 });
 
 test("what is known of a backend stays while it is in a set or has connections", () => {
   const table = new ConnectionTable(OPTIONS);
   const key = backendKey(BACKENDS[0]!);
   const { id } = table.open(made("c1:1"), 0);
-  table.forgetBackends(() => false);
-  expect(table.backends).toEqual([key]);
+  expect(table.forgetBackends(() => false)).toEqual([]);
   table.forget(id, 1);
-  table.forgetBackends((other) => other === key);
-  expect(table.backends).toEqual([key]);
+  expect(table.forgetBackends((other) => other === key)).toEqual([]);
+  expect(table.forgetBackends(() => false)).toEqual([key]);
 });
 
 test("an accept tells the latency but only a reply resets the breaker", () => {

@@ -86,11 +86,6 @@ export class ConnectionTable {
     return this.#histories.get(key) ?? UNKNOWN;
   }
 
-  /** Keys of all backends of which something is known, in the order in which they were met. */
-  get backends(): readonly string[] {
-    return [...this.#histories.keys()];
-  }
-
   /** Tracks a new connection; it waits for nothing yet. */
   open(made: Pick<Connection, "flow" | "client" | "vip" | "backend">, nowUs: number): Connection {
     const connection: MutableConnection = { id: ++this.#lastId, ...made, attempt: null, lastUs: nowUs };

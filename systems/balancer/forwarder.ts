@@ -37,6 +37,9 @@ export type ForwarderParts = {
   readonly addressOf: (backend: Backend) => Address;
 };
 
+/** A timer that fires this late shows that the process was paused. */
+const PAUSED_US_MIN = 1_000;
+
 export class Forwarder {
   readonly #parts: ForwarderParts;
   readonly #host: Host;
@@ -298,14 +301,21 @@ export class Forwarder {
     const deadlineUs = this.#connections.nextDeadlineUs();
     if (deadlineUs === null || (this.#sweep !== null && this.#sweep.atUs <= deadlineUs)) return;
     this.#sweep?.timer.cancel();
-    const delayUs = Math.max(1, deadlineUs - this.#host.clock.monotonicUs());
-    const timer = this.#host.timers.after(delayUs, () => this.#onSweep(), { sync: true });
+    const nowUs = this.#host.clock.monotonicUs();
+    const dueUs = Math.max(nowUs + 1, deadlineUs);
+    const timer = this.#host.timers.after(dueUs - nowUs, () => this.#onSweep(dueUs), { sync: true });
     this.#sweep = { atUs: deadlineUs, timer };
   }
 
-  #onSweep(): void {
+  #onSweep(dueUs: number): void {
     this.#sweep = null;
     const nowUs = this.#host.clock.monotonicUs();
+    // After a pause, the answers that wait in the socket are read first.
+    if (nowUs - dueUs < PAUSED_US_MIN) this.#expire(nowUs);
+    this.#armSweep();
+  }
+
+  #expire(nowUs: number): void {
     for (const connection of this.#connections.overdue(nowUs)) {
       this.#host.mark("balancer.attempt-overdue");
       this.#conclude(connection, connection.attempt!, "failure", nowUs);
@@ -319,7 +329,6 @@ export class Forwarder {
       this.#host.mark("balancer.connection-idle");
       this.#forget(connection, nowUs);
     }
-    this.#armSweep();
   }
 
   #origin(): Origin {

@@ -25,10 +25,6 @@ export class NameMap {
     this.#block = block;
   }
 
-  get size(): number {
-    return this.#addressOf.size;
-  }
-
   /** The address of a name in dotted form; null when it has none. */
   addressOf(name: string): string | null {
     const address = this.#addressOf.get(name);

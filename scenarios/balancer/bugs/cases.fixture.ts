@@ -1,4 +1,5 @@
 /** The witness of each bug of the balancer's family, and what it breaks. */
+import type { AttemptRecord } from "../../../checkers/balancer/record.ts";
 import { type Play, playBalancer, type Stage, WEB, webTask, MS } from "./world.fixture.ts";
 import { type Case, expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
@@ -131,6 +132,35 @@ async function silentBehindBusy(root: string): Promise<Verdict> {
   return { violated: idle.join() === String(silent) ? [] : ["balancer.idle"], told };
 }
 
+/** An operator takes n2's task out of service and leaves it so. */
+const outOfService: Script = async ({ command, control, run, truth }) => {
+  await command("n2", "web", { action: "weigh", weight: 0 });
+  await run(120 * MS);
+  truth.settle(control.nowUs);
+  truth.finish(["n1", "n2"]);
+};
+
+/** Several times, n1 is paused for longer than its timeouts while n2 answers it. */
+async function pausedBalancer(root: string): Promise<Verdict> {
+  let failures = 0;
+  await playBalancer(root, { nodes: ["n1", "n2"], patienceUs: 400 * MS }, async ({ control, command, run, burst }) => {
+    await command("n1", "web", { action: "end", state: "TASK_FINISHED" });
+    await run(120 * MS);
+    control.world.onObservation("balancer.attempt", (_host, _incarnation, record) => {
+      const { kind, waitsFor } = record as AttemptRecord;
+      if (kind === "failure") failures += 1;
+      if (kind !== "begin" || waitsFor !== "reply") return;
+      control.after(1, () => control.pause("n1"));
+      control.after(150 * MS, () => control.resume("n1"));
+    });
+    for (let i = 0; i < 8; i += 1) await burst(1);
+  });
+  return {
+    violated: failures === 0 ? [] : ["balancer.own-pause"],
+    told: `${failures} failures were counted against n2`,
+  };
+}
+
 export const CASES: { readonly [id: string]: Case } = {
   "PUB-28": { witness: onNodes(["n1", "n2"], departedNode), breaks: ["balancer.traffic-to-unreachable"] },
   "L4LB-1": { witness: invertedDiff, breaks: ["balancer.diff-exact"] },
@@ -144,4 +174,6 @@ export const CASES: { readonly [id: string]: Case } = {
   "L4LB-9": { witness: onNodes(["n1"], nowAndThen), breaks: ["balancer.choice-pool"] },
   "L4LB-10": { witness: (root) => playBalancer(root, DOUBLING, sentTwice), breaks: ["balancer.answer-of-another"] },
   "L4LB-11": { witness: silentBehindBusy, breaks: ["balancer.idle"] },
+  "L4LB-12": { witness: onNodes(["n1", "n2"], outOfService), breaks: ["balancer.installed-union"] },
+  "L4LB-13": { witness: pausedBalancer, breaks: ["balancer.own-pause"] },
 };

@@ -138,7 +138,31 @@ export const BUGS: readonly Bug[] = [
       "The scan stops at the first active connection. Newer idle connections stay in the table until the older one ends.",
     invariant: "an idle connection is dropped after its timeout, regardless of other connections",
     scenario: "balancer",
-    checks: ["balancer-idle"],
+    checks: ["balancer-idle", "balancer-forwarding"],
     difficulty: "easy",
+  },
+  {
+    id: "L4LB-12",
+    title: "A weight of 0 is taken for a missing weight",
+    source: "invented: based on dcos-net's l4lb, where weight 0 means no new connections",
+    mechanism:
+      "An operator takes a running task out of service with weight 0. The publisher substitutes the default of 1, so the backend stays in service with a weight that nobody requested.",
+    invariant: "every weight in the map was requested for its task",
+    scenario: "balancer",
+    checks: ["balancer-publisher", "balancer-truth"],
+    difficulty: "easy",
+    rule: 4,
+  },
+  {
+    id: "L4LB-13",
+    title: "A balancer blames its backends for its own pause",
+    source: "Seedbed: a bug in systems/balancer",
+    mechanism:
+      "After a pause the timeout fires before the socket is read. Attempts whose answers arrived in time count as failures, and open the breakers of healthy backends.",
+    invariant: "a failure has a cause at the backend or on the link",
+    scenario: "balancer",
+    checks: ["balancer-forwarding"],
+    difficulty: "medium",
+    rule: 5,
   },
 ];

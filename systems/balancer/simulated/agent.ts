@@ -31,18 +31,26 @@ export type AgentOptions = {
 };
 
 export type Command =
-  | { readonly action: "launch"; readonly spec: TaskSpec }
+  /** `lingerUs`: how long the task stays in TASK_STAGING, and then in TASK_STARTING. */
+  | { readonly action: "launch"; readonly spec: TaskSpec; readonly lingerUs?: number }
   | { readonly action: "end"; readonly state: TaskState }
   /** Serves for a while with no new connections wanted, then ends. */
   | { readonly action: "drain"; readonly forUs: number }
   | { readonly action: "slow"; readonly factor: number }
   | { readonly action: "mute" }
+  /** Weight 0 takes a running task out of service, until it is weighed again or made well. */
+  | { readonly action: "weigh"; readonly weight: number }
+  /** The task is reported as TASK_UNREACHABLE until it is made well, and keeps serving. */
+  | { readonly action: "lose" }
+  /** The agent answers no poll for a while. */
+  | { readonly action: "hush"; readonly forUs: number }
   | { readonly action: "well" };
 
 type Running = {
   readonly id: string;
   readonly spec: TaskSpec;
   state: TaskState;
+  weight: number;
   factor: number;
   isMute: boolean;
   busyUntilUs: number;
@@ -55,6 +63,7 @@ type LastRequest = { request: number; payload: string; isAnswered: boolean };
 type FromBalancer = Extract<Packet, { readonly type: "syn" | "ask" | "fin" }>;
 
 const CONNECTIONS_MAX = 10_000;
+const SERVING: readonly TaskState[] = ["TASK_RUNNING", "TASK_UNREACHABLE", "TASK_KILLING"];
 
 export class TaskAgent implements TaskSource {
   readonly #host: Host;
@@ -62,6 +71,7 @@ export class TaskAgent implements TaskSource {
   readonly #socket: DatagramSocket<Packet>;
   readonly #running: Map<string, Running> = new Map();
   readonly #ended: Running[] = [];
+  #hushedUntilUs = 0;
 
   constructor(host: Host, options: AgentOptions) {
     this.#host = host;
@@ -76,12 +86,13 @@ export class TaskAgent implements TaskSource {
   }
 
   async poll(): Promise<readonly Task[]> {
-    if (this.#host.buggify("balancer.agent-silent")) throw new Error("the agent does not answer");
+    const isHushed = this.#host.clock.monotonicUs() < this.#hushedUntilUs;
+    if (isHushed || this.#host.buggify("balancer.agent-silent")) throw new Error("the agent does not answer");
     return [...this.#running.values(), ...this.#ended].map((task) => this.#reportOf(task));
   }
 
-  #reportOf({ id, spec, state }: Running): Task {
-    return { id, framework: spec.framework, state, address: this.#host.name, ports: [spec.port] };
+  #reportOf({ id, spec, state, weight }: Running): Task {
+    return { id, framework: spec.framework, state, address: this.#host.name, ports: [{ ...spec.port, weight }] };
   }
 
   #take(packet: Packet, from: Address): void {
@@ -95,7 +106,7 @@ export class TaskAgent implements TaskSource {
   #serve(packet: FromBalancer, from: Address): void {
     const task = [...this.#running.values()].find(
       ({ spec, state }) =>
-        spec.port.port === packet.port && spec.port.protocol === packet.protocol && state !== "TASK_STAGING",
+        spec.port.port === packet.port && spec.port.protocol === packet.protocol && SERVING.includes(state),
     );
     const { boot, connection } = packet;
     const name = `${from.host}/${boot}/${connection}`;
@@ -154,7 +165,8 @@ export class TaskAgent implements TaskSource {
    */
   #command(id: string, command: Command): string {
     const task = this.#running.get(id) ?? [...this.#running.values()].find(({ spec }) => spec.name === id);
-    if (command.action === "launch") return task === undefined ? this.#launch(id, command.spec) : "done";
+    if (command.action === "launch")
+      return task === undefined ? this.#launch(id, command.spec, command.lingerUs) : "done";
     if (task === undefined) return "no-such-task";
     switch (command.action) {
       case "end":
@@ -169,14 +181,31 @@ export class TaskAgent implements TaskSource {
       case "mute":
         task.isMute = true;
         break;
+      case "weigh":
+        task.weight = command.weight;
+        this.#observe(task);
+        break;
+      case "lose":
+        if (task.state === "TASK_RUNNING") this.#setState(task, "TASK_UNREACHABLE");
+        break;
+      case "hush":
+        this.#hushedUntilUs = this.#host.clock.monotonicUs() + command.forUs;
+        break;
       case "well":
-        task.isMute = false;
-        task.factor = 1;
+        this.#makeWell(task);
     }
     return "done";
   }
 
-  #launch(id: string, spec: TaskSpec): string {
+  #makeWell(task: Running): void {
+    task.isMute = false;
+    task.factor = 1;
+    if (task.weight === task.spec.port.weight && task.state !== "TASK_UNREACHABLE") return;
+    task.weight = task.spec.port.weight;
+    this.#setState(task, task.state === "TASK_UNREACHABLE" ? "TASK_RUNNING" : task.state);
+  }
+
+  #launch(id: string, spec: TaskSpec, lingerUs?: number): string {
     const holder = [...this.#running.values()].find(
       (other) => other.spec.port.port === spec.port.port && other.spec.port.protocol === spec.port.protocol,
     );
@@ -185,6 +214,7 @@ export class TaskAgent implements TaskSource {
       id,
       spec,
       state: "TASK_STAGING",
+      weight: spec.port.weight,
       factor: 1,
       isMute: false,
       busyUntilUs: 0,
@@ -192,9 +222,16 @@ export class TaskAgent implements TaskSource {
     };
     this.#running.set(id, task);
     this.#observe(task);
-    this.#host.timers.after(this.#options.startUs, () => {
-      if (task.state === "TASK_STAGING") this.#setState(task, "TASK_RUNNING");
-    });
+    const advance = (afterUs: number, from: TaskState, to: TaskState): void => {
+      this.#host.timers.after(afterUs, () => {
+        if (task.state === from) this.#setState(task, to);
+      });
+    };
+    if (lingerUs === undefined) advance(this.#options.startUs, "TASK_STAGING", "TASK_RUNNING");
+    else {
+      advance(lingerUs, "TASK_STAGING", "TASK_STARTING");
+      advance(2 * lingerUs, "TASK_STARTING", "TASK_RUNNING");
+    }
     return "done";
   }
 
@@ -221,18 +258,18 @@ export class TaskAgent implements TaskSource {
   #observe(task: Running): void {
     this.#host.observe("balancer.task", (): TaskRecord => {
       const { name, boot } = this.#host;
-      const { protocol, port, labels, weight } = task.spec.port;
+      const { protocol, port, labels } = task.spec.port;
       return {
         host: name,
         incarnation: boot.incarnation,
         task: task.id,
         state: task.state,
-        isServing: task.state === "TASK_RUNNING" || task.state === "TASK_KILLING",
+        isServing: SERVING.includes(task.state),
         backend: `${name}/${name}:${port}`,
         protocol,
         framework: task.spec.framework,
         labels,
-        weight: task.state === "TASK_KILLING" ? 0 : weight,
+        weight: task.state === "TASK_KILLING" ? 0 : task.weight,
       };
     });
   }

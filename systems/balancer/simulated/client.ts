@@ -37,6 +37,10 @@ export type Burst = {
   readonly requests: number;
   /** The client goes away without a word when it has its answers: its balancer has to find out. */
   readonly isSilent?: boolean;
+  /** The client stalls this long before each connection's last request. */
+  readonly stallUs?: number;
+  /** The client also sends packets that only a backend or an agent may send, which its balancer must ignore. */
+  readonly isConfused?: boolean;
 };
 
 type PacketTest = (packet: Packet) => boolean;
@@ -77,10 +81,14 @@ export class BalancerClient {
       return [{ kind: "failed", reason: "no-answer" }];
     }
     if (address === "") return [{ kind: "failed", reason: "no-name" }];
-    const exchanges = Array.from({ length: size.threads }, () =>
+    const started = Array.from({ length: size.threads }, () =>
       this.#exchange(home, { source: ++this.#lastSource, protocol: vip.protocol, address, port: vip.port }, size),
     );
-    return Promise.all(exchanges);
+    const exchanges = await Promise.all(started);
+    // Without a name to resolve, only the connections show that the balancer does not answer.
+    const isUnanswered = exchanges.every((exchange) => exchange.kind === "failed" && exchange.reason === "timeout");
+    if (isUnanswered && isIpv4(vip.host)) this.#home += 1;
+    return exchanges;
   }
 
   /** Tells the agent of a node what must become of a task; null when it does not answer. */
@@ -112,7 +120,11 @@ export class BalancerClient {
     return answer.address;
   }
 
-  async #exchange(home: Address, target: Target, { requests, isSilent }: Burst): Promise<Exchange> {
+  async #exchange(
+    home: Address,
+    target: Target,
+    { requests, isSilent, stallUs, isConfused }: Burst,
+  ): Promise<Exchange> {
     const answers: Answer[] = [];
     let accepted: string | null = null;
     const failed = (answer: Packet | null): Exchange => {
@@ -123,8 +135,11 @@ export class BalancerClient {
       const answer = await this.#ask(home, { type: "open", ...target }, ({ type }) => type === "accept");
       if (answer?.type !== "accept") return failed(answer);
       accepted = answer.via;
+      if (isConfused === true) this.#confuse(home, accepted);
     }
     for (let request = 1; request <= requests; request += 1) {
+      const hasStalled = request === requests && stallUs !== undefined;
+      if (hasStalled) await this.#host.timers.sleep(stallUs);
       const payload = `${this.#host.name}/${target.source}/${request}`;
       const answer = await this.#ask(
         home,
@@ -133,10 +148,19 @@ export class BalancerClient {
       );
       if (answer?.type !== "reply") return failed(answer);
       this.#isOwn(payload, answer.payload);
+      // The connection expired, and a late copy of the open made another: TCP's sequence numbers would not match.
+      if (hasStalled && accepted !== null && answer.via !== accepted)
+        return failed({ type: "refuse", source: target.source, reason: "reset" });
       answers.push({ server: answer.server, via: answer.via });
     }
     if (isSilent !== true) this.#socket.send(home, { type: "end", ...target });
     return { kind: "ok", accepted, answers };
+  }
+
+  #confuse(home: Address, via: string): void {
+    const [, boot, connection] = via.split("/").map(Number);
+    this.#socket.send(home, { type: "reset", boot: boot!, connection: connection! });
+    this.#socket.send(home, { type: "done", source: 0, task: "", action: "", result: "" });
   }
 
   /** Fails the run when an answer names something else than what this client asked. */

@@ -1,0 +1,51 @@
+/** What a monitor keeps for the current boot of each node, with the node's clock and the end of its last pause. */
+import type { Origin } from "./record.ts";
+import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
+
+/** Reads a node's monotonic clock. */
+export type ClockOf = (host: string) => number;
+
+/** Timers fire this close to their time, unless the node is paused. */
+const TIMER_SLACK_US = 100;
+
+export class Boots<State> {
+  readonly violations: BalancerViolation[] = [];
+  readonly #boots: Map<string, { readonly incarnation: number; readonly state: State; resumedUs: number }> = new Map();
+  readonly #clockOf: ClockOf;
+  readonly #create: () => State;
+
+  constructor(clockOf: ClockOf, create: () => State) {
+    this.#clockOf = clockOf;
+    this.#create = create;
+  }
+
+  of(origin: Origin): State {
+    return this.#boot(origin).state;
+  }
+
+  /** Call when a node's pause ends. */
+  resumed(origin: Origin): void {
+    this.#boot(origin).resumedUs = this.#clockOf(origin.host);
+  }
+
+  /** How long the node has run since this time of its clock, without a pause. */
+  ranUs(origin: Origin, sinceUs: number): number {
+    return this.#clockOf(origin.host) - Math.max(sinceUs, this.#boot(origin).resumedUs);
+  }
+
+  /** Whether a timer for this time of the node's clock must have fired. */
+  isPast(origin: Origin, dueUs: number): boolean {
+    return this.ranUs(origin, dueUs) > TIMER_SLACK_US;
+  }
+
+  violate(property: BalancerProperty, { host, incarnation }: Origin, message: string): void {
+    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ property, host, incarnation, message });
+  }
+
+  #boot({ host, incarnation }: Origin): { readonly state: State; resumedUs: number } {
+    let boot = this.#boots.get(host);
+    if (boot?.incarnation !== incarnation)
+      this.#boots.set(host, (boot = { incarnation, state: this.#create(), resumedUs: 0 }));
+    return boot;
+  }
+}
