@@ -10,7 +10,7 @@ import type { Control } from "../../sim/control.ts";
 import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
 import { raftOptions } from "../raft/options.ts";
-import type { KvContext } from "./settings.ts";
+import { FREQUENT_INPUT_CHECKS, type KvContext } from "./settings.ts";
 import { watchRaft } from "../raft/watch.ts";
 
 const LATE_US = 1_000_000;
@@ -25,6 +25,7 @@ export const kvLateAnswers: Scenario = kvScenario({
   ...listed("kv-late-answers"),
   kinds: ["delay", "partition"],
   settings: {
+    ...FREQUENT_INPUT_CHECKS,
     nodes: { kind: "choice", of: [3, 5], about: "members of the group" },
     chaosUs: { kind: "choice", of: [3_200_000], about: "long enough for the old leader and a new one" },
     pace: { kind: "choice", of: ["usual"], about: "clients are active throughout the run" },
@@ -60,6 +61,7 @@ export const kvLeaseReads: Scenario = kvScenario({
   // Beyond the declared drift no lease holds.
   kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
   settings: {
+    ...FREQUENT_INPUT_CHECKS,
     hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
   },
   hasLeaseReads: true,

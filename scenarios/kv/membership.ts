@@ -10,7 +10,7 @@ import type { Control } from "../../sim/control.ts";
 import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
 import { operateGroup } from "./group-operator.ts";
-import type { KvContext, KvSettingsOverride } from "./settings.ts";
+import { FREQUENT_INPUT_CHECKS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { watchRaft } from "../raft/watch.ts";
 
 const FOUNDERS = 3;
@@ -18,6 +18,7 @@ const FOUNDERS = 3;
 const SETTLED_US_MAX = 15_000_000;
 
 const SETTINGS: KvSettingsOverride = {
+  ...FREQUENT_INPUT_CHECKS,
   nodes: { kind: "choice", of: [5, 6, 7], about: "hosts; three form the initial group, and an operator adds others" },
   hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
   hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },

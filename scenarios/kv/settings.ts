@@ -66,6 +66,15 @@ export type KvContext = ScenarioContext<typeof KV_SETTINGS>;
 /** What a scenario of its own narrows. */
 export type KvSettingsOverride = SettingsOverride<typeof KV_SETTINGS>;
 
+/** For the scenarios that alone reach a part of the protocol. */
+export const FREQUENT_INPUT_CHECKS = {
+  hasInputChecks: {
+    kind: "boolean",
+    truePerMillion: 700_000,
+    about: "monitors verify each node's response to each input",
+  },
+} as const;
+
 /** For scenarios that promise that writes complete: no session expires, however long its client only reads. */
 export const LASTING_SESSIONS = {
   sessions: { kind: "choice", of: ["ample"], about: "enough sessions that none is evicted" },
