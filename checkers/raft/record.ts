@@ -161,7 +161,8 @@ export type RaftOptionsRecord = {
   readonly batchEntriesMax: number;
   readonly batchBytesMax: number;
   readonly uncommittedBytesMax: number;
-  readonly readsMax: number;
+  /** Absent: no limit. */
+  readonly readsMax?: number;
   readonly snapshotThresholdEntries: number;
   readonly snapshotKeepEntries: number;
   readonly segmentBytes: number;

@@ -47,7 +47,8 @@ export class ReaderRules {
     const isLeader = after.role === "leader";
     if (input.kind === "read") {
       const { context } = input;
-      if (this.#open.size >= options.readsMax) report("raft.reads", `accepted more than ${options.readsMax} reads`);
+      if (this.#open.size >= (options.readsMax ?? Number.POSITIVE_INFINITY))
+        report("raft.reads", `accepted more than ${options.readsMax} reads`);
       const untilUs = nowUs + TIMEOUTS * options.electionTimeoutUsMax;
       this.#open.set(context, { untilUs, index: null, isRefused: leader === 0 });
       if (!isLeader && leader !== 0) this.#debts.oweNow({ kind: "read-index", to: leader, term, context });
@@ -133,7 +134,8 @@ export class ConfirmationRules {
 
   #admit({ node, after, options }: Turn, request: Request): void {
     const { from: to, context } = request;
-    if (this.#early.length + this.#waiting.length < options.readsMax) this.#early.push(request);
+    if (this.#early.length + this.#waiting.length < (options.readsMax ?? Number.POSITIVE_INFINITY))
+      this.#early.push(request);
     else if (to === node) this.#reader.refuse(context);
     else this.#debts.oweNow({ kind: "read-index-reply", to, term: after.term, context, isConfirmed: false });
   }
