@@ -20,8 +20,13 @@ const puts: Pick<CrdtType, "call" | "always"> = {
   always: () => ({ f: "put", value: 0 }),
 };
 
+const BOUNDED_CALLS = ["increment", "increment", "decrement", "decrement", "decrement", "transfer"];
+/** Replicas live on each other's rights, so a delta may arrive before the transfer that pays for it. */
+const SCARCE_CALLS = ["increment", "decrement", "transfer", "transfer", "transfer", "transfer"];
+
 export const crdtCounters: Scenario = crdtScenario({
   ...listed("crdt-counters"),
+  settings: { areRightsScarce: { kind: "boolean", about: "bounded counter: few increments and many transfers" } },
   types: {
     "g-counter": { kind: COUNTER_KINDS["g-counter"]!, spec: counterSpec("g-counter"), ...increments },
     "pn-counter": { kind: COUNTER_KINDS["pn-counter"]!, spec: counterSpec("pn-counter"), ...bothWays },
@@ -30,10 +35,11 @@ export const crdtCounters: Scenario = crdtScenario({
       spec: counterSpec("bounded-counter", { isBounded: true }),
       hasPreconditions: true,
       ...increments,
-      call: (random) => ({
-        f: random.pick(["increment", "increment", "decrement", "decrement", "decrement", "transfer"]),
-        value: random.between(1, 9),
-      }),
+      weight: 2,
+      call: (random, _serial, { settings }) => {
+        const f = random.pick(settings.areRightsScarce ? SCARCE_CALLS : BOUNDED_CALLS);
+        return { f, value: random.between(1, 9) };
+      },
     },
     counter: { kind: COUNTER_KINDS["counter"]!, spec: counterSpec("counter"), ...bothWays },
     "max-register": { kind: COUNTER_KINDS["max-register"]!, spec: extremumSpec("max-register", 1), ...puts },

@@ -56,6 +56,7 @@ export const crdtMaps: Scenario = crdtScenario({
   types: {
     "keyed-lww": {
       kind: KEYED_SET_KINDS["keyed-lww"]!,
+      weight: 2,
       spec: keyedSpec("keyed-lww", lwwSpec),
       call: onObjects((_random, serial) => ({ f: "put", value: `v${serial}` })),
       always: (serial) => ({ f: "put", key: "last", value: `v${serial}` }),
@@ -63,12 +64,14 @@ export const crdtMaps: Scenario = crdtScenario({
     "keyed-sets": {
       ofReads: ["remove"],
       kind: KEYED_SET_KINDS["keyed-sets"]!,
+      weight: 2,
       spec: keyedSpec("keyed-sets", orSetSpec),
       call: onObjects((random) => ({ f: random.pick(["add", "add", "remove"]), value: member(random) })),
       always: () => ({ f: "add", key: "last", value: "m0" }),
     },
     "keyed-counters": {
       kind: KEYED_COUNTER_KINDS["keyed-counters"]!,
+      weight: 2,
       spec: keyedSpec("keyed-counters", counterSpec("pn-counter")),
       call: onObjects((random) => ({ f: random.pick(["increment", "decrement"]), value: random.between(1, 9) })),
       always: () => ({ f: "increment", key: "last", value: 1 }),

@@ -12,7 +12,8 @@ import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { REPLICA_KIND, type ReplicaRecord, UPDATE_KIND } from "../../systems/crdt/index.ts";
-import { bucketOf } from "../../systems/crdt/replication/merkle-tree.ts";
+import { sha256 } from "../../systems/crdt/types/sha256.ts";
+import { ByteWriter } from "../../systems/kit/bytes.ts";
 import { FRAME_HEADER, frame } from "../../systems/kit/frame.ts";
 import type { CrdtRecords } from "./records.ts";
 import { TAP_KIND } from "./tap.ts";
@@ -73,6 +74,13 @@ export function withProtocolMonitor(
   };
   const { monitors } = watchMonitors(control, [], options, [monitor, codecMonitor(isClose)]);
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+}
+
+/** As the protocol defines it, and not as the replica computes it: the first 12 bits of the encoded key's SHA-256. */
+function bucketOf(key: string): number {
+  const writer = new ByteWriter();
+  writer.text(key);
+  return new DataView(sha256(writer.finish()).slice(0, 2).buffer).getUint16(0) >> 4;
 }
 
 function codecMonitor(isAltering: boolean): Monitor<CrdtRecords> {

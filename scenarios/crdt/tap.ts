@@ -2,7 +2,7 @@
  * Stands between a replica and its host, and observes every round and every message with what the replica did about
  * it. With `isBuggified` it also plays a faulty peer: updates that cannot be decoded, and messages from a stranger.
  */
-import type { Header, Input, Probe, Sent, Status, Step } from "../../checkers/crdt/protocol/step.ts";
+import type { Effects, Header, Input, LogLine, Probe, Sent, Step } from "../../checkers/crdt/protocol/step.ts";
 import type { Address, Channel, Codec, DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
 import type { KeyedMessage } from "../../systems/crdt/replication/keyed-message.ts";
 import type { ReplicaMessage } from "../../systems/crdt/replication/message.ts";
@@ -27,6 +27,8 @@ export class Tap {
   #codec: Codec<Header> | null = null;
   #probe: Probe | null = null;
   #sent: Sent[] = [];
+  #marks: string[] = [];
+  #logs: LogLine[] = [];
   #deliveries = 0;
 
   /** `port`: that of the replica. */
@@ -37,7 +39,15 @@ export class Tap {
     // A replica's only timer is that of its rounds.
     const after: Host["timers"]["after"] = (delayUs, round) =>
       host.timers.after(delayUs, () => this.#step({ kind: "round", delayUs }, round));
-    this.host = { ...host, net: { ...host.net, open }, timers: { ...host.timers, after } };
+    const mark: Host["mark"] = (name) => {
+      this.#marks.push(name);
+      host.mark(name);
+    };
+    const log: Host["log"] = (text, details) => {
+      this.#logs.push({ text, details: details?.() });
+      host.log(text, details);
+    };
+    this.host = { ...host, mark, log, net: { ...host.net, open }, timers: { ...host.timers, after } };
   }
 
   /** The replica has started. */
@@ -80,14 +90,18 @@ export class Tap {
 
   /** Runs `act`, and observes `cause` with its effects. */
   #step<T>(cause: Cause, act: () => T): T {
+    this.#marks = [];
+    this.#logs = [];
     if (this.#probe === null) return act();
     const before = this.#probe.status();
     const result = act();
     // The cause is completed in place: copying it at every step is slow.
-    const step = cause as Cause & { before: Status; after: Status; sent: Sent[] };
+    const step = cause as Cause & { -readonly [Field in keyof Effects]: Effects[Field] };
     step.before = before;
     step.after = cause.kind === "handled" ? before : this.#probe.status();
     step.sent = this.#sent;
+    step.marks = this.#marks;
+    step.logs = this.#logs;
     this.#sent = [];
     this.#channel.publish({ step });
     return result;

@@ -54,6 +54,8 @@ export type ReplicaStatus = {
   readonly unacknowledgedCount: number;
   readonly heldBackCount: number;
   readonly refusedCount: number;
+  /** Calls that wait for the replica to catch up. */
+  readonly blockedCount: number;
 };
 
 export type Backend = {
@@ -100,6 +102,7 @@ export async function singleBackend<S, O>(
     options.mode === "deltas"
       ? await Replica.start(host, { ...common, deltaCountMax: logCountMax })
       : await OpReplica.start(host, { ...common, operationCountMax: logCountMax, holdBackCountMax });
+  let blockedCount = 0;
   return {
     status: () => ({
       objects: new Map<string, Clock>().set("", replica.seen.copy()),
@@ -108,10 +111,13 @@ export async function singleBackend<S, O>(
       unacknowledgedCount: replica.unacknowledgedCount,
       heldBackCount: replica.heldBackCount,
       refusedCount: replica.refusedCount,
+      blockedCount,
     }),
     held: () => replica.seen.copy(),
     update: (call, copies, outcomes) => {
+      blockedCount += 1;
       const prepare = (state: S, actor: Actor): O | null => {
+        blockedCount -= 1;
         const held = replica.seen.copy();
         return decide({ actor, held, sequence: held.get(actor) + 1 }, outcomes, () => {
           const context = call.context === undefined ? null : contextOf(service, call.context.clock);
@@ -164,6 +170,7 @@ export async function keyedBackend<S, O>(
       unacknowledgedCount: replica.pendingCount,
       heldBackCount: 0,
       refusedCount: replica.refusedCount,
+      blockedCount: 0,
     }),
     keyed: {
       digest: () => replica.digest,

@@ -1,6 +1,6 @@
 /** What the rules of all modes know about one boot of a replica, and how they report. */
 import { type Counts, isSame, textOf } from "./counts.ts";
-import { type Header, type Input, type Probe, type Sent, type Status, seenOf } from "./step.ts";
+import { type Effects, type Header, type Input, type Probe, type Sent, type Status, seenOf } from "./step.ts";
 
 /** Timers of the protocol, in rounds. A paused replica counts none, so its own pause expires nothing. */
 export const RETRY_ROUNDS = 3;
@@ -130,11 +130,12 @@ export class Turn<M extends Header> {
   readonly unclaimed: Sent<M>[];
   /** The objects that the input changes, with their new contents. */
   readonly #changed: Map<string, Counts> = new Map();
+  readonly marks: string[] = [];
   refusedCount = 0;
   trimmedAt: number;
   owed: Owed<M> | null = null;
 
-  constructor(step: { readonly before: Status; readonly after: Status; readonly sent: readonly Sent<M>[] }) {
+  constructor(step: Effects<M>) {
     this.before = step.before;
     this.after = step.after;
     this.unclaimed = [...step.sent];

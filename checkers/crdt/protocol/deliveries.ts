@@ -44,7 +44,7 @@ export class Deliveries {
     for (const operation of operations) {
       isGap ||= ahead(operation) > 1;
       if (isReady({ operation, isSpoiled })) deliver({ operation, isSpoiled });
-      else if (ahead(operation) > 0) this.#hold({ operation, isSpoiled });
+      else if (ahead(operation) > 0) this.#hold(turn, { operation, isSpoiled });
     }
     for (;;) {
       const next = [...this.#waiting.values()].flat().find(isReady);
@@ -56,12 +56,16 @@ export class Deliveries {
     return { delivered, isGap };
   }
 
-  #hold(arrived: Arrived): void {
+  #hold(turn: Turn<OperationMessage>, arrived: Arrived): void {
     const { actor, sequence } = arrived.operation;
     const others = this.#waiting.get(actor) ?? [];
-    if (this.#count >= this.#countMax || others.some(({ operation }) => operation.sequence === sequence)) return;
-    this.#waiting.set(actor, [...others, arrived]);
-    this.#count += 1;
+    turn.marks.push("crdt.held-back");
+    if (others.some(({ operation }) => operation.sequence === sequence)) return;
+    if (this.#count >= this.#countMax) turn.marks.push("crdt.hold-back-full");
+    else {
+      this.#waiting.set(actor, [...others, arrived]);
+      this.#count += 1;
+    }
   }
 
   #retain(stays: (arrived: Arrived) => boolean): void {

@@ -121,7 +121,7 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
     else if (message.type === "delta") this.#takeDelta(turn, input, message);
     else if (message.type === "digest") this.#takeDigest(turn, input);
     else if (message.type === "want") this.#takeWant(turn, peer, link, message);
-    else if (message.type === "report") this.#trimming.take(peer, message);
+    else if (message.type === "report") this.#trimming.take(peer, message, turn.before);
     else if (message.type === "part" && this.#transfers.take(shared(turn), peer, message))
       turn.owed = { isAnswer: () => true, durable: turn.seen() };
   }
@@ -136,10 +136,12 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
     const have = countOf(turn.seen(), actor);
     if (through <= have) turn.owed = { isAnswer: () => true };
     else if (from > have + 1) {
+      turn.marks.push("crdt.delta-gap");
       if (turn.claim("gap", peer) === undefined)
         boot.violate("crdt-progress", `did not tell ${peer} of the gap before ${actor}/${from}`);
     } else if (isSpoiled) turn.refusedCount += 1;
-    else if (!this.#wasEarly(turn, message, actor)) {
+    else if (this.#wasEarly(turn, message, actor)) turn.marks.push("crdt.early-delta");
+    else {
       turn.bring(raised(turn.seen(), actor, through));
       turn.owed = { isAnswer: () => true, durable: turn.seen() };
     }

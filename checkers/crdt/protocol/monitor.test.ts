@@ -68,6 +68,29 @@ describe("deltas", () => {
     expect(idle(9).found).toMatch(/^crdt-traffic/);
   });
 
+  it("demands that a refusal is counted and logged, and a rare branch marked", () => {
+    const spoiled = { type: "delta", from: 1, through: 1, isSpoiled: true };
+    const logs = [{ text: "refused", details: { peer: "b", message: "too long" } }];
+    expect(start().receive("b", spoiled, { refusedCount: 1, logs }).found).toBeNull();
+    expect(start().receive("b", spoiled, { logs }).found).toMatch(/counts 0 refused updates/);
+    expect(start().receive("b", spoiled, { refusedCount: 1 }).found).toMatch(/without logging/);
+    const gap: Send = ["b", { type: "gap" }];
+    expect(start().receive("b", { ...spoiled, from: 2, through: 2 }, { sent: [gap] }).found).toMatch(/marked \[\]/);
+  });
+
+  it("lets a restarted replica update when it has caught up, and no sooner or later", () => {
+    const reported = (seen: string): Script =>
+      new Script({ mode: "deltas", trimming: { everyRounds: 5, catchUpPeers: 1 } }, 2).receive(
+        "b",
+        { type: "report", seen: counts(seen), boots: counts(""), time: 0 },
+        { blockedCount: 1 },
+      );
+    expect(reported("").update(1, {}).found).toBeNull();
+    expect(reported("b1").update(1, {}).found).toMatch(/^crdt-releases: a made an update when it had yet to catch up/);
+    expect(reported("b1").round({ sent: [digest] }).found).toBeNull();
+    expect(reported("").round({ sent: [digest] }).found).toMatch(/^crdt-progress: a keeps an update waiting/);
+  });
+
   it("allows a trim only on reports from all peers about the same boots", () => {
     const boots = { entries: ["a", "b", "c"].map((actor) => ({ actor, counter: 1 })) };
     const report = { type: "report", seen: counts("a1"), boots, time: 1 };
@@ -95,7 +118,8 @@ describe("operations", () => {
     start().receive("b", list(1), { seen: "b1", unacknowledgedCount: 1 }, { sent: [have("b1")] });
 
   it("demands that an early operation waits, and is delivered with its cause", () => {
-    const waiting = (): Script => start().receive("b", list(2), { heldBackCount: 1 }, { sent: [have("", true)] });
+    const waiting = (): Script =>
+      start().receive("b", list(2), { heldBackCount: 1, marks: ["crdt.held-back"] }, { sent: [have("", true)] });
     expect(waiting().receive("b", list(1), { seen: "b2", unacknowledgedCount: 2, heldBackCount: 0 }).found).toBeNull();
     expect(waiting().receive("b", list(1), { seen: "b1" }).found).toMatch(/^crdt-inputs/);
     expect(start().receive("b", list(2)).found).toMatch(/^crdt-status: a counts 0 operations that are held back/);
@@ -145,7 +169,7 @@ describe("objects by key", () => {
 });
 
 it("finds replicas that differ or have work left", () => {
-  const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0 };
+  const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0, blockedCount: 0 };
   const status = { objects: new Map([["", counts("a1")]]), durable: counts("a1"), ...zeros };
   const unrest = (changes: object): string | null =>
     findUnrest(new Map(Object.entries({ a: status, b: { ...status, ...changes } })));

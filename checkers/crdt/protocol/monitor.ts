@@ -97,6 +97,7 @@ export class BootMonitor {
     this.#checkHeaders(step);
     this.#checkEffects(turn, step);
     this.#rules.status(step.after);
+    if (step.kind === "message") this.#checkDiagnostics(turn, step);
     this.copies.endStep();
   }
 
@@ -121,6 +122,7 @@ export class BootMonitor {
       this.#rules.forget(from);
     }
     if (message.of !== boot.incarnation) {
+      turn.marks.push("crdt.stale-message");
       const answer = turn.claim(this.#rules.answer, from) as Sent<{ readonly isGap?: boolean }> | undefined;
       if (answer === undefined || answer.message.isGap === true)
         boot.violate("crdt-progress", `did not introduce itself to ${from}, which addressed another boot`);
@@ -157,6 +159,19 @@ export class BootMonitor {
       else if (!this.#rules.isTruthful(one, after, kind !== "handled"))
         boot.violate("crdt-releases", `told ${to} in "${message.type}" something other than what is durable`);
     }
+  }
+
+  /** Rare branches are marked, and a refusal is logged with its sender and its reason. */
+  #checkDiagnostics(turn: Turn<Header>, step: Step & Input): void {
+    const boot = this.#boot;
+    if (step.marks.join() !== turn.marks.join())
+      boot.violate("crdt-status", `after ${causeOf(step)} marked [${step.marks}], not [${turn.marks}]`);
+    const explained = step.logs.filter(({ text, details }) => {
+      const { peer, message } = (details ?? {}) as { readonly [field: string]: unknown };
+      return text !== "" && peer === step.from && typeof message === "string";
+    });
+    if (explained.length < turn.refusedCount)
+      boot.violate("crdt-status", `refused an update of ${step.from} without logging the sender and the reason`);
   }
 
   #checkEffects(turn: Turn<Header>, step: Step): void {

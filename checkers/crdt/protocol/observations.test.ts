@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ProtocolMonitor } from "./monitor.ts";
 import { counts } from "./script.fixture.ts";
 
-const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0 };
+const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0, blockedCount: 0 };
 const status = { objects: new Map([["", counts("b1")]]), durable: counts(""), ...zeros };
 const named = { actor: "a#1", mode: "deltas", key: "", trimmed: "", stateHash: "0123456789abcdef" };
 

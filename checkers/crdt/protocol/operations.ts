@@ -169,7 +169,7 @@ export class OperationRules implements ModeRules<OperationMessage> {
       this.#delivered(turn, delivered, isGap);
     } else if (message.type === "have") this.#takeHave(turn, peer, message);
     else if (message.type === "want") this.#transfers.asked(shared(turn), peer, message);
-    else if (message.type === "report") this.#trimming.take(peer, message);
+    else if (message.type === "report") this.#trimming.take(peer, message, turn.before);
     else if (this.#transfers.take(shared(turn), peer, message))
       this.#delivered(turn, this.#deliveries.take(turn, [], false).delivered, false);
   }

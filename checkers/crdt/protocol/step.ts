@@ -63,12 +63,23 @@ export type Status = {
   readonly unacknowledgedCount: number;
   readonly heldBackCount: number;
   readonly refusedCount: number;
+  /** Calls whose update is not yet prepared, because the replica is catching up. */
+  readonly blockedCount: number;
 };
 
 /** `sizes`: the encoded bytes of each delta, operation, object or piece in the message. */
 export type Sent<M = Header> = { readonly to: string; readonly message: M; readonly sizes: readonly number[] };
 
-type Effects<M> = { readonly before: Status; readonly after: Status; readonly sent: readonly Sent<M>[] };
+export type LogLine = { readonly text: string; readonly details: unknown };
+
+export type Effects<M = Header> = {
+  readonly before: Status;
+  readonly after: Status;
+  readonly sent: readonly Sent<M>[];
+  /** Plans trigger faults on these. */
+  readonly marks: readonly string[];
+  readonly logs: readonly LogLine[];
+};
 
 export type Input<M = Header> = {
   readonly from: string;

@@ -4,37 +4,44 @@
  */
 import type { Boot, Turn } from "./boot.ts";
 import { type Counts, covers, isSame, NONE, raised, textOf } from "./counts.ts";
-import { type Report, type SharedMessage, type Status, seenOf } from "./step.ts";
+import { type Header, type Report, type SharedMessage, type Status, seenOf } from "./step.ts";
 
 export class Trimming {
   readonly #boot: Boot;
   readonly #reports: Map<string, Report> = new Map();
-  /** What each peer has reported to this boot, until the first update. */
-  readonly #offers: Map<string, Counts[]> = new Map();
-  #isCaughtUp: boolean;
+  /** What there is to catch up with: the first report of each peer, or of its next boot if it was not stored by then. */
+  readonly #offers: Map<string, Header & Report> = new Map();
 
   constructor(boot: Boot) {
     this.#boot = boot;
-    this.#isCaughtUp = boot.incarnation === 1;
   }
 
-  take(peer: string, report: Report): void {
+  take(peer: string, report: Header & Report, { durable }: Status): void {
     this.#reports.set(peer, report);
-    if (!this.#isCaughtUp) this.#offers.set(peer, [...(this.#offers.get(peer) ?? []), report.seen]);
+    const offer = this.#offers.get(peer);
+    const stands = offer !== undefined && (offer.boot === report.boot || covers(durable ?? NONE, offer.seen));
+    if (!stands) this.#offers.set(peer, report);
   }
 
-  made({ durable }: Status): void {
-    const needed = this.#boot.options.trimming?.catchUpPeers ?? 0;
-    if (this.#isCaughtUp) return;
-    this.#isCaughtUp = true;
-    const count = [...this.#offers.values()].filter((all) => all.some((seen) => covers(durable ?? NONE, seen))).length;
-    if (count < needed)
-      this.#boot.violate("crdt-releases", `made an update when it had caught up with ${count} of ${needed} peers`);
+  made(status: Status): void {
+    const missing = this.#peersToCatchUp(status);
+    if (missing > 0)
+      this.#boot.violate("crdt-releases", `made an update when it had yet to catch up with ${missing} of its peers`);
+  }
+
+  /** The boot that forms the cluster has lost nothing. */
+  #peersToCatchUp({ durable }: Status): number {
+    const { incarnation, options } = this.#boot;
+    if (incarnation === 1 || options.trimming === null) return 0;
+    const done = [...this.#offers.values()].filter(({ seen }) => covers(durable ?? NONE, seen));
+    return options.trimming.catchUpPeers - done.length;
   }
 
   round(turn: Turn<SharedMessage>): void {
     const boot = this.#boot;
     const { trimming } = boot.options;
+    if (turn.before.blockedCount > 0 && this.#peersToCatchUp(turn.before) <= 0)
+      boot.violate("crdt-progress", "keeps an update waiting, though it has caught up");
     if (trimming === null) return;
     const durable = turn.before.durable ?? NONE;
     const time = Math.max(0, ...durable.entries.map(({ actor, counter }) => this.#timeOf(actor, counter)));
