@@ -41,6 +41,8 @@ export type BundleRecord = {
   readonly code: string;
   /** Absolute paths with the SHA-256 of what was in them. */
   readonly inputs: { readonly [file: string]: string };
+  /** The same for configuration files; null for one that does not exist. */
+  readonly configs: { readonly [file: string]: string | null };
   /**
    * Where each imported package was; null if it was not installed. After an upgrade pnpm keeps the files of the previous
    * version, so the inputs alone would look unchanged.
@@ -52,7 +54,7 @@ export type BundleRecord = {
 };
 
 /** Part of the key: a cache that another way of bundling has written is not read. */
-const FORMAT = 11;
+const FORMAT = 12;
 const known = new Map<string, Bundle>();
 
 /** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
@@ -106,9 +108,9 @@ function recordOf(entry: string, file: string, first: readonly string[]): Bundle
   return made;
 }
 
-function isCurrent({ inputs, packages, absent }: BundleRecord, first: readonly string[]): boolean {
+function isCurrent({ inputs, configs, packages, absent }: BundleRecord, first: readonly string[]): boolean {
   return (
-    Object.entries(inputs).every(([input, hash]) => hashOfFile(input) === hash) &&
+    Object.entries({ ...inputs, ...configs }).every(([input, hash]) => hashOfFile(input) === hash) &&
     !absent.some((file) => fs.existsSync(file)) &&
     packages.every(([importer, name, folder]) => importedFolder(importer, name, first) === folder)
   );
@@ -138,7 +140,7 @@ function read(file: string): BundleRecord | null {
   }
 }
 
-function hashOfFile(file: string): string | null {
+export function hashOfFile(file: string): string | null {
   try {
     return hashOf(fs.readFileSync(file));
   } catch {

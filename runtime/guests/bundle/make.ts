@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { BuildFailure, Message, Metafile } from "esbuild";
 import { loadEsbuild } from "../../esbuild.ts";
-import { type BundleRecord, hashOf, importedFolder, mapFileOf } from "./bundle.ts";
+import { type BundleRecord, hashOf, hashOfFile, importedFolder, mapFileOf } from "./bundle.ts";
 import { type LineTable, makeLineTable } from "./lines.ts";
 import { absentFiles, deferMissing, isMissing, missingAtStart, unresolvedIn } from "./missing.ts";
 import { asFunction, LINES_BEFORE } from "./module-text.ts";
@@ -13,6 +13,8 @@ import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
 import { guestPath, keepPlaces, placeIn } from "./places.ts";
 
 const [entry, out, ...first] = process.argv.slice(2) as [string, string, ...string[]];
+/** The tsconfig.json files that were read or looked for. */
+const consulted = new Set<string>();
 
 type Built = {
   readonly text: string;
@@ -43,7 +45,7 @@ async function build(entry: string, format: "cjs" | "esm", unresolved: ReadonlyM
     logLevel: "silent",
     legalComments: "none",
     plugins: [
-      keepPlaces,
+      keepPlaces(consulted),
       ...(isOwnProgram(entry) ? [resolveOptional(first)] : []),
       ...(unresolved.size > 0 ? [deferMissing(unresolved)] : []),
     ],
@@ -124,11 +126,12 @@ async function make(entry: string): Promise<{ record: BundleRecord; map: object 
   const text = isModule ? asFunction(built.text) : built.text;
   const root = rootOf(files);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
+  const configs = Object.fromEntries([...consulted].map((file) => [file, hashOfFile(file)]));
   const code = placeIn(text, root);
   const map = mapOf(built, entry, linesBefore);
   const lines = linesOf(code, map, root);
   return {
-    record: { name: guestPath(root, entry), root, code, inputs, packages, absent, lines },
+    record: { name: guestPath(root, entry), root, code, inputs, configs, packages, absent, lines },
     map,
   };
 }

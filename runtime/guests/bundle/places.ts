@@ -6,6 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Loader, Plugin } from "esbuild";
 import { overlaidText } from "../../loader/overlay.mjs";
+import { withMetadata } from "./decorators.ts";
 
 /** The folder that holds all files of the program, as the guest sees it. */
 export const GUEST_ROOT = "/app";
@@ -28,7 +29,8 @@ const LOADERS: { readonly [extension: string]: Loader } = {
   ".jsx": "jsx",
 };
 
-export const keepPlaces: Plugin = {
+/** `consulted` gets the configuration files on which the result depends. */
+export const keepPlaces = (consulted: Set<string>): Plugin => ({
   name: "places",
   setup: (build) => {
     // Thrown where it is loaded: a package that can do without catches it.
@@ -39,12 +41,13 @@ export const keepPlaces: Plugin = {
     build.onLoad({ filter: /\.[cm]?[jt]sx?$/ }, ({ path: file }) => {
       const overlaid = overlaidText(file);
       const text = overlaid ?? fs.readFileSync(file, "utf8");
-      const contents = withPlaces(file.includes(PACKAGES) ? text.replace(MAP_COMMENT, "") : text, file);
+      const placed = withPlaces(file.includes(PACKAGES) ? text.replace(MAP_COMMENT, "") : text, file);
+      const contents = withMetadata(placed, file, consulted);
       if (contents === text && overlaid === undefined) return undefined;
       return { contents, loader: LOADERS[path.extname(file)] ?? "js" };
     });
   },
-};
+});
 
 /** Every line stays where it is. */
 function withPlaces(text: string, file: string): string {
