@@ -67,7 +67,7 @@ function makeNavigator(real: Internal, cpus: number): object {
 }
 
 /** What Node's library needs before it can be loaded; `completeGlobals` adds what is made of it. */
-export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions): Internal {
+export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions, webCrypto: Internal): Internal {
   const globals: Internal = Object.create(globalThis);
   const define = (name: PropertyKey, value: unknown): void => {
     Object.defineProperty(globals, name, { value, configurable: true, writable: true });
@@ -88,8 +88,7 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions)
   define("performance", makePerformance());
   define("AbortSignal", AbortSignal);
   define("WebAssembly", guestWebAssembly);
-  // Its getter refuses any receiver but the real global object.
-  define("crypto", crypto);
+  define("crypto", webCrypto);
   define("structuredClone", (value: unknown, options?: { transfer?: ArrayBuffer[] }) => {
     const transfer = [...(options?.transfer ?? [])];
     if (!transfer.every((each) => each instanceof ArrayBuffer))
@@ -122,10 +121,11 @@ export function completeGlobals(globals: Internal, library: Library): void {
   const undici = (): Internal => library.load("internal/deps/undici/undici");
   const fetch = (...args: unknown[]): unknown => undici()["fetch"](...args);
   Object.defineProperty(globals, "fetch", { value: fetch, configurable: true, writable: true });
-  for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH)
-    Object.defineProperty(globals, name, {
-      configurable: true,
-      get: () => undici()[name],
-      set: (value: unknown) => Object.defineProperty(globals, name, { value, configurable: true, writable: true }),
-    });
+  const defineLazily = (name: string, get: () => unknown): void => {
+    const set = (value: unknown) => Object.defineProperty(globals, name, { value, configurable: true, writable: true });
+    Object.defineProperty(globals, name, { configurable: true, get, set });
+  };
+  for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH) defineLazily(name, () => undici()[name]);
+  const webCrypto = globals["crypto"];
+  defineLazily("SubtleCrypto", () => webCrypto.subtle.constructor);
 }

@@ -4,6 +4,7 @@ import { finishEarlierBoots } from "../event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
 import type { Bundle } from "./bundle/bundle.ts";
+import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
 import { makeHttpParser } from "./bindings/http-parser.ts";
 import { makeHttp2 } from "./bindings/http2.ts";
 import { makeNames } from "./bindings/names.ts";
@@ -19,6 +20,7 @@ import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
+import { makeWebCrypto } from "./library/web-crypto.ts";
 import { endWhenIdle, makeProcess } from "./process.ts";
 import { codeIn } from "./scope.ts";
 import { scrutinize } from "./scrutiny.ts";
@@ -45,9 +47,10 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   shareBuiltIns();
   scrutinize(host);
   const timers = makeTimers(boot);
-  const globals = makeGlobals(process, machine);
+  const webCrypto = makeWebCrypto((id) => library.load(id));
+  const globals = makeGlobals(process, machine, webCrypto);
   const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
-  const library = new Library({
+  const library: Library = new Library({
     internals,
     hostName: host.name,
     machine,
@@ -55,6 +58,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
     process,
     globals,
     modules,
+    webCrypto,
     bindings: {
       timers: timers.binding,
       tcp_wrap: makeTcp(boot),
@@ -63,6 +67,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
       pipe_wrap: { ...internals.internalBinding("pipe_wrap"), Pipe: refusing("a Unix socket", USE_TCP) },
       // Native code keeps publishing to the channels of the process.
       diagnostics_channel: { subscribers: [], linkNativeChannel: () => {}, getOrCreateChannelIndex: () => undefined },
+      crypto: makeCryptoJobs(boot),
       zlib: makeZlib(boot),
       http_parser: makeHttpParser(boot),
       ...makeHttp2(boot),

@@ -9,6 +9,7 @@ import { adaptForHttp2 } from "../bindings/http2.ts";
 import type { Internal, Internals } from "../internals.ts";
 import { type MachineOptions, moduleFigures } from "../machine.ts";
 import { refusedMembers, refusedModule } from "./refused.ts";
+import { webCryptoMembers } from "./web-crypto.ts";
 
 /** Modules that reach time, chance or the outside, or keep state that a restart must lose. */
 const OWN = new Set(
@@ -19,7 +20,9 @@ const OWN = new Set(
     /\s+/,
   ),
 );
-const OWN_FOLDERS = /^internal\/(?:dns|fs|http)\//;
+/** Of crypto, the modules that start the jobs of `crypto.subtle`. Keys are the process's own classes. */
+const OWN_FOLDERS =
+  /^internal\/(?:(?:dns|fs|http)\/|crypto\/(?:webcrypto|aes|argon2|cfrg|chacha20_poly1305|diffiehellman|ec|hash|hkdf|mac|ml_dsa|ml_kem|pbkdf2|rsa)$)/;
 
 /** What the sources of the library find as free variables, besides what Node's own loader hands to them. */
 const GLOBALS = `globalThis global setTimeout clearTimeout setInterval clearInterval setImmediate clearImmediate
@@ -52,6 +55,7 @@ export type LibraryParts = {
   /** Simulated bindings by name; the others are Node's. */
   readonly bindings: { readonly [name: string]: Internal };
   readonly primordials: Internal;
+  readonly webCrypto: Internal;
   /** What `globalThis` is; also found as free variables. */
   readonly globals: Internal;
   /** Modules that stand for Node's own, by id. */
@@ -105,10 +109,11 @@ export class Library {
   #adapt(id: string): Internal {
     const { internals, onShare } = this.#parts;
     const real = internals.requireBuiltin(id);
-    const own = Object.getOwnPropertyDescriptors({
-      ...refusedMembers(id, real),
-      ...moduleFigures(id, real, this.#parts),
-    });
+    const own = Object.getOwnPropertyDescriptors(
+      id === "crypto"
+        ? webCryptoMembers(this.#parts.webCrypto)
+        : { ...refusedMembers(id, real), ...moduleFigures(id, real, this.#parts) },
+    );
     if (Object.keys(own).length > 0)
       return Object.create(Object.getPrototypeOf(real), { ...Object.getOwnPropertyDescriptors(real), ...own });
     if (isBuiltin(id)) onShare(id, real);
@@ -132,7 +137,8 @@ export class Library {
         });
       }
     };
-    return Object.create(real, { defineLazyProperties: { value: define } });
+    // The real warning is printed once in a process, so it would depend on earlier runs.
+    return Object.create(real, { defineLazyProperties: { value: define }, emitExperimentalWarning: { value: () => {} } });
   }
 
   #evaluate(id: string, module: { exports: object }): void {

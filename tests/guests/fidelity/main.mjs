@@ -1,4 +1,5 @@
 // Runs every case and prints what each observed, as one JSON object. The same file runs under node and as a guest.
+import { cryptoCases } from "./crypto.mjs";
 import { dgramCases, dnsCases } from "./dgram-dns.mjs";
 import { fsCases } from "./fs.mjs";
 import { httpCases } from "./http.mjs";
@@ -10,7 +11,7 @@ import { timerCases } from "./timers.mjs";
 
 const MODULES = {
   ...{ net: netCases, http: httpCases, http2: http2Cases, dgram: dgramCases, dns: dnsCases },
-  ...{ timers: timerCases, fs: fsCases, stream: streamCases, zlib: zlibCases },
+  ...{ timers: timerCases, fs: fsCases, stream: streamCases, zlib: zlibCases, crypto: cryptoCases },
 };
 const CASE_MS_MAX = 10_000;
 

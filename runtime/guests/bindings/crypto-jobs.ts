@@ -1,0 +1,32 @@
+/** The jobs of Web Crypto, which Node runs on its thread pool. Here each is computed at once, and ends in a later event. */
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+
+type NativeJob = new (...args: unknown[]) => { run(): [error: Error | undefined, result: unknown] };
+
+/** Node's crypto binding with such jobs. library/web-crypto.ts keeps away those that would draw random numbers. */
+export function makeCryptoJobs(boot: Boot): Internal {
+  const real = boot.internals.internalBinding("crypto");
+  const deferring = (Native: NativeJob): object =>
+    function Job(mode: number, ...args: unknown[]): object {
+      const native = new Native(real["kCryptoJobSync"], ...args);
+      if (mode === real["kCryptoJobSync"]) return native;
+      return {
+        run(this: { ondone(...outcome: unknown[]): void }): Promise<unknown> | undefined {
+          const [cause, result] = native.run();
+          if (mode === real["kCryptoJobAsync"]) return void boot.soon(() => this.ondone(cause, result));
+          // From Node 26 on, a job of Web Crypto returns a promise.
+          return new Promise((resolve, reject) =>
+            boot.soon(() => (cause ? reject(operationError(cause)) : resolve(result))),
+          );
+        },
+      };
+    };
+  return new Proxy({}, {
+    get: (_, name: string) => (/^[A-Z]\w+Job$/.test(name) && real[name] ? deferring(real[name]) : real[name]),
+  });
+}
+
+function operationError(cause: Error): Error {
+  return new DOMException("The operation failed for an operation-specific reason", { name: "OperationError", cause });
+}
