@@ -10,6 +10,7 @@ import { makeHttp2 } from "./bindings/http2.ts";
 import { makeNames } from "./bindings/names.ts";
 import { makeTcp } from "./bindings/tcp.ts";
 import { makeTimers, type TimerCallbacks } from "./bindings/timers.ts";
+import { makeTls } from "./bindings/tls.ts";
 import { makeUdp } from "./bindings/udp.ts";
 import { makeZlib } from "./bindings/zlib.ts";
 import { makeAssets } from "./files/assets.ts";
@@ -62,6 +63,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
     bindings: {
       timers: timers.binding,
       tcp_wrap: makeTcp(boot),
+      tls_wrap: makeTls(boot),
       cares_wrap: makeNames(boot),
       udp_wrap: makeUdp(boot),
       pipe_wrap: { ...internals.internalBinding("pipe_wrap"), Pipe: refusing("a Unix socket", USE_TCP) },

@@ -22,8 +22,6 @@ test.each([
   ["addon", /addon\.node is a native add-on, which cannot run in a simulation/],
   ["thread", /node:worker_threads Worker cannot run in a simulation: a simulated host has one thread/],
   ["process", /node:child_process spawn cannot run in a simulation: a simulated host has one process/],
-  ["tls", /node:https get cannot run in a simulation: .* let the program speak without TLS here/],
-  ["http2", /node:tls connect cannot run in a simulation/],
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
   ["watch", /node:fs watch cannot run in a simulation/],
   ["watchFile", /node:fs watchFile cannot run in a simulation/],

@@ -11,7 +11,7 @@ import { readPage } from "../docs/pages.ts";
 
 const PROGRAM = path.join(import.meta.dirname, "fidelity", "main.mjs");
 const KNOWN = [
-  ...readPage("docs/guests.md").matchAll(/`((?:net|http2?|dgram|dns|timers|fs|stream|zlib): [^`]+)`/g),
+  ...readPage("docs/guests.md").matchAll(/`((?:net|http2?|dgram|dns|timers|fs|stream|zlib|tls): [^`]+)`/g),
 ].map(([, name]) => name);
 
 test("a guest observes what a real process does", async () => {

@@ -22,9 +22,12 @@ export function makeCryptoJobs(boot: Boot): Internal {
         },
       };
     };
-  return new Proxy({}, {
-    get: (_, name: string) => (/^[A-Z]\w+Job$/.test(name) && real[name] ? deferring(real[name]) : real[name]),
-  });
+  return new Proxy(
+    {},
+    {
+      get: (_, name: string) => (/^[A-Z]\w+Job$/.test(name) && real[name] ? deferring(real[name]) : real[name]),
+    },
+  );
 }
 
 function operationError(cause: Error): Error {

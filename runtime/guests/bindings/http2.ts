@@ -1,5 +1,5 @@
 /**
- * HTTP/2 without TLS: Node's native nghttp2 sessions, reading and writing simulated sockets through its adapter for
+ * HTTP/2: Node's native nghttp2 sessions, reading and writing simulated sockets through its adapter for
  * JavaScript streams. runtime/event-hooks.ts says how their native immediates become part of an event.
  */
 import type { Socket } from "node:net";
@@ -125,15 +125,23 @@ export function adaptForHttp2(id: string, exports: Internal): object {
   };
 }
 
+const SOCKET_METHODS: readonly string[] =
+  "_getpeername _getsockname ref unref getPeerCertificate getCertificate getCipher getProtocol".split(" ");
+const TLS_FIELDS: readonly string[] = "encrypted alpnProtocol servername authorized authorizationError".split(" ");
+
 /** The adapter knows only streams. A session also needs the socket's addresses, and to wait until it is connected. */
 function forSockets(Adapter: new (socket: Socket) => Socket): object {
   return class extends Adapter {
     constructor(socket: Socket & Internal) {
       super(socket);
-      Object.assign(this, { connecting: socket.connecting === true });
-      for (const name of ["_getpeername", "_getsockname", "ref", "unref"])
-        if (name in socket) Object.assign(this, { [name]: () => socket[name]() });
-      socket.once("connect", () => Object.assign(this, { connecting: false }).emit("connect"));
+      Object.assign(this, { connecting: socket.connecting === true || socket["secureConnecting"] === true });
+      for (const name of SOCKET_METHODS)
+        if (name in socket) Object.assign(this, { [name]: (...args: unknown[]) => socket[name](...args) });
+      if (socket["encrypted"])
+        for (const name of TLS_FIELDS) Object.defineProperty(this, name, { get: () => socket[name] });
+      socket.once(socket["encrypted"] ? "secureConnect" : "connect", () =>
+        Object.assign(this, { connecting: false }).emit("connect"),
+      );
     }
   };
 }

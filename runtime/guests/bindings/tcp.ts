@@ -190,9 +190,7 @@ class TcpHandle extends Handle {
     return {
       onData: (bytes) => {
         this.bytesRead += bytes.length;
-        if (this.#userBuffer !== null) return this.#fillUserBuffer(bytes);
-        // The reader may keep and change the memory; that of a segment belongs to the network.
-        this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
+        this.receive(bytes);
       },
       onDrain: () => this.#completeWrites(0),
       onEnd: () => {
@@ -201,6 +199,13 @@ class TcpHandle extends Handle {
       },
       onClose: (error) => this.#ended(error),
     };
+  }
+
+  /** Hands bytes to the reader. TLS gives back those that came with the end of its handshake. */
+  receive(bytes: Uint8Array): void {
+    if (this.#userBuffer !== null) this.#fillUserBuffer(bytes);
+    // The reader may keep and change the memory; that of a segment belongs to the network.
+    else this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
   }
 
   #deliver(bytesOrError: number, buffer?: ArrayBuffer): void {

@@ -6,6 +6,7 @@ import * as vm from "node:vm";
 import { isBuiltin } from "node:module";
 import { runAs } from "../../guards.ts";
 import { adaptForHttp2 } from "../bindings/http2.ts";
+import { adaptForTls } from "../bindings/tls.ts";
 import type { Internal, Internals } from "../internals.ts";
 import { type MachineOptions, moduleFigures } from "../machine.ts";
 import { refusedMembers, refusedModule } from "./refused.ts";
@@ -16,9 +17,8 @@ const OWN = new Set(
   `net http https _http_agent _http_client _http_common _http_incoming _http_outgoing _http_server internal/http
   internal/stream_base_commons timers internal/timers timers/promises dns dns/promises internal/deps/undici/undici
   fs fs/promises internal/streams/fast-utf8-stream path path/posix path/win32 dgram internal/dgram zlib
-  http2 internal/http2/core internal/http2/compat internal/js_stream_socket _stream_wrap diagnostics_channel`.split(
-    /\s+/,
-  ),
+  http2 internal/http2/core internal/http2/compat internal/js_stream_socket _stream_wrap diagnostics_channel
+  tls _tls_wrap internal/tls/wrap internal/tls/secure-pair`.split(/\s+/),
 );
 /** Of crypto, the modules that start the jobs of `crypto.subtle`. Keys are the process's own classes. */
 const OWN_FOLDERS =
@@ -75,6 +75,8 @@ export class Library {
     const id = name.replace(/^node:/, "");
     const { modules } = this.#parts;
     if (id in modules) return modules[id] as Internal;
+    // The two require each other, which works only in this order.
+    if (id === "_tls_wrap") this.load("tls");
     const known = this.#loaded.get(id);
     if (known !== undefined) return known.exports as Internal;
     if (!OWN.has(id) && !OWN_FOLDERS.test(id)) return this.#share(id);
@@ -87,6 +89,14 @@ export class Library {
       const { exports } = module.exports as Internal;
       Object.assign(exports, refusedMembers("fs/promises", exports));
     }
+    const { bindings, internals } = this.#parts;
+    // From Node 22 on, _tls_wrap only passes on the exports of the internal module.
+    if (id === ("internal/tls/wrap" in internals.natives ? "internal/tls/wrap" : "_tls_wrap"))
+      adaptForTls(
+        module.exports,
+        bindings["tcp_wrap"]!["TCP"],
+        this.load("internal/async_hooks")["symbols"].owner_symbol,
+      );
     module.exports = adaptForHttp2(id, module.exports);
     return module.exports;
   }
@@ -100,7 +110,12 @@ export class Library {
 
   #share(id: string): Internal {
     const real = refusedModule(id) ?? runAs(null, () => this.#adapt(id));
-    const exports = id === "internal/util" ? this.#withLazyProperties(real) : real;
+    const exports =
+      id === "internal/util"
+        ? this.#withLazyProperties(real)
+        : id === "internal/options"
+          ? this.#withOwnOptions(real)
+          : real;
     this.#loaded.set(id, { exports });
     return exports;
   }
@@ -118,6 +133,11 @@ export class Library {
       return Object.create(Object.getPrototypeOf(real), { ...Object.getOwnPropertyDescriptors(real), ...own });
     if (isBuiltin(id)) onShare(id, real);
     return real;
+  }
+
+  #withOwnOptions(real: Internal): Internal {
+    const isAllowed = (): boolean => this.#parts.process.env["NODE_TLS_REJECT_UNAUTHORIZED"] === "0";
+    return Object.create(real, { getAllowUnauthorized: { value: isAllowed } });
   }
 
   /** Node's own function for properties that load a module when they are read: from here, not from the process. */
@@ -138,7 +158,10 @@ export class Library {
       }
     };
     // The real warning is printed once in a process, so it would depend on earlier runs.
-    return Object.create(real, { defineLazyProperties: { value: define }, emitExperimentalWarning: { value: () => {} } });
+    return Object.create(real, {
+      defineLazyProperties: { value: define },
+      emitExperimentalWarning: { value: () => {} },
+    });
   }
 
   #evaluate(id: string, module: { exports: object }): void {

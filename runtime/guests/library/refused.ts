@@ -7,8 +7,6 @@ import { NO_WATCH } from "../files/binding.ts";
 import type { Internal } from "../internals.ts";
 
 const ONE_PROCESS = "a simulated host has one process: give the other program a host of its own.";
-const TLS =
-  "what it sends depends on chance outside of the seed: let the program speak without TLS here, as behind a proxy.";
 const TOOLING = "it works on the process that simulates all hosts: turn this feature of the program off.";
 const NATIVE = "its native code reaches the real machine: use a package in JavaScript or WebAssembly on node:fs.";
 
@@ -17,13 +15,11 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
   ["worker_threads", "Worker", "a simulated host has one thread: turn the workers of the package off."],
   ["child_process", "spawn spawnSync exec execSync execFile execFileSync fork", ONE_PROCESS],
   ["cluster", "fork setupPrimary setupMaster", ONE_PROCESS],
-  // Not TLSSocket: http2-wrapper, and so got, makes one when it is loaded.
-  ["tls _tls_wrap", "connect createServer Server createSecurePair setDefaultCACertificates", TLS],
+  ["tls", "createSecurePair", "use a TLSSocket."],
+  ["tls", "setDefaultCACertificates", "it changes all hosts, and every certificate is trusted here: remove the call."],
   ["tty", "ReadStream WriteStream", "a simulated host has no terminal: use process.stdout."],
   ["inspector inspector/promises trace_events", "*", TOOLING],
   ["fs/promises", "watch", NO_WATCH],
-  ["https", "request get createServer Server", TLS],
-  ["http2", "createSecureServer", TLS],
   ["v8", "promiseHooks", TOOLING],
   [
     "fs fs/promises",

@@ -5,7 +5,12 @@
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 
-type Algorithm = { readonly name?: unknown; readonly length?: number; readonly saltLength?: number; readonly hash?: unknown };
+type Algorithm = {
+  readonly name?: unknown;
+  readonly length?: number;
+  readonly saltLength?: number;
+  readonly hash?: unknown;
+};
 
 const FIXED_KEY = "its key would not depend on the seed: import a fixed key.";
 const PURE_SIGNATURE = "its signatures are random: sign with HMAC, Ed25519 or RSASSA-PKCS1-v1_5.";

@@ -8,10 +8,11 @@ import { cleanUp, outcomeOf } from "./kit.mjs";
 import { netCases } from "./net.mjs";
 import { streamCases, zlibCases } from "./stream-zlib.mjs";
 import { timerCases } from "./timers.mjs";
+import { tlsCases } from "./tls.mjs";
 
 const MODULES = {
   ...{ net: netCases, http: httpCases, http2: http2Cases, dgram: dgramCases, dns: dnsCases },
-  ...{ timers: timerCases, fs: fsCases, stream: streamCases, zlib: zlibCases, crypto: cryptoCases },
+  ...{ timers: timerCases, fs: fsCases, stream: streamCases, zlib: zlibCases, crypto: cryptoCases, tls: tlsCases },
 };
 const CASE_MS_MAX = 10_000;
 
