@@ -24,7 +24,7 @@ async function printedBy(files: { readonly [name: string]: string }): Promise<re
 test("an unresolved require or import() throws when it runs, each time", async () => {
   const lines = await printedBy({
     "main.mjs": `import drivers from "drivers";
-      const loads = [drivers.absent, drivers.absent, drivers.relative, () => import("nowhere"), () => import("./lazy.mjs")];
+      const loads = [drivers.absent, drivers.absent, drivers.relative, () => import("nowhere/file.js"), () => import("./lazy.mjs")];
       for (const load of loads) await (async () => load())().catch((error) => console.log(error.code, error.message));
       console.log(drivers.nested());`,
     "lazy.mjs": 'import { name } from "elsewhere"; console.log(name);',
@@ -38,7 +38,7 @@ test("an unresolved require or import() throws when it runs, each time", async (
     "MODULE_NOT_FOUND Cannot find module 'driver'",
     "MODULE_NOT_FOUND Cannot find module 'driver'",
     "MODULE_NOT_FOUND Cannot find module './build/driver'",
-    "ERR_MODULE_NOT_FOUND Cannot find module 'nowhere'",
+    "ERR_MODULE_NOT_FOUND Cannot find module 'nowhere/file.js'",
     "ERR_MODULE_NOT_FOUND Cannot find module 'elsewhere'",
     "found by its owner",
   ]);

@@ -34,11 +34,11 @@ export const keepPlaces = (consulted: Set<string>): Plugin => ({
   name: "places",
   setup: (build) => {
     // Thrown where it is loaded: a package that can do without catches it.
-    build.onLoad({ filter: /\.node$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /\.node$/, namespace: "file" }, ({ path: file }) => {
       const what = `${path.basename(file)} is a native add-on, which cannot run in a simulation: use a package without one`;
       return { contents: `throw Object.assign(new Error(${JSON.stringify(what)}), { code: "MODULE_NOT_FOUND" });` };
     });
-    build.onLoad({ filter: /\.[cm]?[jt]sx?$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /\.[cm]?[jt]sx?$/, namespace: "file" }, ({ path: file }) => {
       const overlaid = overlaidText(file);
       const text = overlaid ?? fs.readFileSync(file, "utf8");
       const placed = withPlaces(file.includes(PACKAGES) ? text.replace(MAP_COMMENT, "") : text, file);
