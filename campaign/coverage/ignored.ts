@@ -7,6 +7,7 @@ export type SyntaxNode = {
   readonly id?: SyntaxNode | null;
   readonly init?: SyntaxNode | null;
   readonly callee?: SyntaxNode;
+  readonly right?: SyntaxNode;
   readonly expression?: SyntaxNode;
   readonly arguments?: readonly SyntaxNode[];
   readonly properties?: readonly SyntaxNode[];
@@ -16,6 +17,8 @@ export type Ignore = (
   node: SyntaxNode,
   kind: "function" | "statement" | "branch",
 ) => boolean | "ignore-this-and-nested-nodes";
+
+const HELPER = /^(?:__export|__name|__decorateClass|_ts_decorate)\d*$/;
 
 /**
  * For one walk over one script. esbuild maps its own code to the nearest source, mostly to the first line of a file,
@@ -28,8 +31,10 @@ export function makeIgnore(): Ignore {
     if (kind === "branch") return node.type === "AssignmentPattern";
     if (kind === "function") return wrappers.has(node);
     if (node.type === "ExpressionStatement")
-      return isCallOf(node.expression, /^__(export|name)$/) && "ignore-this-and-nested-nodes";
+      return isCallOf(node.expression?.right ?? node.expression, HELPER) && "ignore-this-and-nested-nodes";
     if (node.type !== "VariableDeclarator") return false;
+    // What compilers make of a class declaration, which is not counted as a statement.
+    if (node.init?.type === "ClassExpression") return true;
     if (isCallOf(node.init, /^__(commonJS|esm)$/)) {
       for (const method of node.init?.arguments?.[0]?.properties ?? []) wrappers.add(method);
       return true;
