@@ -2,6 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/phases.ts";
+import type { Episodes } from "../../nemesis/episodes.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
 import type { KvOperation } from "../../systems/kv/operation.ts";
@@ -32,6 +33,7 @@ const LOYAL = 2;
 const DEPOSED_US = 1_500_000;
 /** Long enough for the leader to compact away what the stalled reader has missed. */
 const STALLED_US = 1_000_000;
+const SMALL_CHUNK_BYTES = 100;
 
 type KvScenario = Scenario<typeof KV_SETTINGS>;
 
@@ -102,12 +104,7 @@ export function kvScenario(variant: KvVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
         state: RAFT_STATES,
       },
-      episodes: ({ transport, hasLoyalClients }) => ({
-        recovery: { disk: ["rename", "unlink", "sync"], message: ["append"], state: ["snapshot-installed"] },
-        transfers: [transport === "datagrams" ? "snapshot-chunk" : "stream"],
-        ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
-        ...(transport === "connections" ? { stalledUs: STALLED_US } : {}),
-      }),
+      episodes: episodesOf,
     },
     network: ({ settings }) => ({
       link: linkOf(settings),
@@ -123,6 +120,17 @@ export function kvScenario(variant: KvVariant): Scenario {
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(variant.operationsMin ?? 40),
   });
+}
+
+function episodesOf({ transport, hasLoyalClients, chunkBytes }: KvContext["settings"]): Episodes {
+  const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
+  // Only in these runs does a snapshot take enough messages to have a middle.
+  if (transport === "datagrams" && chunkBytes <= SMALL_CHUNK_BYTES) return { transfers, perMillion: 900_000 };
+  return {
+    recovery: { disk: ["rename", "unlink", "sync"], message: ["append"], state: ["snapshot-installed"] },
+    ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
+    ...(transport === "connections" ? { transfers, stalledUs: STALLED_US } : {}),
+  };
 }
 
 function specificationOf({ founders, hasLeaseReads = false }: KvVariant): Specification {
