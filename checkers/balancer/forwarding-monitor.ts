@@ -21,7 +21,7 @@ import {
   type Tracked,
 } from "./forwarding.ts";
 import { Installed } from "./installed.ts";
-import type { AttemptRecord, BalancerRecords, ChoiceRecord, DatagramRecord, Origin } from "./record.ts";
+import type { AttemptRecord, BalancerRecords, ChoiceRecord, DatagramRecord, IdleRecord, Origin } from "./record.ts";
 import type { BalancerViolation } from "./violation.ts";
 
 export type ForwardingOptions = {
@@ -70,6 +70,7 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
       else this.#boots.violate("balancer.forwarding", record, `no packet caused ${JSON.stringify(record.packet)}`);
     },
     "balancer.handled": (record) => this.#onHandled(record),
+    "balancer.idle": (record) => this.#onSweep(record),
     "balancer.poll": (record) => {
       for (const tracked of this.#boots.of(record).byId.values()) this.#checkDeadlines(record, tracked);
     },
@@ -142,6 +143,13 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
       if (isDue && conclude(tracked, record.kind, nowUs)[0] === step) return;
     }
     this.#boots.violate("balancer.unjustified-end", record, `neither a packet nor a timeout caused the ${step}`);
+  }
+
+  /** The scan for idle connections follows that for timeouts, which must have left none. */
+  #onSweep(record: IdleRecord): void {
+    for (const { id, attempt } of this.#boots.of(record).byId.values())
+      if (attempt !== null && record.atUs >= this.#timeoutOf(attempt))
+        this.#boots.violate("balancer.overdue", record, `a scan missed the timeout of connection ${id}`);
   }
 
   #checkDeadlines(origin: Origin, { id, attempt, lastUs }: Tracked): void {

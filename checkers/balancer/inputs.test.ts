@@ -88,6 +88,7 @@ describe("forwarding", () => {
     ["an attempt fails early", [...opened, 9_999, attempt("failure", 9_999)], "unjustified-end"],
     ["a connection is dropped early", [...accepted, 100_004, attempt("forget")], "unjustified-end"],
     ["an attempt outlasts its timeout", [...opened, 11_000, poll()], "overdue"],
+    ["a scan misses a timeout", [...opened, 10_000, ["balancer.idle", {}]], "overdue"],
     ["a connection outlasts its timeout", [...accepted, 101_000, poll()], "overdue"],
     ["the answer comes after the pause", [...failedLate, 50_001, ...handled("n2", synAck, accept)], null],
     ["the answer waited during the pause", [...failedLate, ...handled("n2", synAck, accept)], "own-pause"],
