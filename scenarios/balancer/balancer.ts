@@ -65,7 +65,7 @@ function balancerScenario(variant: {
         state: BALANCER_STATES,
       },
       episodes: () => ({
-        recovery: { state: BALANCER_STATES, message: ["kv-entry"] },
+        recovery: { state: BALANCER_STATES, message: ["kv-entry", "syn-ack", "answer"] },
         transfers: ["kv-page", "kv-answer", "kv-entry"],
       }),
     },
