@@ -19,6 +19,17 @@ const [BY_STATE, BY_LOG] = ["the member's state does not justify", "the log does
 
 const RULES: readonly Rule[] = [
   [
+    "a snapshot ends the wait for a command",
+    (s, ok) =>
+      s
+        .asks("kv/put", PUT)
+        .wait(1)
+        .tell("etcd.image", { isRestored: true })
+        .wait(ok ? 0 : 1_000_000)
+        .refuses("timeout"),
+    BY_STATE,
+  ],
+  [
     "a full store takes no put",
     (s, ok) =>
       s

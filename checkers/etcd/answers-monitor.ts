@@ -195,7 +195,9 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const isEntry = isCommand(method, request);
     const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isEntry);
     if (isRead && refused !== "leader-changed") return false;
-    if (member.upsetUs >= askedUs || member.runningSinceUs >= askedUs) return true;
+    if (member.runningSinceUs >= askedUs) return true;
+    if (isEntry && this.#isOvertaken(call, timeUs)) return false;
+    if (member.upsetUs >= askedUs) return true;
     const isLeader = member.state.role === "leader";
     const hasWaited = (us: number): boolean => timeUs - askedUs >= us * (1 - DRIFT);
     const sinceChangeUs = askedUs - (this.#reconfiguredUs.get(member) ?? -Infinity);
@@ -211,6 +213,17 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
         if (WAITING.includes(method) || member.imageUs >= askedUs) return true;
         return hasWaited(requestTimeoutUs) && (member.appliedUs === timeUs || !this.#wasApplied(call));
     }
+  }
+
+  /**
+   * True if the member restored a snapshot while the command waited for the log. The snapshot may cover the command, so
+   * the member had to report at once that its fate is unknown.
+   */
+  #isOvertaken({ member, askedUs, applied, bytes }: Call, timeUs: number): boolean {
+    const { size } = this.#store.at(applied);
+    const wasProposed =
+      this.#limits.engineUsMax === 0 && (size ?? Infinity) + bytes + ENVELOPE_BYTES <= this.#limits.quotaBytes;
+    return wasProposed && member.imageUs > askedUs && member.imageUs + this.#limits.tickUs < timeUs;
   }
 
   /** True if the member applied this very put while it waited. A session may have sent it to other members, too. */

@@ -73,6 +73,18 @@ const RULES: readonly Rule[] = [
         .wait(1_500_000)
         .tell("etcd.proposed", checkpoint(ok ? 2 : 1)),
     "without cause",
+    { checkpointEveryUs: 1_500_000 },
+  ],
+  [
+    "checkpoints keep their interval",
+    (s, ok) =>
+      s
+        .grants("7", 3)
+        .wait(200_000)
+        .tell("etcd.proposed", ok ? checkpoint(3) : { kind: "put", request: {} })
+        .wait(200_000),
+    "does not log",
+    { checkpointEveryUs: 200_000 },
   ],
   [
     "hashes keep their interval",

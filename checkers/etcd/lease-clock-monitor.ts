@@ -20,6 +20,11 @@ type Primary = {
   readonly deadlines: Map<string, Deadline>;
   /** When it last asked for a comparison of hashes. */
   hashedUs: number;
+  /** By lease: when it was last granted, renewed or checkpointed. */
+  readonly toldUs: Map<string, number>;
+  /** Checkpoints that it has proposed and not applied, and when all others were over. */
+  checkpoints: number;
+  checkpointedUs: number;
   /** When it was last known to have the alarm CORRUPT, under which no lease expires. */
   corruptUs: number;
 };
@@ -51,6 +56,8 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
   readonly #open: Map<string, { readonly method: string; readonly term: number }> = new Map();
   /** By host and lease: when its expiry was last proposed. */
   readonly #expiredUs: Map<string, number> = new Map();
+  /** By host: when it last proposed a checkpoint. */
+  readonly #checkpointUs: Map<string, number> = new Map();
   #newestTerm = 0;
   #sweptUs = 0;
   #judged = 0;
@@ -69,7 +76,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
   finish(timeUs: number): void {
     this.#sweptUs = timeUs;
     if (!this.#store.isSound || this.violations.length > 0) return;
-    const { requestTimeoutUs, hashCheckEveryUs } = this.#limits;
+    const { requestTimeoutUs, hashCheckEveryUs, checkpointEveryUs } = this.#limits;
     const isLate = (...sinceUs: number[]): boolean => timeUs > Math.max(...sinceUs) + slackUsOf(this.#limits);
     for (const member of this.#primaries.keys()) {
       const primary = this.#primaryAt(member);
@@ -79,13 +86,24 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       if (isCorrupt(alarms)) primary.corruptUs = timeUs;
       if (hashCheckEveryUs > 0 && isLate(Math.max(primary.hashedUs, runningSinceUs) + hashCheckEveryUs * (1 + DRIFT)))
         this.#object(host, "has stopped comparing hashes");
-      for (const [id, { latestUs }] of primary.deadlines) {
+      // It proposes no checkpoint while another one may be under way.
+      const busyUs = primary.checkpoints > 0 ? this.#checkpointOverUs(host) : 0;
+      const freeUs = Math.max(primary.checkpointedUs, busyUs);
+      for (const [id, { earliestUs, latestUs }] of primary.deadlines) {
+        const dueUs = (primary.toldUs.get(id) ?? primary.promotedUs) + checkpointEveryUs * (1 + DRIFT);
+        if (checkpointEveryUs > 0 && leases.has(id) && timeUs < earliestUs && isLate(dueUs, freeUs, runningSinceUs))
+          this.#object(host, `does not log how long lease ${id} has left`);
         const repeatUs = (this.#expiredUs.get(`${host} ${id}`) ?? -Infinity) + requestTimeoutUs * (1 + DRIFT);
         if (!leases.has(id)) primary.deadlines.delete(id);
         else if (isLate(latestUs, repeatUs, runningSinceUs, primary.corruptUs))
           this.#object(host, `does not revoke lease ${id}, which expired ${(timeUs - latestUs) / 1000} ms ago`);
       }
     }
+  }
+
+  /** When the host has given up every checkpoint that it has proposed so far. */
+  #checkpointOverUs(host: string): number {
+    return (this.#checkpointUs.get(host) ?? -Infinity) + this.#limits.requestTimeoutUs * (1 + DRIFT);
   }
 
   /** Only while the member leads in the term of its promotion. */
@@ -103,7 +121,15 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const deadlines = new Map<string, Deadline>();
     for (const [id, { ttl, remaining }] of this.#store.at(member.applied).leases)
       deadlines.set(id, deadlineOf(timeUs, (remaining || ttl) * SECOND_US + this.#limits.leaseExtraUs));
-    this.#primaries.set(member, { term, promotedUs: timeUs, deadlines, hashedUs: timeUs, corruptUs: 0 });
+    const checkpointing = { toldUs: new Map(), checkpoints: 0, checkpointedUs: this.#checkpointOverUs(host) };
+    this.#primaries.set(member, {
+      term,
+      promotedUs: timeUs,
+      deadlines,
+      hashedUs: timeUs,
+      corruptUs: 0,
+      ...checkpointing,
+    });
   }
 
   #applied({ host, index, kind, request }: EtcdAppliedRecord, timeUs: number): void {
@@ -114,12 +140,18 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     if (isCorrupt(before.alarms)) primary.corruptUs = timeUs;
     const id = textOf((request as Fields)["ID"]);
     const lease = this.#store.at(index).leases.get(id);
+    if (kind === "lease_checkpoint")
+      Object.assign(primary, {
+        checkpoints: primary.checkpoints - 1,
+        checkpointedUs: Math.max(primary.checkpointedUs, timeUs),
+      });
     if (kind === "lease_revoke" && lease === undefined) primary.deadlines.delete(id);
     if (kind !== "lease_grant" || lease === undefined || before.leases.has(id)) return;
     // The lease was granted before the engine was called. The member may have been paused or promoted since.
     const engineUs = COMMAND_CALLS_MAX * this.#limits.engineUsMax;
     const grantedUs = (timeUs - engineUs > member.runningSinceUs ? timeUs : member.pausedUs) - engineUs;
     const extraUs = grantedUs <= primary.promotedUs ? this.#limits.leaseExtraUs : 0;
+    primary.toldUs.set(id, timeUs);
     const { earliestUs } = deadlineOf(grantedUs, lease.ttl * SECOND_US);
     primary.deadlines.set(id, { earliestUs, latestUs: deadlineOf(timeUs, lease.ttl * SECOND_US + extraUs).latestUs });
   }
@@ -131,6 +163,8 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const { ID, checkpoints } = request as Fields;
     if (kind === "hash_check" && this.#limits.hashCheckEveryUs === 0) this.#object(host, "compares hashes unasked");
     if (kind === "hash_check" && primary !== undefined) primary.hashedUs = timeUs;
+    if (kind === "lease_checkpoint") this.#checkpointUs.set(host, timeUs);
+    if (kind === "lease_checkpoint" && primary !== undefined) primary.checkpoints += 1;
     if (isExpiry) {
       this.#judged += 1;
       this.#expiredUs.set(`${host} ${ID}`, timeUs);
@@ -140,6 +174,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     }
     for (const { ID, remaining_TTL } of listOf(checkpoints)) {
       if (remaining_TTL === 0) continue;
+      primary?.toldUs.set(textOf(ID), timeUs);
       const deadline = primary?.deadlines.get(textOf(ID));
       const ttl = this.#store.at(member.applied).leases.get(textOf(ID))?.ttl ?? Infinity;
       const rounded = (seconds: number): number => Math.max(1, Math.min(ttl, Math.ceil(seconds)));
@@ -171,7 +206,10 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       if (timeUs < deadline.earliestUs && !mayBeGone)
         this.#object(host, `refuses to renew lease ${ID}, which is alive`);
     } else if (timeUs > deadline.latestUs) this.#object(host, `renews lease ${ID}, which has expired`);
-    else deadlines.set(ID, deadlineOf(timeUs, TTL * SECOND_US));
+    else {
+      deadlines.set(ID, deadlineOf(timeUs, TTL * SECOND_US));
+      this.#primaries.get(member)?.toldUs.set(ID, timeUs);
+    }
   }
 
   #object(host: string, what: string): void {

@@ -22,7 +22,7 @@ const LIMITS: EtcdLimits = {
   confirmTimeoutUs: 400_000,
   leaseExtraUs: 200_000,
   tickUs: 50_000,
-  checkpointEveryUs: 200_000,
+  checkpointEveryUs: 0,
   hashCheckEveryUs: 0,
   progressEveryUs: 600_000_000,
   engineUsMax: 0,

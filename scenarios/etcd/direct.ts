@@ -9,7 +9,8 @@ import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
 import { METHODS, type Method } from "../../systems/etcd/handler.ts";
 import { Link, type WireResponse } from "../../systems/etcd/link.ts";
 import type { Message } from "../../systems/etcd/messages.ts";
-import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
+import { decode, decodeBytes, encode, encodeBytes } from "../../systems/etcd/protobuf.ts";
+import { StreamFrames, streamFrame } from "../../systems/kit/frame.ts";
 import type { Knowledge } from "./knowledge.ts";
 import { messageOf } from "./message-of.ts";
 
@@ -77,20 +78,28 @@ export class DirectClient {
     return DONE;
   }
 
-  /** Each step sends a request of the watch protocol, or none, and then waits. */
+  /** Each step sends a request of the watch protocol and then waits; with `isStalled` it reads nothing meanwhile. */
   async #watchMany(server: number, steps: readonly Fields[]): Promise<Outcome> {
-    const link = await this.#open(server);
-    if (link === null) return UNANSWERED;
-    link.onPush = ({ body }) => void decodeBytes("WatchResponse", body);
-    for (const { forUs, startBack, ...request } of steps) {
+    const { servers, settings } = this.#options;
+    const frames = new StreamFrames();
+    const onData = (bytes: Uint8Array): void => {
+      for (const payload of frames.push(bytes)) decodeBytes("WatchResponse", decode("WireResponse", payload).body);
+    };
+    const connection = await this.#host.net
+      .connect(servers[server]!.address, () => ({ onData }), { timeoutUs: settings.attemptTimeoutUs }) // below the length
+      .catch(() => null);
+    if (connection === null) return UNANSWERED;
+    for (const { forUs, startBack, isStalled, ...request } of steps) {
       const start_revision = Math.max(1, this.#knowledge.revision - numberOf(startBack));
       const from =
         startBack === undefined ? {} : { create_request: { ...(request["create_request"] as Fields), start_revision } };
       const body = encodeBytes("WatchRequest", messageOf("WatchRequest", { ...request, ...from }));
-      link.send({ id: 0, method: "watch", body, session: null });
+      connection.write(streamFrame(encode("WireRequest", { id: 0, method: "watch", body, session: null })));
+      if (isStalled === true) connection.pause();
       await this.#host.timers.sleep(numberOf(forUs));
+      connection.resume();
     }
-    link.close();
+    connection.reset();
     return DONE;
   }
 

@@ -11,6 +11,7 @@ import { OPERATIONS_MAX } from "./settings.ts";
 export type Asked = Pick<PlannedOperation, "f" | "value">;
 
 const STEP_US_MAX = 40_000;
+const STALL_US_MAX = 800_000;
 const TTL_MAX = 9_000_000_000;
 /** More than the codec accepts. */
 const NESTED_TOO_DEEP = 160;
@@ -28,7 +29,7 @@ export function drawAskAll({ random }: Pick<Draw, "random">): Asked {
   return { f: "ask-all", value };
 }
 
-/** Several watches on one connection, which come and go. */
+/** Several watches on one connection, which come and go, with a reader that may stall. */
 export function drawWatches({ random, keys }: Pick<Draw, "random" | "keys">): Asked {
   const create = (): Fields => {
     const key = random.pick(keys);
@@ -43,7 +44,10 @@ export function drawWatches({ random, keys }: Pick<Draw, "random" | "keys">): As
     const flags = ["prev_kv", "fragment", "progress_notify"].map((name) => [name, random.chance(500_000)]);
     const filters = random.pick([[], [], ["NOPUT"], ["NODELETE"], ENUMS.FilterType]);
     const create_request = { ...range, ...Object.fromEntries(flags), filters, watch_id: random.pick([0, 0, 1, 2]) };
-    return { create_request, ...(random.chance(600_000) ? { startBack: random.between(-3, 12) } : {}) };
+    return {
+      create_request,
+      ...(random.chance(600_000) ? { startBack: random.pick([random.between(-3, 12), random.between(12, 60)]) } : {}),
+    };
   };
   const other = (): Fields =>
     random.pick([{ cancel_request: { watch_id: random.below(3) } }, { progress_request: {} }, {}]);
@@ -51,10 +55,9 @@ export function drawWatches({ random, keys }: Pick<Draw, "random" | "keys">): As
     ...(i === 0 || random.chance(550_000) ? create() : other()),
     forUs: random.logarithmic(100, STEP_US_MAX),
   }));
-  return {
-    f: "watch-many",
-    value: { steps: [...steps, { forUs: random.logarithmic(STEP_US_MAX, 10 * STEP_US_MAX) }] },
-  };
+  const stall = [{ ...other(), isStalled: true, forUs: random.between(STEP_US_MAX, STALL_US_MAX) }];
+  const last = { forUs: random.logarithmic(STEP_US_MAX, 10 * STEP_US_MAX) };
+  return { f: "watch-many", value: { steps: [...steps, ...(random.chance(400_000) ? stall : []), last] } };
 }
 
 /** For a group whose members do not change. */

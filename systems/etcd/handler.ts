@@ -15,7 +15,7 @@ import { ask, look, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { type Checkpoint, NO_NONCE } from "./lessor.ts";
 import { defragment, hashOfEngine, hashOfKeys, statusOf } from "./maintenance.ts";
-import { type Command, type Id, make, type Message, type MessageName } from "./messages.ts";
+import { type Command, type Id, make, type Message } from "./messages.ts";
 import { encodeBytes } from "./protobuf.ts";
 import { answerRange } from "./range.ts";
 import type { Session } from "./sessions.ts";
@@ -313,8 +313,4 @@ function isSerializable({ success, failure }: Message<"TxnRequest">): boolean {
 
 export function isMethod(name: string): name is Method {
   return Object.hasOwn(METHODS, name);
-}
-
-export function namesOf(method: Method): readonly [MessageName, MessageName] {
-  return METHODS[method];
 }

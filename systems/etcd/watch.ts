@@ -50,10 +50,6 @@ export class WatchStream {
     this.#send = send;
   }
 
-  get size(): number {
-    return this.#watchers.size;
-  }
-
   *request({ create_request: create, cancel_request: cancel, progress_request }: Message<"WatchRequest">): Work<void> {
     if (create !== null) yield* this.#create(create);
     else if (cancel !== null) {
