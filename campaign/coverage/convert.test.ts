@@ -15,9 +15,10 @@ export class Notes {
     /* v8 ignore stop */
   }
 }
+export enum Mode { Quick, Slow }
 `;
 
-test("decorators, default values and ignored ranges are not counted, and a missing else is", async () => {
+test("decorators, enums, default values and ignored ranges are not counted, and a missing else is", async () => {
   const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-convert-")));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
   fs.writeFileSync(path.join(folder, "tsconfig.json"), '{ "compilerOptions": { "experimentalDecorators": true } }');

@@ -7,6 +7,7 @@ export type SyntaxNode = {
   readonly id?: SyntaxNode | null;
   readonly init?: SyntaxNode | null;
   readonly callee?: SyntaxNode;
+  readonly left?: SyntaxNode;
   readonly right?: SyntaxNode;
   readonly expression?: SyntaxNode;
   readonly arguments?: readonly SyntaxNode[];
@@ -33,6 +34,7 @@ export function makeIgnore(): Ignore {
     if (node.type === "ExpressionStatement")
       return isCallOf(node.expression?.right ?? node.expression, HELPER) && "ignore-this-and-nested-nodes";
     if (node.type !== "VariableDeclarator") return false;
+    if (isEnum(node)) return "ignore-this-and-nested-nodes";
     // What compilers make of a class declaration, which is not counted as a statement.
     if (node.init?.type === "ClassExpression") return true;
     if (isCallOf(node.init, /^__(commonJS|esm)$/)) {
@@ -41,6 +43,12 @@ export function makeIgnore(): Ignore {
     }
     return /_exports\d*$/.test(node.id?.name ?? "") && node.init?.properties?.length === 0;
   };
+}
+
+/** `var E = ((E2) => { … })(E || {})`. A bundle has the values in its place. */
+function isEnum({ id, init }: SyntaxNode): boolean {
+  const name = init?.arguments?.[0]?.left?.name;
+  return init?.callee?.type === "ArrowFunctionExpression" && name !== undefined && name === id?.name;
 }
 
 function isCallOf(node: SyntaxNode | null | undefined, callee: RegExp): boolean {

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { FileCoverage } from "../../campaign/coverage/libraries.ts";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { PAIR_FILE, PAIR_SOURCE } from "../../campaign/pair-scenario.fixture.ts";
 import { readLines } from "../../campaign/store.ts";
@@ -46,6 +47,11 @@ test("Host programs and guests on two workers: exactly the marked gaps, and the 
   const gaps = (kind: "never" | "partly") => Object.fromEntries(sources.map((name) => [name, markedGaps(name)[kind]]));
   expect(unexecutedIn(read("on/coverage/lcov.info"))).toEqual(gaps("never"));
   expect(Object.fromEntries(codeCoverage!.files.map((each) => [each.file, each.partialLines]))).toEqual(gaps("partly"));
+  const final = JSON.parse(read("on/coverage/coverage-final.json")) as { [file: string]: FileCoverage };
+  for (const { path: file, statementMap, s } of Object.values(final)) {
+    const lines = Object.keys(s).flatMap((id) => (s[id] === 0 ? [statementMap[id]!.start.line] : []));
+    expect([...new Set(lines)], file).toEqual(markedGaps(path.relative(cwd, file)).never);
+  }
   expect(read("on/coverage/host.ts.html")).toContain("&lt;/script&gt;&lt;img src=x&gt;");
 
   // One arm is taken by the Host program and the other by a guest.
