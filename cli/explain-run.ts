@@ -78,5 +78,5 @@ export async function explainIn(
     contrasts.push({ suspect, recording: without });
     spent += without.outcome.result.events;
   }
-  return { ...explanation, story: storyOf(explanation, recording, contrasts) };
+  return { ...explanation, story: storyOf(explanation, recording, contrasts, scenario) };
 }

@@ -38,6 +38,7 @@ async function executeGuarded(sound: Scenario, input: RunInput, options: RunOpti
   if (trouble !== null) return outcomeWithout(sound, parts, trouble);
   const engineOptions = {
     ...(options.yieldPolicy === undefined ? {} : { yieldPolicy: options.yieldPolicy }),
+    isTracingContents: options.isTracing === true && options.isTracingContents === true,
     isDisturbed: options.isDisturbed ?? false,
     isCheckingClaims: options.isDeepChecking ?? false,
   };

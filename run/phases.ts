@@ -25,6 +25,7 @@ import { chaosEndUs, contextOf, groupsOf, type WholeInput } from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
+import { trafficDecoder } from "./traffic/traffic.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
 import type { validateRun } from "./validate.ts";
@@ -188,6 +189,7 @@ export class Run {
       isTracing: options.isTracing ?? false,
       isTracingContents: options.isTracingContents ?? false,
       callSite: callSites(),
+      describeWrite: trafficDecoder(),
       isDeepChecking: options.isDeepChecking ?? false,
       isBuggified: settings.isBuggified,
       supervisorDelayUs: SUPERVISOR_DELAY_US,

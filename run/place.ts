@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { showValue } from "../nemesis/issue.ts";
 import { type Frame, frameAt } from "../runtime/caller.ts";
+import { guestCallSite } from "../runtime/event-hooks.ts";
 import { layerOf } from "../runtime/layers.ts";
 
 /** Where the tool is: what lies outside is the user's. */
@@ -38,6 +39,8 @@ const FRAMES_MAX = 50;
 export function callSites(): () => string | undefined {
   const known = new Map<string, string | undefined>();
   return () => {
+    const ofGuest = guestCallSite();
+    if (ofGuest !== undefined) return ofGuest();
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES_MAX;
     const stack = rawStack();

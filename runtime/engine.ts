@@ -12,6 +12,8 @@ export type NodeEngineOptions = {
   readonly isCheckingClaims?: boolean;
   /** Adds real delays and garbage collection pressure to guests. */
   readonly isDisturbed?: boolean;
+  /** Makes guests note which line of their code writes to a connection. */
+  readonly isTracingContents?: boolean;
 };
 
 let last: Promise<void> = Promise.resolve();
@@ -29,7 +31,8 @@ export async function withNodeEngine<T>(options: NodeEngineOptions, use: (engine
   try {
     removeGuards = installGuards();
     jobs = options.isCheckingClaims === true ? startJobCount() : null;
-    startRun({ isDisturbed: options.isDisturbed === true, isDeepChecking: jobs !== null });
+    const { isDisturbed = false, isTracingContents = false } = options;
+    startRun({ isDisturbed, isTracingContents, isDeepChecking: jobs !== null });
     const drive = makeDrive(options.yieldPolicy);
     return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts });
   } finally {

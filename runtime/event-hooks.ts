@@ -15,15 +15,21 @@ export type EventHooks = {
   readonly afterBoot: (() => void)[];
   readonly afterRun: (() => void)[];
   needsTurn: boolean;
+  /** The line of the guest's own code that is running. */
+  callSite?: () => string | undefined;
 };
 
-/** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). Neither changes a digest. */
-export type Scrutiny = { readonly isDisturbed: boolean; readonly isDeepChecking: boolean };
+/** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */
+export type Scrutiny = {
+  readonly isDisturbed: boolean;
+  readonly isDeepChecking: boolean;
+  readonly isTracingContents: boolean;
+};
 
 /** Begins the marks that name what a guest has changed of the state that all hosts share. */
 export const SHARED_STATE_MARK = "shared state changed: ";
 
-let present: Scrutiny = { isDisturbed: false, isDeepChecking: false };
+let present: Scrutiny = { isDisturbed: false, isDeepChecking: false, isTracingContents: false };
 const realSetImmediate = setImmediate;
 const hooks = new Map<HostGlobals | null, EventHooks>();
 /** The host whose event the loop turns in. */
@@ -40,6 +46,11 @@ export function eventHooks(): EventHooks {
   const found = hooks.get(current()) ?? { afterEvent: [], afterBoot: [], afterRun: [], needsTurn: false };
   hooks.set(current(), found);
   return found;
+}
+
+/** Undefined unless the event that runs now is a guest's, in a run that traces contents. */
+export function guestCallSite(): EventHooks["callSite"] {
+  return hooks.get(current())?.callSite;
 }
 
 /** Forgets the earlier boots of the host whose event runs now. What they left for the end of the run still waits. */

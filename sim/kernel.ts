@@ -5,7 +5,7 @@
  * that happens is an event; every event has one owner.
  */
 import type { HostGlobals } from "./engine.ts";
-import type { PlainData } from "./host.ts";
+import type { Address, PlainData } from "./host.ts";
 
 /** One boot of a host. Its events are dropped after it ends, and deferred while it is paused. */
 export type Incarnation = {
@@ -75,6 +75,13 @@ export type Schedule = {
   readonly tieKey?: number;
 };
 
+/** For the trace: the messages that a write completes, or null. Both ends of a connection have the same `id`. */
+export type DescribeWrite = (
+  id: string,
+  from: Address,
+  bytes: Uint8Array,
+) => { readonly [key: string]: PlainData } | null;
+
 export type Kernel = {
   /** True time, whole microseconds. */
   readonly nowUs: number;
@@ -126,6 +133,7 @@ export type Kernel = {
   readonly isTracingContents: boolean;
   /** File and line of the code under test that is running, for the trace; undefined where that is not known. */
   readonly callSite: () => string | undefined;
+  readonly describeWrite: DescribeWrite;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 
   /** Records that a fault made an observed difference. */

@@ -21,6 +21,7 @@ import {
   type Choice,
   type Consumer,
   type EventId,
+  type DescribeWrite,
   type EventKind,
   type Incarnation,
   type Kernel,
@@ -61,6 +62,8 @@ export type WorldOptions = {
   readonly isTracingContents?: boolean;
   /** With `isTracingContents`, returns the source location that is sending a message. */
   readonly callSite?: () => string | undefined;
+  /** With `isTracing`, decodes what is written to connections. */
+  readonly describeWrite?: DescribeWrite;
   readonly isDeepChecking?: boolean;
 };
 
@@ -116,6 +119,7 @@ export class World implements Kernel {
   readonly isTracing: boolean;
   readonly isTracingContents: boolean;
   readonly callSite: () => string | undefined;
+  readonly describeWrite: DescribeWrite;
   readonly isDeepChecking: boolean;
   readonly fates: FateLog = new FateLog();
   readonly properties: Properties = new Properties();
@@ -191,6 +195,7 @@ export class World implements Kernel {
     this.isTracing = options.isTracing ?? false;
     this.isTracingContents = this.isTracing && (options.isTracingContents ?? false);
     this.callSite = options.callSite ?? (() => undefined);
+    this.describeWrite = options.describeWrite ?? (() => null);
     this.#causes = this.isTracing ? new Causes() : null;
     this.#observedChanges = this.isTracing ? new ObservedChanges() : null;
     this.isDeepChecking = options.isDeepChecking ?? false;

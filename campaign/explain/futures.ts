@@ -35,6 +35,11 @@ const COST_MAX = 600_000;
 const COST_OF_RUN = 400;
 /** Guests load their program at every boot, and run each event through Node's own library. */
 const GUEST_FACTOR = 6;
+/** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
+const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
+  [/emulators\/postgres\//, 200],
+  [/emulators\/redis\/|services\/http-client\./, 30],
+];
 
 const UNMEASURED: Share = { failed: 0, of: 0 };
 
@@ -59,7 +64,7 @@ export class Futures {
   constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, { costMax = COST_MAX, onRerun }: RerunOptions) {
     this.#laboratory = laboratory;
     this.#failing = failing;
-    this.#costMax = costMax / (failing.details.result.programs === undefined ? 1 : GUEST_FACTOR);
+    this.#costMax = costMax / factorOf(Object.keys(failing.details.result.programs ?? {}));
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     this.#as = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
@@ -121,6 +126,11 @@ export class Futures {
     this.#onRerun?.(this.#reruns, Math.min(1, this.#cost / this.#costMax));
     return failed;
   }
+}
+
+function factorOf(programs: readonly string[]): number {
+  const found = PROGRAM_FACTORS.find(([pattern]) => programs.some((name) => pattern.test(name)));
+  return found?.[1] ?? (programs.length === 0 ? 1 : GUEST_FACTOR);
 }
 
 function costOf(runs: number, events: number): number {

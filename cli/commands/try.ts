@@ -23,6 +23,8 @@ export type TryArguments = PrepareArguments & {
 };
 
 const SEEDS = "30";
+/** Enough for the few operations that a failure of a service usually needs. `seedbed shrink` goes further. */
+const SHRINK_BUDGET = "20s";
 /** The first failure says enough; what is found after it is for a campaign. */
 const FAILURES_MAX = "1";
 
@@ -33,7 +35,15 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   const { workers, base, color, seeds = SEEDS } = args;
   terminal.err("injecting faults …\n");
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
-  const more = { seed: [], set: [], maxFailures: FAILURES_MAX, shrink: true, monitors: true, all: false };
+  const more = {
+    seed: [],
+    set: [],
+    maxFailures: FAILURES_MAX,
+    shrink: true,
+    shrinkBudget: SHRINK_BUDGET,
+    monitors: true,
+    all: false,
+  };
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
   const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)]);
   if (exitCode === EXIT.interrupted) return exitCode;

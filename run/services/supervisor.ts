@@ -21,6 +21,7 @@ const REDIS_FLAGS = {
   appendfsync: "always",
   "aof-load-corrupt-tail-max-size": "1000000",
   "any-login": "yes",
+  "log-expiries": "yes",
 };
 
 /** One for each run. File names are absolute. */

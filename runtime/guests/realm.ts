@@ -1,6 +1,6 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
-import { finishEarlierBoots } from "../event-hooks.ts";
+import { finishEarlierBoots, scrutiny } from "../event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
 import type { Bundle } from "./bundle/bundle.ts";
@@ -13,6 +13,7 @@ import { makeTimers, type TimerCallbacks } from "./bindings/timers.ts";
 import { makeTls } from "./bindings/tls.ts";
 import { makeUdp } from "./bindings/udp.ts";
 import { makeZlib } from "./bindings/zlib.ts";
+import { followCallSites } from "./call-site.ts";
 import { makeAssets } from "./files/assets.ts";
 import { foldersOf, makeFiles } from "./files/binding.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
@@ -86,6 +87,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
   startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
+  if (scrutiny().isTracingContents) followCallSites(boot, process, globals);
   const require = (specifier: string): unknown => library.require(specifier);
   Object.defineProperty(process, "getBuiltinModule", {
     value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),

@@ -38,8 +38,7 @@ export function makeProcessSide(
     remote,
     write: (bytes) => {
       if (!kernel.enter(incarnation)) return false;
-      if (kernel.isTracingContents)
-        kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, code: kernel.callSite() });
+      if (kernel.isTracing) traceWrite(kernel, endpoint, bytes);
       return endpoint.write(bytes);
     },
     end: () => {
@@ -78,6 +77,15 @@ export function makeProcessSide(
     isScheduled: false,
   };
   return side;
+}
+
+function traceWrite(kernel: Kernel, { start }: Endpoint, bytes: Uint8Array): void {
+  const { host, peer, localPort, remotePort, connection } = start;
+  const ends = [`${host.name}:${localPort}`, `${peer.name}:${remotePort}`].sort((x, y) => (x < y ? -1 : 1));
+  const decoded = kernel.describeWrite(`${ends}/${connection}`, { host: host.name, port: localPort }, bytes);
+  if (decoded === null && !kernel.isTracingContents) return;
+  const code = kernel.isTracingContents ? kernel.callSite() : undefined;
+  kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, ...decoded, code });
 }
 
 export type Telling = "open" | "refused" | "data" | "end" | "drain" | "close";

@@ -8,6 +8,7 @@ import { isTelling, type Suspect } from "../../../campaign/explain/without.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import { chaosEndUs, contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
+import type { Scenario } from "../../../run/scenario.ts";
 import type { Settings } from "../../../run/settings.ts";
 import { counted } from "../numbers.ts";
 import { causalTrace } from "../trace/chain.ts";
@@ -16,6 +17,7 @@ import { firstDifference } from "./difference.ts";
 import { hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { habitsOf } from "./habits.ts";
 import { leadsTo, wrongRecord } from "./leads.ts";
+import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
 import { Terms } from "./terms.ts";
@@ -42,17 +44,36 @@ export function storyOf(
   explanation: Explanation,
   recording: Recording,
   contrasts: readonly Contrast[],
+  naming: Pick<Scenario, "nodeNames"> = {},
 ): readonly StoryLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
   const failed = failedIn(outcome);
   const evidence = explanation.wrong?.evidence ?? failed.evidence;
-  const context = contextOf(result.input.settings as Settings);
+  const context = contextOf(result.input.settings as Settings, naming);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
   const habits = new Map(
     [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...habitsOf(reports)]),
   );
   const end = wrongRecord(outcome, explanation.wrong);
+  const suspects = needed.map(({ suspect }) => suspect);
+  const rest = otherFaultsSentence(suspects, explanation, outcome);
+  const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
+    texts.map((text) => ({ part, text, step: null }));
+  // A program that observes nothing is told by its requests.
+  const ofService = recording.reports.some(({ fields }) => fields !== null)
+    ? null
+    : serviceSteps({
+        trace,
+        evidence,
+        end,
+        clients: context.clients,
+        strikes: suspects.flatMap((each) => strikesOf(each, trace)),
+      });
+  if (ofService !== null) {
+    const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
+    return [...sentences("fault", rest === null ? told : [...told, rest]), ...ofService];
+  }
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);
   const clients = new Set<string | null>(context.clients);
@@ -104,19 +125,12 @@ export function storyOf(
   if (decisive !== undefined) timeline.add(decisive, DECISIVE);
   timeline.fill();
 
-  const rest = otherFaultsSentence(
-    needed.map(({ suspect }) => suspect),
-    explanation,
-    outcome,
-  );
   const waiting =
     stall === null
       ? []
       : waitingLines(steps, stall, { nodes: context.nodes, named: terms.hosts }, (host) =>
           reader.stateOf(host).toSorted((x, y) => Number(terms.names(y)) - Number(terms.names(x))),
         );
-  const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
-    texts.map((text) => ({ part, text, step: null }));
   return [
     ...sentences("fault", rest === null ? faults : [...faults, rest]),
     ...timeline.lines(),

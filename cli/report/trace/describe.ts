@@ -14,7 +14,12 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "net.segment": ({ segment, from, length }) =>
     `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,
   "net.data": ({ peer }) => `reads data from ${peer}`,
-  "net.write": ({ to, length }) => `sends ${length} bytes to ${to}`,
+  "net.write": ({ to, length, requests, responses, code }) => {
+    const texts = (requests ?? responses) as readonly string[] | undefined;
+    if (texts === undefined) return `sends ${length} bytes to ${to}`;
+    const from = requests === undefined || code === undefined ? "" : ` (${code})`;
+    return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}`;
+  },
   "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
   "net.hold": ({ to }) => `has a packet to ${to} held back`,
   "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,

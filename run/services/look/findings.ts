@@ -1,6 +1,6 @@
 /** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
 import { isNodeName } from "../../node-names.ts";
-import { type Application, isServer, type ProgramHost, type ServerHost } from "../definition.ts";
+import { type Application, type ProgramHost, type ServerHost } from "../definition.ts";
 import { SERVER_PORTS } from "../layout.ts";
 import type { LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
@@ -25,12 +25,6 @@ export class Findings {
 
   hosts(): Application["hosts"] {
     return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
-  }
-
-  hostsToProbe(): Application["hosts"] {
-    const logging = (host: ServerHost | ProgramHost): ServerHost | ProgramHost =>
-      isServer(host) && host.server === "redis" ? { ...host, argv: ["--log-expiries", "yes"] } : host;
-    return Object.fromEntries(Object.entries(this.hosts()).map(([name, host]) => [name, logging(host)]));
   }
 
   setPort(program: string, port: number): void {

@@ -28,7 +28,7 @@ export async function look(request: LookRequest): Promise<Looked> {
   const findings = new Findings(request.programs);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const looked = await withNodeEngine({}, (engine) =>
-      lookOnce(new Probe(engine, findings.hostsToProbe(), request.setup, findings.unserved), findings, request),
+      lookOnce(new Probe(engine, findings.hosts(), request.setup, findings.unserved), findings, request),
     );
     if (looked !== null) return looked;
   }

@@ -9,7 +9,7 @@ export type Options = {
   requirepass: string;
   /** Not a setting of Redis: accepts every user name and password. */
   "any-login": "yes" | "no";
-  /** Not a setting of Redis: prints each time to live when it is first set. */
+  /** Not a setting of Redis: prints each time to live when it is first set, and each key that expires. */
   "log-expiries": "yes" | "no";
   /** Whether changes are kept in a file, so that a restart finds them. */
   appendonly: "yes" | "no";

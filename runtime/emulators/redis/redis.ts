@@ -21,6 +21,7 @@ export type RedisParts = {
   readonly nowMs: () => number;
   readonly journal: (change: Change) => void;
   readonly onTimeToLive?: (ms: number) => void;
+  readonly onExpire?: (key: string) => void;
 };
 
 const DATABASES = 16;
@@ -155,6 +156,7 @@ export class Redis implements Listener {
   }
 
   onExpire(database: Database, key: string): void {
+    this.#parts.onExpire?.(key);
     for (const client of this.clients) {
       const watched = client.watched.find((each) => each.database === database && each.key === key);
       if (watched?.wasExpired === false) client.isOutdated = true;

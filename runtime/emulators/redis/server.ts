@@ -31,7 +31,17 @@ function onTimeToLive(ms: number): void {
   log(`A key expires after ${ms} ms.`);
 }
 
-const redis = new Redis({ options, nowMs: () => Date.now(), journal: (change) => file?.append(change), onTimeToLive });
+function onExpire(key: string): void {
+  if (options["log-expiries"] === "yes") log(`Key ${key} has expired.`);
+}
+
+const redis = new Redis({
+  options,
+  nowMs: () => Date.now(),
+  journal: (change) => file?.append(change),
+  onTimeToLive,
+  onExpire,
+});
 const file = options.appendonly === "yes" ? load() : null;
 
 /** Text that goes out once the changes before it are kept. */

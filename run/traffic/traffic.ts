@@ -1,0 +1,48 @@
+/** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
+import type { Address } from "../../sim/host.ts";
+import type { DescribeWrite } from "../../sim/kernel.ts";
+import { http, isHttp } from "./http.ts";
+import { isPostgres, postgres } from "./postgres.ts";
+import { type Protocol, Reader } from "./reader.ts";
+import { isRedis, redis } from "./redis.ts";
+
+type Decoding = {
+  readonly protocol: string;
+  /** Numbers the connections of a run, so that responses can be matched with requests. */
+  readonly connection: number;
+  readonly client: string;
+  readonly requests: Reader;
+  readonly responses: Reader;
+};
+
+/** A TLS handshake takes a few writes before the first request. */
+const WRITES_SNIFFED = 4;
+
+/** One for each run. */
+export function trafficDecoder(): DescribeWrite {
+  const decodings = new Map<string, Decoding>();
+  const sniffed = new Map<string, number>();
+  return (id, from: Address, bytes) => {
+    const end = `${from.host}:${from.port}`;
+    const writes = sniffed.get(id) ?? 0;
+    if (!decodings.has(id) && writes < WRITES_SNIFFED) {
+      sniffed.set(id, writes + 1);
+      const found = protocolOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      if (found !== null) {
+        const readers = { requests: new Reader(found.request), responses: new Reader(found.response) };
+        decodings.set(id, { protocol: found.name, connection: decodings.size + 1, client: end, ...readers });
+      }
+    }
+    const decoding = decodings.get(id);
+    if (decoding === undefined) return null;
+    const { protocol, connection, client, requests, responses } = decoding;
+    const texts = (client === end ? requests : responses).read(bytes);
+    return texts.length === 0 ? null : { protocol, connection, [client === end ? "requests" : "responses"]: texts };
+  };
+}
+
+function protocolOf(bytes: Buffer): Protocol | null {
+  if (isHttp(bytes)) return http();
+  if (isRedis(bytes)) return redis();
+  return isPostgres(bytes) && bytes.readInt32BE(0) <= bytes.length ? postgres() : null;
+}

@@ -1,0 +1,69 @@
+/**
+ * Which line of the user's own code made a guest write to a connection, for traces with contents. Database drivers often
+ * write in a later tick or immediate, so each of those remembers the stack that scheduled it.
+ */
+import { eventHooks } from "../event-hooks.ts";
+import type { AnyFunction } from "../guards/kit.ts";
+import type { Boot } from "./boot.ts";
+import { GUEST_ROOT } from "./bundle/places.ts";
+import type { Internal } from "./internals.ts";
+
+/** V8 formats `stack` when it is first read, so keeping one is cheap. */
+type Origin = { readonly stack?: string; readonly earlier: Origin | null };
+
+const FRAMES_MAX = 60;
+const HOPS_MAX = 4;
+/** A function that wraps the driver says less than its caller. */
+const PLACES_MAX = 2;
+const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+)\\)?$`, "gm");
+/** Packages, and Seedbed's own guests in a clone. */
+const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(?!fixtures\/))/;
+
+/** Call it in the first event of the boot, before the program's code runs. */
+export function followCallSites({ ownLines }: Boot, process: Internal, globals: Internal): void {
+  let current: Origin | null = null;
+  const here = (): Origin => {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = FRAMES_MAX;
+    const origin = { earlier: current };
+    Error.captureStackTrace(origin);
+    Error.stackTraceLimit = stackTraceLimit;
+    return origin;
+  };
+  const remembering = (schedule: AnyFunction): AnyFunction =>
+    new Proxy(schedule, {
+      apply: (target, self, [callback, ...args]) => {
+        if (typeof callback !== "function") return Reflect.apply(target, self, [callback, ...args]);
+        const origin = shortened(here(), HOPS_MAX);
+        function later(this: unknown, ...values: unknown[]): unknown {
+          current = origin;
+          try {
+            return Reflect.apply(callback, this, values);
+          } finally {
+            current = null;
+          }
+        }
+        return Reflect.apply(target, self, [later, ...args]);
+      },
+    });
+  for (const [owner, name] of [
+    [process, "nextTick"],
+    [globals, "setImmediate"],
+  ] as const)
+    Object.defineProperty(owner, name, { value: remembering(owner[name]), configurable: true, writable: true });
+  eventHooks().callSite = () => {
+    const places = new Set<string>();
+    for (let origin: Origin | null = here(); origin !== null && places.size < PLACES_MAX; origin = origin.earlier)
+      for (const [, awaiting, file, line] of ownLines(origin.stack ?? "").matchAll(FRAME))
+        if (!FOREIGN.test(file!) && (awaiting === undefined || places.size === 0)) places.add(`${file}:${line}`);
+    return places.size === 0 ? undefined : [...places].slice(0, PLACES_MAX).join(" < ");
+  };
+}
+
+/** A loop of immediates must not keep all of its stacks. */
+function shortened(origin: Origin, hops: number): Origin {
+  let last: Origin | null = origin;
+  for (let i = 0; i < hops && last !== null; i++) last = last.earlier;
+  if (last !== null) Object.assign(last, { earlier: null });
+  return origin;
+}
