@@ -138,6 +138,13 @@ const CASES: { readonly [detector: string]: Case[] } = {
       replace(/"keys":\[.*\]/, '"keys":[]'),
       /^membership-entropy: .*wrong page/,
     ],
+    [
+      "an exchange noted without its keys",
+      /^membership.kv-known.*"key"/,
+      replace(/"entries":.*\]/, '"entries":[]'),
+      /^membership-entropy: .*noted wrongly/,
+    ],
+    ["a missing mark", /"multicast.grafted"/, omit, /^membership-marks: .*did not set the mark/],
   ],
   swim: [
     ["ignored news", /"heard"/, omit, /^membership-news: .*accepted the wrong news/],
@@ -145,7 +152,7 @@ const CASES: { readonly [detector: string]: Case[] } = {
       "news that is not passed on",
       /"sent".*"news":\[{/,
       replace(/"news":\[.*\]/, '"news":[]'),
-      /^membership-news: .*amount of news/,
+      /^membership-news: .*passed wrong news/,
     ],
     ["an unanswered ping", sent("ack"), omit, /^membership-probes: .*did not send .*ack/],
     [

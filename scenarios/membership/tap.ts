@@ -40,7 +40,11 @@ export function tapped(host: Host, layers: ReadonlyMap<number, Layer>): Host {
       },
     };
   };
-  return { ...host, net: { ...host.net, open } };
+  const mark = (name: string): void => {
+    report("marked", { mark: name });
+    host.mark(name);
+  };
+  return { ...host, mark, net: { ...host.net, open } };
 }
 
 function plainEntropy(message: EntropyMessage): Wires["entropy"] {

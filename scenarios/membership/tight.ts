@@ -21,9 +21,9 @@ export function tightened(options: MembershipOptions, nodes: number): Membership
     },
     detector:
       detector.kind === "swim"
-        ? { kind: "swim", swim: { ...detector.swim, helpersMax: 2, newsMax: 2 } }
+        ? { kind: "swim", swim: { ...detector.swim, helpersMax: 2, newsMax: 2, recordsMax: nodes - 1 } }
         : { kind: "ping", ping: { ...detector.ping, patience: [...detector.ping.patience, largeClusters] } },
-    gm: { ...gm, ttl, recordsPerMessageMax: 3, versionsPerMessageMax: 3 },
+    gm: { ...gm, ttl, nodesMax: nodes, recordsPerMessageMax: 3, versionsPerMessageMax: 3 },
     routes: { ...routes, advertiseBurst: 2, treesMax: 2, straysMax: 0 },
     multicast: { ...multicast, ttl, keepCountMax: 12, missingMax: 12, windowMax: 6 },
     kv: { ...kv, pendingMax: 3, pageKeysMax: 2, pageTriesMax: 3, purgeUs: Math.ceil(kv.purgeUs / 8) },

@@ -2,6 +2,7 @@
  * Anti-entropy: a node offers each neighbour exactly the keys that changed since their last complete exchange, on
  * time, and asks for exactly what it lacks. It forgets an exchange only if the peer restarted or stayed unreachable.
  */
+import type { KvKnown } from "../record.ts";
 import type { EntropyWire, Names, Numbers } from "./boundary.ts";
 import type { Duties } from "./duties.ts";
 import type { Expected, NodeModel, Rules } from "./node.ts";
@@ -47,6 +48,7 @@ class EntropyRules {
   readonly #limits: EntropyLimits;
   readonly #rules: Rules;
   readonly #pages: Duties;
+  readonly #reports: Duties;
   readonly #links: Map<string, Link> = new Map();
   /** The number of the last change of each key; keys from the disk have none. */
   readonly #changes: Map<string, number> = new Map();
@@ -61,6 +63,7 @@ class EntropyRules {
     this.#limits = limits;
     this.#rules = node.rules("membership-entropy");
     this.#pages = this.#rules.duties((peer) => `offer its keys to ${peer}`);
+    this.#reports = this.#rules.duties((peer) => `note its complete exchange with ${peer}`);
   }
 
   attach(): void {
@@ -68,6 +71,7 @@ class EntropyRules {
     node.on("opened", ({ layer }) => layer === "entropy" && this.#relink(node.active, []));
     node.on("view", ({ added, dropped }) => node.openedUs.entropy !== undefined && this.#relink(added, dropped));
     node.on("taken", ({ key }) => this.#changes.set(key, ++this.#lastChange));
+    node.on("known", (record) => this.#checkKnown(record));
     node.on("news", (senders) => {
       for (const peer of this.#links.keys()) {
         const bringing = senders.filter((sender) => sender !== null && sender !== peer);
@@ -176,6 +180,15 @@ class EntropyRules {
     this.#expect(peer, link, pageAgainUs, pageAgainUs + thenUs);
   }
 
+  /** The monitor of the map holds the peer to this record, so it must be complete. */
+  #checkKnown({ peer, boot, entries }: KvKnown): void {
+    if (this.#unknown.has(peer)) return;
+    const mark = this.#reports.settle(peer) ? this.#watermarks.get(peer) : undefined;
+    const unchanged = [...this.#node.held].filter(([key]) => (this.#changes.get(key) ?? 0) <= (mark?.through ?? 0));
+    const expected = { boot: mark?.boot, entries: unchanged.map(([key, clock]) => ({ key, clock })) };
+    this.#rules.equal({ boot, entries }, expected, `noted wrongly what ${peer} has`);
+  }
+
   #hasRestarted(peer: string, boot: number): boolean {
     return (this.#watermarks.get(peer)?.boot ?? boot) !== boot && this.#watermarks.delete(peer);
   }
@@ -211,6 +224,7 @@ class EntropyRules {
     if (walk.page * pageKeysMax < walk.keys.length) this.#expect(peer, link, pageUsMin, pageUsMax);
     else {
       this.#watermarks.set(peer, { boot: answer.boot, through: walk.through });
+      this.#reports.owe(0, peer);
       link.walk = null;
       this.#expect(
         peer,

@@ -1,5 +1,5 @@
 /** One boot of a node as the protocol rules see it: its events, the state that all rules share, and its duties. */
-import type { DetectorRecord, DownRecord, KvClock, MulticastRecord, ViewFileRecord } from "../record.ts";
+import type { DetectorRecord, DownRecord, KvClock, KvKnown, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
 import { Agenda, Duties, SLACK_US } from "./duties.ts";
 import { matches, shown } from "./values.ts";
@@ -26,6 +26,9 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   readonly durable: KeyClock;
   /** A remote value was news. The senders that may have brought it; null stands for the multicast. */
   readonly news: readonly (string | null)[];
+  readonly known: KvKnown;
+  /** The node must have taken the branch that has this mark. */
+  readonly branch: string;
   readonly resumed: { readonly pausedAtUs: number };
 };
 

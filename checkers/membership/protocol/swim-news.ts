@@ -4,7 +4,7 @@
  */
 import type { News, Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
-import { matches, shown } from "./values.ts";
+import { without } from "./values.ts";
 
 export type NewsLimits = Numbers<"repeatFactor" | "newsMax">;
 
@@ -24,6 +24,7 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
 
   const spread = (news: News): void => {
     const left = limits.repeatFactor * Math.max(1, node.records.size).toString(2).length;
+    queue.delete(news.node);
     queue.set(news.node, { news, left });
   };
 
@@ -96,16 +97,18 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
 
   node.onSent("swim", ({ incarnation, news }, peer) => {
     rules.equal(incarnation, own?.incarnation, "sent a wrong incarnation");
+    // The news about the receiver comes first, then what has waited longest.
+    const due = [peer, ...without([...queue.keys()], [peer])]
+      .flatMap((name) => queue.get(name) ?? [])
+      .slice(0, limits.newsMax);
     rules.equal(
-      new Set(news.map((one) => one.node)).size,
-      Math.min(limits.newsMax, queue.size),
-      "sent a wrong amount of news",
+      news,
+      due.map((waiting) => waiting.news),
+      `passed wrong news to ${peer}`,
     );
-    if (queue.has(peer) && !news.some((one) => one.node === peer)) rules.fail(`did not tell ${peer} the news about it`);
-    for (const one of news) {
-      const waiting = queue.get(one.node);
-      if (waiting === undefined || !matches(one, waiting.news)) rules.fail(`passed on ${shown(one)}, which is not due`);
-      else if (--waiting.left === 0) queue.delete(one.node);
+    for (const waiting of due) {
+      queue.delete(waiting.news.node);
+      if (--waiting.left > 0) queue.set(waiting.news.node, waiting);
     }
   });
 
