@@ -7,9 +7,20 @@ import { codecChecker } from "./codec-check.ts";
 
 export type Report = <Name extends keyof BoundaryEvents>(name: Name, data: BoundaryEvents[Name]) => void;
 
+/** Explanations leave out the fields of class instances, and list datagrams already. */
+class BoundaryEvent {
+  readonly name: string;
+  readonly data: unknown;
+
+  constructor(name: string, data: unknown) {
+    this.name = name;
+    this.data = data;
+  }
+}
+
 export function reporter(host: Host): Report {
   const channel = host.channel<BoundaryRecord>("membership.boundary");
-  return (name, data) => channel.publish({ event: { name, data } as BoundaryRecord["event"] });
+  return (name, data) => channel.publish({ event: new BoundaryEvent(name, data) as BoundaryRecord["event"] });
 }
 
 /** The host with tapped sockets. `layers` names the layer of each port. */
