@@ -10,7 +10,7 @@ export const BUGS: readonly Bug[] = [
       "The leader commits any entry that a majority holds, including entries of earlier terms. A node with an entry of an intermediate term can still win an election and overwrite them.",
     invariant: "leader completeness: every later leader has all committed entries",
     scenario: "kv",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "hard",
   },
   {
@@ -21,7 +21,7 @@ export const BUGS: readonly Bug[] = [
       "The voter replies, loses power before its vote is synced, restarts without it and votes for another candidate in the same term.",
     invariant: "election safety: at most one leader in a term",
     scenario: "kv",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -43,7 +43,7 @@ export const BUGS: readonly Bug[] = [
       "A new leader has every committed entry, but its commit index may lag. A read at that index misses writes that the previous leader acknowledged.",
     invariant: "linearizable reads",
     scenario: "kv",
-    checks: ["linearizable", "durable-writes"],
+    checks: ["linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -54,7 +54,7 @@ export const BUGS: readonly Bug[] = [
       "A candidate counts a late vote from its previous election, and becomes leader without a quorum in the current term.",
     invariant: "election safety: at most one leader in a term",
     scenario: "kv",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -65,7 +65,7 @@ export const BUGS: readonly Bug[] = [
       "The leader treats the index in a rejection as confirmation that the follower holds its log up to there.",
     invariant: "a quorum stores every entry up to the commit index",
     scenario: "kv",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -76,7 +76,7 @@ export const BUGS: readonly Bug[] = [
       "The follower advances to the leader's commit index, up to the end of its own log. That log may hold stale entries of another term after the verified prefix.",
     invariant: "state machine safety: all nodes apply the same command at an index",
     scenario: "kv",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "hard",
   },
   {
@@ -88,7 +88,7 @@ export const BUGS: readonly Bug[] = [
       "A new leader starts a single-voter change while an uncommitted one from an earlier term is still in some log. The two configurations differ by two voters and can form disjoint majorities.",
     invariant: "any two deciding quorums overlap",
     scenario: "kv-membership",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -110,7 +110,7 @@ export const BUGS: readonly Bug[] = [
       "The node with the longest log has a lower term. The others drop its pre-votes, so it never learns their term. It rejects theirs because their logs are shorter, so no leader is elected.",
     invariant: "a connected majority elects a leader",
     scenario: "kv",
-    checks: ["liveness", "raft-applied"],
+    checks: ["liveness", "raft-applied", "raft.turns"],
     difficulty: "hard",
   },
   {
@@ -121,7 +121,7 @@ export const BUGS: readonly Bug[] = [
       "Followers wait one election timeout from receiving the heartbeat. The leader counts from the response, which is later, so it still serves reads after they have elected another leader.",
     invariant: "no read misses a write that was acknowledged before it",
     scenario: "kv-late-answers",
-    checks: ["linearizable"],
+    checks: ["linearizable", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -178,7 +178,7 @@ export const BUGS: readonly Bug[] = [
       "A follower learns the commit index only from appends. Steady writes hide this, but when clients stop writing, followers stay behind forever.",
     invariant: "every healthy node applies all committed entries without a further command",
     scenario: "kv",
-    checks: ["raft-applied"],
+    checks: ["raft-applied", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -213,7 +213,7 @@ export const BUGS: readonly Bug[] = [
       "A disconnected voter with an up-to-date log wins a pre-vote and raises its term. When its link recovers it deposes the leader, which had a quorum all along.",
     invariant: "a leader with a quorum is not deposed by a disconnected node",
     scenario: "kv-cut-voters",
-    checks: ["keeps-the-leader", "writes-complete"],
+    checks: ["keeps-the-leader", "writes-complete", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -235,7 +235,7 @@ export const BUGS: readonly Bug[] = [
       "Followers treat the target's vote request like that of a disconnected node and ignore it. The target's higher term still deposes the leader, so the group is leaderless for at least an election timeout and any node may win.",
     invariant: "the target of a leadership transfer becomes the next leader",
     scenario: "kv-transfers",
-    checks: ["hands-over", "operations-complete"],
+    checks: ["hands-over", "operations-complete", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -247,7 +247,7 @@ export const BUGS: readonly Bug[] = [
       "The leader starts the transfer before the target has caught up. The target raises the term and is rejected by nodes with longer logs, so there is no leader until an election timeout expires.",
     invariant: "the target of a leadership transfer becomes the next leader",
     scenario: "kv-transfers",
-    checks: ["hands-over", "operations-complete"],
+    checks: ["hands-over", "operations-complete", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -259,7 +259,7 @@ export const BUGS: readonly Bug[] = [
     invariant: "a response counts only in the term in which it was sent",
     scenario: "kv-partitions",
     settings: { isWatchedClosely: "true", transferEveryUs: "150000" },
-    checks: ["raft.counts-what-was-said", "linearizable", "durable-writes"],
+    checks: ["raft.counts-what-was-said", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -293,7 +293,7 @@ export const BUGS: readonly Bug[] = [
       "The leader counts every member that holds an entry. An entry can commit without a majority of the voters, and is lost when the learners leave.",
     invariant: "an entry is committed once a majority of the voters holds it",
     scenario: "kv-membership",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -305,7 +305,7 @@ export const BUGS: readonly Bug[] = [
       "During a joint change, a majority of all voters decides. It may contain no majority of the old voters, which can still elect their own leader.",
     invariant: "a joint configuration needs a majority of both the old and the new voters",
     scenario: "kv-membership",
-    checks: ["raft", "raft-invariant", "linearizable", "durable-writes"],
+    checks: ["raft", "raft-invariant", "linearizable", "durable-writes", "raft.turns"],
     difficulty: "easy",
   },
   {
@@ -329,7 +329,7 @@ export const BUGS: readonly Bug[] = [
       "The leader fails while its joint configuration is replicating. The next leader commits it but never leaves it, so removed members keep voting and no further change is possible.",
     invariant: "any leader completes a committed membership change",
     scenario: "kv-membership",
-    checks: ["group-settles"],
+    checks: ["group-settles", "raft.turns"],
     difficulty: "medium",
   },
   {
@@ -340,7 +340,7 @@ export const BUGS: readonly Bug[] = [
       "A follower that has granted a lease ignores vote requests of a later term. If another message moves it into that term, it votes, and the new leader writes during the old leader's lease.",
     invariant: "no read misses a write that was acknowledged before it",
     scenario: "kv-lease-reads",
-    checks: ["raft.keeps-promises", "linearizable"],
+    checks: ["raft.keeps-promises", "linearizable", "raft.turns"],
     difficulty: "medium",
   },
   {
