@@ -7,7 +7,7 @@ export const STARTING: CommandGroup = {
   commands: [
     command({
       name: "try",
-      summary: "test an unmodified Node service and its database under faults",
+      summary: "test a Node service and its database under faults",
       positionals: { programs: zeroOrMore("entry files, as in `node FILE` (default: from package.json)") },
       flags: {
         client: text("a file that exports invoke(operation) (default: generate one)"),
