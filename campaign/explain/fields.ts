@@ -3,16 +3,16 @@
 /** A nested object's fields are named `outer.inner`. A list is one field. */
 export type Fields = { readonly [name: string]: string };
 
-const DEPTH_MAX = 4;
+const DEPTH_MAX = 6;
 const ITEMS_MAX = 12;
-const FIELDS_MAX = 40;
+const FIELDS_MAX = 48;
 const TEXT_MAX = 200;
 
 /** Copies at once: a system may go on to change what it has reported. Functions, bytes and class instances are left out. */
 export function fieldsOf(value: unknown): Fields {
   const fields = new Map<string, string>();
   const add = (name: string, each: unknown, depth: number): void => {
-    if (isPlainObject(each) && depth < 2) {
+    if (isPlainObject(each) && depth < 3) {
       for (const [key, inner] of Object.entries(each)) add(name === "" ? key : `${name}.${key}`, inner, depth + 1);
       return;
     }

@@ -64,9 +64,9 @@ export class Ranking {
     });
   }
 
-  worthOf(host: string, { label, sort }: Fact): number {
+  worthOf(host: string, { label, sort, isInput }: Fact): number {
     const isUnusual = this.#focus.usual?.has(label) === false;
-    return WORTH[sort] * this.#rarity(host, label) * (isUnusual ? 1.4 : 1);
+    return WORTH[sort] * this.#rarity(host, label) * (isUnusual ? 1.4 : 1) * (isInput ? 0.7 : 1);
   }
 
   /** The steps worth telling besides those that are told anyway, the best first. */
@@ -92,7 +92,7 @@ export class Ranking {
 
   #scored(): { readonly step: Step; readonly kind: string; score: number }[] {
     let reporting = 0;
-    const places = this.#steps.map(({ facts }) => (facts.length > 0 ? ++reporting : reporting));
+    const places = this.#steps.map(({ facts }) => (facts.some(({ isInput }) => !isInput) ? ++reporting : reporting));
     const origins = this.#origins();
     const scored = this.#steps.map((step, i) => {
       const distance = Math.abs(places[i]! - (places[this.#focus.anchor] ?? reporting));
@@ -139,7 +139,7 @@ export class Ranking {
     const asked = isAsked && facts.length + sent.length > 0 ? 0.6 : 0;
     const isOpen = culprit === null && terms.hosts.size === 0;
     const where = host === culprit ? 1 : terms.hosts.has(host) || isOpen ? 0.85 : struck.has(host) ? 0.75 : 0.55;
-    const substance = facts.length > 0 || !this.#hasFacts ? 1 : 0.6;
+    const substance = facts.some(({ isInput }) => !isInput) || !this.#hasFacts ? 1 : 0.6;
     return (
       (worth + Math.min(3, named) + asked) * where * (0.4 + 0.6 * nearness) * substance +
       lead * (0.45 + 0.4 * Math.min(1, worth))
@@ -167,5 +167,5 @@ export class Ranking {
 
 /** What came in and what went out. A message that is usually answered, and once is not, has a rare shape. */
 function shapeOf({ received, sent, facts }: Step): string {
-  return `${received?.type ?? ""}>${[...new Set(sent.map(({ type }) => type))].join()}${facts.length > 0 ? "!" : ""}`;
+  return `${received?.type ?? ""}>${[...new Set(sent.map(({ type }) => type))].join()}${facts.some(({ isInput }) => !isInput) ? "!" : ""}`;
 }

@@ -29,7 +29,8 @@ export function firstDifference(
   const times = new Map<string, number>();
   for (const { host, facts } of here)
     for (const { label } of facts) times.set(`${host} ${label}`, (times.get(`${host} ${label}`) ?? 0) + 1);
-  const isNews = (host: string, { sort, label, details }: Fact): boolean =>
+  const isNews = (host: string, { sort, label, details, isInput }: Fact): boolean =>
+    !isInput &&
     // A table about peers changes in another order whenever one of them is late.
     (sort !== "change" || details.some(({ value, isMinor }) => isMinor !== true && !value.startsWith("[{"))) &&
     // That the fault stops a host is said with the fault.

@@ -10,6 +10,8 @@ export type Detail = {
   readonly before: string | null;
   /** It accompanies a state, and is no part of it. */
   readonly isMinor?: boolean;
+  /** It is zero, or as in the host's last report of the kind. */
+  readonly isUsual?: boolean;
 };
 
 /**
@@ -29,12 +31,14 @@ export type Fact = {
   readonly isNamed: boolean;
   /** The head is the name of a step of the protocol. */
   readonly isStep: boolean;
+  /** It is from a log of inputs, and is told only where the step has nothing else to say. */
+  readonly isInput: boolean;
 };
 
 const EMPTY: readonly string[] = ["", "null", "[]", "{}", "false"];
 
 export function notice(label: string, head: string): Fact {
-  return { label, head, details: [], sort: "notice", isNamed: true, isStep: false };
+  return { label, head, details: [], sort: "notice", isNamed: true, isStep: false, isInput: false };
 }
 
 /** Reads the reports of a run in their order. What a host last reported is remembered across its restarts. */
@@ -73,6 +77,7 @@ export class FactReader {
       sort: fallen.length > 0 ? "fall" : switched.length > 0 ? "switch" : plain,
       isNamed: habit.isEvent || verb !== undefined || subject !== undefined,
       isStep: habit.verb === "name",
+      isInput: habit.isInputLog,
     };
   }
 
@@ -80,7 +85,8 @@ export class FactReader {
   stateOf(host: string): readonly Detail[] {
     const state = new Map<string, Detail>();
     for (const [kind, habit] of this.#habits) {
-      const fields = habit.isEvent ? undefined : this.#last.get(JSON.stringify([host, kind, undefined]));
+      const fields =
+        habit.isEvent || habit.isInputLog ? undefined : this.#last.get(JSON.stringify([host, kind, undefined]));
       for (const [name, value] of Object.entries(fields ?? {}))
         if (habit.steady.has(name) && isShown(name, value, habit) && !EMPTY.includes(value) && !isHash(name))
           state.set(name, { name, value, before: null });
@@ -109,7 +115,14 @@ function detailsOf(fields: Fields, last: Fields | undefined, habit: Habit): read
     const before = last?.[name];
     const isPassing = habit.passing.has(name);
     if (habit.isEvent || isPassing) {
-      if (!EMPTY.includes(value)) details.push({ name, value, before: null, isMinor: isPassing && !habit.isEvent });
+      if (!EMPTY.includes(value))
+        details.push({
+          name,
+          value,
+          before: null,
+          isMinor: isPassing && !habit.isEvent,
+          isUsual: value === "0" || value === before,
+        });
     } else if (before !== value && (before !== undefined || !EMPTY.includes(value)))
       details.push({ name, value, before: before ?? (last === undefined ? null : "none") });
   }
@@ -121,7 +134,8 @@ function detailsOf(fields: Fields, last: Fields | undefined, habit: Habit): read
 }
 
 /** "term 1→2", "active +n3 -n1", "index 9" */
-export function detailText({ name, value, before }: Detail): string {
+export function detailText({ name: path, value, before }: Detail): string {
+  const name = path.split(".").slice(-2).join(".");
   const brief = (text: string): string => (isHash(name) ? text.slice(0, 6) : text.replace(/ \w*hash:\w+/gi, ""));
   if (before === null) return name === "value" ? brief(value) : `${name} ${brief(value)}`;
   const [old, now] = [itemsOf(before), itemsOf(value)];

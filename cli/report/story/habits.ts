@@ -12,6 +12,8 @@ export type Habit = {
   readonly subject: string | null;
   /** Most fields change from one report to the next: each report is an event of its own, not a state. */
   readonly isEvent: boolean;
+  /** It logs each input of a host, so it accompanies most steps and repeats what their other reports say. */
+  readonly isInputLog: boolean;
   /** Fields that belong to a single report: they come and go, or are the arguments of a named step. */
   readonly passing: ReadonlySet<string>;
   /** Fields that keep their value in most reports. */
@@ -26,15 +28,18 @@ export type Habit = {
 const VERBS_OF_STATE: readonly string[] = ["name", "step", "cause"];
 const VERBS: readonly string[] = [...VERBS_OF_STATE, "kind", "type", "event", "action", "stage"];
 const SUBJECTS: readonly string[] = ["key", "peer", "about"];
-const OF_HOST: readonly string[] = ["host", "incarnation", "atUs", "timeUs"];
+const OF_HOST: readonly string[] = ["host", "incarnation", "atUs", "timeUs", "nowUs"];
 /** With fewer reports, a field that never changes may still be news. */
-const CONSTANT_MIN = 12;
+const CONSTANT_MIN = 10;
 
 type Observation = Report & { readonly fields: Fields };
 
 export function habitsOf(reports: readonly Report[]): ReadonlyMap<string, Habit> {
   const observations = reports.filter((report): report is Observation => report.fields !== null);
-  return new Map([...groupedBy(observations, ({ kind }) => kind)].map(([kind, all]) => [kind, habitOf(all)]));
+  const stepsIn = (some: readonly Report[]): number => new Set(some.map(({ event }) => event)).size;
+  const steps = stepsIn(observations);
+  const kinds = [...groupedBy(observations, ({ kind }) => kind)];
+  return new Map(kinds.map(([kind, all]) => [kind, habitOf(all, kinds.length > 1 && stepsIn(all) > steps * 0.4)]));
 }
 
 export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
@@ -56,16 +61,28 @@ export function isWord(text: string | undefined): boolean {
   return text !== undefined && text !== "null" && /^[a-zA-Z][a-zA-Z_ -]*$/.test(text);
 }
 
-function habitOf(reports: readonly Observation[]): Habit {
+/** `isCommon`: the kind is one of several, and is reported in a large share of all steps. */
+function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
   const names = [...new Set(reports.flatMap(({ fields }) => Object.keys(fields)))];
   const ofHosts = [...groupedBy(reports, ({ host }) => host).values()];
-  const verb = VERBS.find((name) => reports.every(({ fields }) => isWord(fields[name]))) ?? null;
+  const isVerb = (name: string): boolean =>
+    reports.filter(({ fields }) => isWord(fields[name])).length >= reports.length * 0.85;
+  // In a log of inputs the verb is a part of the input: `input.kind`.
+  const inner = isCommon ? names.filter((name) => /^\w+\.(kind|type)$/.test(name)) : [];
+  const verb = [...VERBS, ...inner].find(isVerb) ?? null;
+  const input = verb !== null && inner.includes(verb) ? verb.slice(0, verb.indexOf(".") + 1) : null;
   const isOwn = (name: string): boolean =>
     OF_HOST.includes(name) || reports.every(({ host, fields }) => fields[name] === host);
   const isConstant = (name: string): boolean =>
     ofHosts.every((own) => own.every(({ fields }) => fields[name] === own[0]!.fields[name]));
-  const isEverywhere = (name: string): boolean =>
-    reports.every(({ fields }) => fields[name] === reports[0]!.fields[name]);
+  const isFixedNumber = (name: string): boolean => {
+    const values = reports.flatMap(({ fields }) => fields[name] ?? []);
+    return (
+      values.length >= (name.split(".").length > 2 ? 2 : CONSTANT_MIN) &&
+      isNumber(values[0]) &&
+      values.every((value) => value === values[0])
+    );
+  };
   const others = names.filter((name) => name !== verb && !isOwn(name));
   const subject =
     SUBJECTS.find((name) => others.includes(name)) ?? others.find((name) => isRecurring(ofHosts, name)) ?? null;
@@ -73,24 +90,30 @@ function habitOf(reports: readonly Observation[]): Habit {
   const counts = others.filter((name) => name !== subject).map((name) => ({ name, ...changesOf(series, name) }));
   // An object that is null in some reports has a field of its own name there.
   const isOptional = (name: string): boolean => names.some((other) => name.startsWith(`${other}.`));
+  const isList = (name: string): boolean => reports.every(({ fields }) => fields[name]?.startsWith("[") === true);
+  const isOfInput = (name: string): boolean =>
+    input !== null && (name.startsWith(input) || (!name.includes(".") && isList(name)));
   const passing = counts.filter(
     ({ name, ends, changes, pairs }) =>
-      ends * 4 > pairs || isOptional(name) || (verb === "name" && changes > pairs / 2),
+      ends * 4 > pairs || isOptional(name) || isOfInput(name) || (verb === "name" && changes > pairs / 2),
   );
   const lasting = counts.filter((count) => !passing.includes(count));
-  const isList = (name: string): boolean => reports.every(({ fields }) => fields[name]?.startsWith("[") === true);
   const varying = lasting.filter(({ changes }) => changes > 0);
-  const isEvent = verb === null ? areEvents(varying, isList) : !VERBS_OF_STATE.includes(verb);
+  const isEvent =
+    verb === null
+      ? passing.length > lasting.length || areEvents(varying, isList)
+      : input === null && !VERBS_OF_STATE.includes(verb);
   const isSilent = (name: string): boolean =>
     isOwn(name) ||
-    (subject === null &&
-      reports.length >= CONSTANT_MIN &&
-      (isEvent ? isEverywhere(name) : isConstant(name) && !isList(name)));
+    (isEvent || isOfInput(name)
+      ? isFixedNumber(name)
+      : subject === null && reports.length >= CONSTANT_MIN && isConstant(name) && !isList(name));
   const named = (list: typeof counts): ReadonlySet<string> => new Set(list.map(({ name }) => name));
   return {
     verb,
     subject,
     isEvent,
+    isInputLog: input !== null,
     passing: named(passing),
     steady: named(lasting.filter(({ name, changes, pairs }) => changes <= pairs / 2 || isList(name))),
     growing: named(lasting.filter(({ rises, falls }) => rises >= 3 && falls * 4 <= rises)),

@@ -29,7 +29,9 @@ export function stallOf(steps: readonly Step[], { result, history }: RunOutcome,
     ({ label }) => label,
   );
   const isRepeated = (label: string): boolean => (labels.get(label)?.length ?? 0) >= REPEATS_MIN;
-  const last = steps.findLast(({ facts }) => facts.some(({ label, sort }) => sort !== "step" && !isRepeated(label)));
+  const last = steps.findLast(({ facts }) =>
+    facts.some(({ label, sort, isInput }) => sort !== "step" && !isInput && !isRepeated(label)),
+  );
   const notices = [...labels].filter(([label, facts]) => facts[0]!.sort === "notice" && isRepeated(label));
   const onsets = notices.map(([label]) => steps.find(({ facts }) => facts.some((fact) => fact.label === label))!);
   return {
@@ -85,7 +87,9 @@ function activityOf(node: string, tail: readonly Step[], state: readonly Detail[
   const heard = new Set(own.map(({ received }) => received?.from));
   const sent = own.flatMap((step) => step.sent);
   const unanswered = sent.filter(({ to }) => !heard.has(to));
-  const facts = own.flatMap((step) => step.facts).filter(({ sort }) => sort === "notice" || sort === "switch");
+  const facts = own
+    .flatMap((step) => step.facts)
+    .filter(({ sort, isInput }) => sort === "notice" || (sort === "switch" && !isInput));
   const repeated = [...groupedBy(facts, ({ label }) => label).values()]
     .filter(({ length }) => length >= REPEATS_MIN)
     .sort((x, y) => y.length - x.length)

@@ -101,7 +101,9 @@ export function storyOf(
   });
   const timeline = new Timeline(steps, ranking, terms, leads.notes);
 
-  if (end !== null) timeline.addViolation(trace[end]!, stepAt(end));
+  // An answer rests on state that the step does not change.
+  const isAnswering = act !== undefined && act === stepAt(end) && act.request !== null;
+  if (end !== null) timeline.addViolation(trace[end]!, stepAt(end), isAnswering ? reader.stateOf(act.host) : []);
   if (act !== undefined && act !== stepAt(end))
     timeline.add(act, "", stepsOf(recording, habits, leads.act!).reader.stateOf(act.host));
   for (const onset of stall?.onsets ?? []) timeline.add(onset, "repeats from here on");

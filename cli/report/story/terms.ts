@@ -55,12 +55,12 @@ export class Terms {
       if (this.#names.has(token)) found.set(token, 1);
       if (this.hosts.has(token)) found.set(token, 0.6);
     }
-    for (const { label, details } of facts) {
+    for (const { label, details, isInput } of facts) {
       const inLabel = this.#once(label, () =>
         stemsOf(label).flatMap((stem) => (this.#stems.has(stem) ? [[stem, 0.7] as const] : [])),
       );
       for (const [term, weight] of [...inLabel, ...details.flatMap((detail) => this.#inDetail(detail))])
-        found.set(term, weight);
+        found.set(term, Math.max(found.get(term) ?? 0, isInput ? weight / 2 : weight));
     }
     found.delete(host);
     return found;

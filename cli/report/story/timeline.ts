@@ -54,12 +54,11 @@ export class Timeline {
     }
     const { event, timeUs, host } = step;
     const note = this.#notes.get(event);
-    const held = state.length === 0 ? "" : ` [state: ${cut(state.map(detailText).join(", "), STATE_MAX)}]`;
-    const text = `${this.#text(step, TEXT_MAX)}${note === undefined ? "" : ` (${note})`}${held}`;
+    const text = `${this.#text(step, TEXT_MAX)}${note === undefined ? "" : ` (${note})`}${stateText(state)}`;
     this.#entries.push({ event, timeUs, step, hosts: [host], text, marks });
   }
 
-  addViolation(record: TraceRecord, step: Step | undefined): void {
+  addViolation(record: TraceRecord, step: Step | undefined, state: readonly Detail[]): void {
     const { event, timeUs, action, data } = record;
     const details = data?.["details"];
     // A monitor's sentence is the first line of the explanation; an assertion's details are nowhere else.
@@ -76,7 +75,7 @@ export class Timeline {
       timeUs,
       step: step ?? null,
       hosts: [],
-      text: own + more.join(""),
+      text: own + more.join("") + stateText(state),
       marks: ["violation"],
     });
   }
@@ -147,4 +146,8 @@ export class Timeline {
       isNamed: (detail) => this.#terms.names(detail),
     });
   }
+}
+
+function stateText(state: readonly Detail[]): string {
+  return state.length === 0 ? "" : ` [state: ${cut(state.map(detailText).join(", "), STATE_MAX)}]`;
 }

@@ -44,7 +44,7 @@ export function unquoted(text: string): string {
 export function stepText(step: Step, wording: Wording): string {
   const cause = causeText(step);
   const sends = sendText(step, step.facts.length === 0);
-  const facts = factTexts(step.facts, { ...wording, lengthMax: wording.lengthMax - cause.length - 2 }).join("; ");
+  const facts = factTexts(step.facts, { ...wording, lengthMax: wording.lengthMax - cause.length - 3 }).join("; ");
   const hasRoom = facts === "" || cause.length + facts.length + sends.length + 4 <= wording.lengthMax;
   const deeds = [facts, hasRoom ? sends : ""].filter((text) => text !== "").join("; ");
   const isVerb = facts === "" || step.facts[0]!.label.startsWith("host.");
@@ -89,7 +89,10 @@ function contentText(content: string, type: string): string {
 
 type Shown = { readonly fact: Fact; details: Detail[] };
 
-function factTexts(facts: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole }: Wording): readonly string[] {
+function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole }: Wording): readonly string[] {
+  const own = all.filter(({ isInput }) => !isInput);
+  const isObjected = (fact: Fact): boolean => isWhole && fact === all.at(-1);
+  const facts = own.length === 0 ? all : all.filter((fact) => !fact.isInput || isObjected(fact));
   const best = Math.max(...facts.map(worthOf));
   const hasNews = facts.some(({ details }) => details.some(({ before, name }) => before !== null && !isHash(name)));
   const isWorthIt = (fact: Fact, detail: Detail): boolean =>
@@ -107,6 +110,9 @@ function factTexts(facts: readonly Fact[], { lengthMax, worthOf, isNamed, isWhol
     worthOf(fact) *
     (detail.before !== null ? 0.9 : detail.isMinor === true ? 0.3 : 0.7) *
     (isNamed(detail) ? 2 : 1) *
+    (detail.isUsual === true ? 0.6 : 1) *
+    (detail.name.split(".").length > 2 ? 0.6 : 1) *
+    (detail.value.length > DETAIL_MAX ? 0.6 : 1) *
     0.9 ** i;
   while (shown.map(textOf).join("; ").length > lengthMax) {
     // A fact goes only after its last detail.
@@ -127,10 +133,11 @@ function factTexts(facts: readonly Fact[], { lengthMax, worthOf, isNamed, isWhol
 /** Two observations of one step often report the same change, and a step is often taken once for each peer. */
 function distinct(all: readonly Shown[]): Shown[] {
   const said = new Set<string>();
+  const keyOf = ({ name, value, before }: Detail): string => `${name.split(".").at(-1)} ${before} ${value}`;
   const shown: Shown[] = [];
   for (const { fact, details: own } of all) {
-    const details = own.filter(({ name, value }) => fact.sort === "event" || !said.has(`${name} ${value}`));
-    for (const { name, value } of details) said.add(`${name} ${value}`);
+    const details = own.filter((detail) => fact.sort === "event" || !said.has(keyOf(detail)));
+    for (const detail of details) said.add(keyOf(detail));
     const isAgain = shown.some((other) => other.fact.head === fact.head);
     const isEmpty = details.length === 0 && (isAgain || !fact.isNamed);
     if (!isEmpty && !(isAgain && fact.sort === "step")) shown.push({ fact, details });
