@@ -30,15 +30,15 @@ const FUTURES = 20;
 const FUTURES_MIN = 5;
 const QUESTIONS_MIN = 5;
 /** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
-const COST_MAX = 600_000;
+const COST_MAX = 400_000;
 /** To set up and judge a run takes as long as this many events. */
 const COST_OF_RUN = 400;
 /** Guests load their program at every boot, and run each event through Node's own library. */
-const GUEST_FACTOR = 6;
+const GUEST_FACTOR = 4;
 /** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
 const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
-  [/emulators\/postgres\//, 200],
-  [/emulators\/redis\/|services\/http-client\./, 30],
+  [/emulators\/postgres\//, 133],
+  [/emulators\/redis\/|services\/http-client\./, 20],
 ];
 
 const UNMEASURED: Share = { failed: 0, of: 0 };

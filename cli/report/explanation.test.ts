@@ -38,7 +38,7 @@ test("a crash that loses state: the fault, the state before and after it, and th
       without.
     Steps that led to it:
           0.000 ms  n2: counter (count 0)
-        460.000 ms  n2 is killed (fault)  <- fault
+        460.000 ms  n2 is killed  <- fault
         470.000 ms  n2 restarts (boot 2)
         470.000 ms  n2 after its restart: counter (count 5→0)  <- first difference
         500.007 ms  n1: counter (count 5→6); sends copy to n2

@@ -19,12 +19,17 @@ export function firstDifference(
   fromUs: number,
 ): Difference {
   const untilUs = here.at(-1)?.timeUs ?? 0;
+  // That a host which the fault has stopped does nothing is no news.
+  const isStop = ({ timeUs, facts }: Step): boolean =>
+    timeUs === fromUs && facts.some(({ label }) => label.startsWith("host."));
+  const stopped = new Set(here.filter(isStop).map(({ host }) => host));
+  const running = there.filter(({ host }) => !stopped.has(host));
   const first = (keysOf: (step: Step) => readonly string[]): Difference => {
     const only = (own: readonly Step[], other: readonly Step[]): Step | null =>
       unmatched(own, other, keysOf).find(
         ({ host, timeUs }) => timeUs >= fromUs && timeUs <= untilUs && !clients.has(host),
       ) ?? null;
-    return { here: only(here, there), there: only(there, here) };
+    return { here: only(here, there), there: only(running, here) };
   };
   const times = new Map<string, number>();
   for (const { host, facts } of here)

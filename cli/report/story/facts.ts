@@ -103,8 +103,9 @@ export function isHash(name: string): boolean {
   return /hash|checksum|digest/i.test(name);
 }
 
-/** A time since 1970 fills a line and tells a reader nothing. */
+/** Binary text and a time since 1970 fill a line and tell a reader nothing. */
 function isShown(name: string, value: string, { verb, subject, silent }: Habit): boolean {
+  if (/\p{Cc}/u.test(value.replaceAll("\n", ""))) return false;
   return name !== verb && name !== subject && !silent.has(name) && !(name.endsWith("Us") && value.length > 12);
 }
 

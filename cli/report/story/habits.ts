@@ -68,7 +68,7 @@ function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
   const isVerb = (name: string): boolean =>
     reports.filter(({ fields }) => isWord(fields[name])).length >= reports.length * 0.85;
   // In a log of inputs the verb is a part of the input: `input.kind`.
-  const inner = isCommon ? names.filter((name) => /^\w+\.(kind|type)$/.test(name)) : [];
+  const inner = isCommon ? names.filter((name) => /^\w+\.(kind|type|name)$/.test(name)) : [];
   const verb = [...VERBS, ...inner].find(isVerb) ?? null;
   const input = verb !== null && inner.includes(verb) ? verb.slice(0, verb.indexOf(".") + 1) : null;
   const isOwn = (name: string): boolean =>
@@ -91,18 +91,19 @@ function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
   // An object that is null in some reports has a field of its own name there.
   const isOptional = (name: string): boolean => names.some((other) => name.startsWith(`${other}.`));
   const isList = (name: string): boolean => reports.every(({ fields }) => fields[name]?.startsWith("[") === true);
+  const isAlways = (name: string): boolean =>
+    reports.filter(({ fields }) => name in fields).length >= reports.length * 0.85;
   const isOfInput = (name: string): boolean =>
-    input !== null && (name.startsWith(input) || (!name.includes(".") && isList(name)));
+    input !== null && (name.startsWith(input) || !isAlways(name) || (!name.includes(".") && isList(name)));
   const passing = counts.filter(
     ({ name, ends, changes, pairs }) =>
       ends * 4 > pairs || isOptional(name) || isOfInput(name) || (verb === "name" && changes > pairs / 2),
   );
   const lasting = counts.filter((count) => !passing.includes(count));
   const varying = lasting.filter(({ changes }) => changes > 0);
+  const isShapeless = counts.filter(({ name, ends }) => ends > 0 && !isOptional(name)).length > 2;
   const isEvent =
-    verb === null
-      ? passing.length > lasting.length || areEvents(varying, isList)
-      : input === null && !VERBS_OF_STATE.includes(verb);
+    verb === null ? isShapeless || areEvents(varying, isList) : input === null && !VERBS_OF_STATE.includes(verb);
   const isSilent = (name: string): boolean =>
     isOwn(name) ||
     (isEvent || isOfInput(name)

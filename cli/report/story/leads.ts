@@ -14,7 +14,28 @@ export type Leads = {
   readonly notes: ReadonlyMap<number, string>;
 };
 
+type Call = Pick<Operation, "process" | "callUs" | "returnUs" | "isPending">;
+
 const OPERATIONS_MAX = 4;
+
+/**
+ * The operations that a failure is about besides its proof: a workload that a shrinker has cut down to a few, and in a
+ * stalled run those that never complete.
+ */
+export function callsOf({ history }: RunOutcome, workloadEndUs: number, isStalled: boolean): readonly Call[] {
+  const calls = history.filter(({ type }) => type === "invoke");
+  const workload = calls.filter(({ timeUs }) => timeUs < workloadEndUs);
+  const done = new Map(
+    history.flatMap(({ type, process, index }) => (type === "ok" ? [[process, index] as const] : [])),
+  );
+  const stuck = isStalled ? calls.filter(({ process, index }) => index > (done.get(process) ?? -1)) : [];
+  return [...(workload.length <= OPERATIONS_MAX ? workload : []), ...stuck.slice(0, 2)].map(({ process, timeUs }) => ({
+    process,
+    callUs: timeUs,
+    returnUs: timeUs,
+    isPending: true,
+  }));
+}
 
 /**
  * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
@@ -30,8 +51,13 @@ export function wrongRecord({ trace, history }: RunOutcome, wrong: Explanation["
   return found < 0 ? null : found;
 }
 
-/** `proof`: the operations that prove the violation. */
-export function leadsTo(causal: CausalTrace, end: number | null, proof: readonly Operation[]): Leads {
+/** `proof`: the operations that prove the violation. `others`: from `callsOf`. */
+export function leadsTo(
+  causal: CausalTrace,
+  end: number | null,
+  proof: readonly Call[],
+  others: readonly Call[],
+): Leads {
   const { trace, clients } = causal;
   const events = new Map<number, number>();
   const add = (records: readonly number[], weight: number): void => {
@@ -39,6 +65,7 @@ export function leadsTo(causal: CausalTrace, end: number | null, proof: readonly
     for (const [i, event] of numbers.entries()) events.set(event, Math.max(events.get(event) ?? 0, weight * 0.85 ** i));
   };
   for (const operation of proof.slice(-OPERATIONS_MAX)) for (const at of servedAt(causal, operation)) add([at], 1.1);
+  for (const call of others) for (const at of servedAt(causal, call)) add([at], 1);
   if (end === null) return { act: null, events, notes: new Map() };
   const records = recordsTo(causal, end);
   const isAnswer = clients.has(trace[end]!.host);
@@ -63,7 +90,7 @@ export function leadsTo(causal: CausalTrace, end: number | null, proof: readonly
 }
 
 /** Where the request of an operation first arrived, and where its first and last responses were sent. */
-function servedAt({ trace }: CausalTrace, { process, callUs, returnUs, isPending }: Operation): readonly number[] {
+function servedAt({ trace }: CausalTrace, { process, callUs, returnUs, isPending }: Call): readonly number[] {
   const call = trace.findIndex(
     ({ action, timeUs, data }) => action === "client.invoke" && timeUs === callUs && data!["process"] === process,
   );

@@ -29,9 +29,15 @@ export function stallOf(steps: readonly Step[], { result, history }: RunOutcome,
     ({ label }) => label,
   );
   const isRepeated = (label: string): boolean => (labels.get(label)?.length ?? 0) >= REPEATS_MIN;
-  const last = steps.findLast(({ facts }) =>
-    facts.some(({ label, sort, isInput }) => sort !== "step" && !isInput && !isRepeated(label)),
-  );
+  // While clients wait, what changes long after their last success is housekeeping.
+  const isWaiting =
+    history.filter(({ type }) => type === "invoke").length > history.filter(({ type }) => type !== "invoke").length;
+  const untilUs = isWaiting ? progressUs + (result.virtualUs - progressUs) / 20 : result.virtualUs;
+  const last = steps
+    .filter(({ timeUs }) => timeUs <= untilUs)
+    .findLast(({ facts }) =>
+      facts.some(({ label, sort, isInput }) => sort !== "step" && !isInput && !isRepeated(label)),
+    );
   const notices = [...labels].filter(([label, facts]) => facts[0]!.sort === "notice" && isRepeated(label));
   const onsets = notices.map(([label]) => steps.find(({ facts }) => facts.some((fact) => fact.label === label))!);
   return {

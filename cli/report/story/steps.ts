@@ -86,7 +86,7 @@ function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null {
   const record = trace[at]!;
   const { action, data = {} } = record;
   if (OF_MACHINE.test(action) || (action === "host.boot" && data["incarnation"] !== 1))
-    return notice(action, describeRecord(record));
+    return notice(action, describeRecord(record).replace(" (fault)", ""));
   if (action === "host.log" || action === "host.print") {
     const text = String(data["message"] ?? data["text"]);
     return notice(`says ${text.replace(/\d+/g, "").slice(0, 30)}`, describeRecord(record));

@@ -16,7 +16,7 @@ import { Ranking } from "./choose.ts";
 import { firstDifference } from "./difference.ts";
 import { hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { habitsOf } from "./habits.ts";
-import { leadsTo, wrongRecord } from "./leads.ts";
+import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
 import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
@@ -77,13 +77,13 @@ export function storyOf(
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);
   const clients = new Set<string | null>(context.clients);
-  const leads = leadsTo(causal, end, evidence.proof);
   const stepAt = (at: number | null): Step | undefined =>
     at === null
       ? undefined
       : steps.findLast(({ event, host }) => event === trace[at]!.event && host === trace[at]!.host);
   const workloadEndUs = chaosEndUs(context.settings);
   const stall = end === null && failed.evidence.proof.length === 0 ? stallOf(steps, outcome, workloadEndUs) : null;
+  const leads = leadsTo(causal, end, evidence.proof, callsOf(outcome, workloadEndUs, stall !== null));
   const act = stepAt(leads.act);
   const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
   const others = needed.map((each) => stepsOf(each.recording, habits).steps);

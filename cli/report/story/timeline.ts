@@ -131,7 +131,7 @@ export class Timeline {
       )
       .map(({ event, timeUs, hosts: [host, ...others], text, marks }) => ({
         part: "step",
-        text: `${host ?? ""}${text}${others.length === 0 ? "" : ` (also ${listed(others)})`}`,
+        text: `${host ?? ""}${text}${others.length === 0 ? "" : ` (likewise ${listed(others)})`}`,
         step: { event, timeUs, mark: marks.join(", ") },
       }));
   }

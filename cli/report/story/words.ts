@@ -44,7 +44,9 @@ export function unquoted(text: string): string {
 export function stepText(step: Step, wording: Wording): string {
   const cause = causeText(step);
   const sends = sendText(step, step.facts.length === 0);
-  const facts = factTexts(step.facts, { ...wording, lengthMax: wording.lengthMax - cause.length - 3 }).join("; ");
+  const reserved = step.facts.every(({ isInput }) => isInput) ? sends.length + 2 : 0;
+  const lengthMax = wording.lengthMax - cause.length - 3 - reserved;
+  const facts = factTexts(step.facts, { ...wording, lengthMax }).join("; ");
   const hasRoom = facts === "" || cause.length + facts.length + sends.length + 4 <= wording.lengthMax;
   const deeds = [facts, hasRoom ? sends : ""].filter((text) => text !== "").join("; ");
   const isVerb = facts === "" || step.facts[0]!.label.startsWith("host.");
@@ -125,9 +127,19 @@ function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole 
     const least = parts.reduce((x, y) => (y.weight <= x.weight ? y : x));
     if (least.detail === null) shown = shown.filter((each) => each !== least.each);
     else least.each.details = least.each.details.filter((detail) => detail !== least.detail);
-    shown = shown.filter(({ fact, details }) => fact.isNamed || details.length > 0);
+    shown = withoutBare(shown);
   }
   return shown.map(textOf);
+}
+
+/** A head without details stays only if it says something, and only once. */
+function withoutBare(shown: readonly Shown[]): Shown[] {
+  const heads = new Set(shown.flatMap(({ fact, details }) => (details.length > 0 ? [fact.head] : [])));
+  return shown.filter(({ fact, details }) => {
+    const isKept = details.length > 0 || (fact.isNamed && !heads.has(fact.head));
+    heads.add(fact.head);
+    return isKept;
+  });
 }
 
 /** Two observations of one step often report the same change, and a step is often taken once for each peer. */

@@ -42,6 +42,9 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
 export function shownAt(trace: readonly TraceRecord[], effect: number): number {
   const isNear = (i: number, parts: RegExp): boolean =>
     trace[i]?.event === trace[effect]!.event && parts.test(trace[i]!.action);
+  // A crash is followed by what it does to the disk and to connections.
+  const crash = `host.${trace[effect]!.data!["kind"]}`;
+  for (let i = effect - 1; trace[i]?.event === trace[effect]!.event; i--) if (trace[i]!.action === crash) return i;
   if (isNear(effect - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return effect - 1;
   return isNear(effect + 1, /^(net|disk)\./) ? effect + 1 : effect;
 }

@@ -6,7 +6,7 @@ export function drawHead(painter: Painter): void {
   context.fillStyle = picture.colors.background;
   context.fillRect(0, 0, picture.width, head);
   drawFaults(painter);
-  if (model.page.explanation !== null) drawCurve(painter);
+  if ((model.page.explanation?.curve.length ?? 0) > 0) drawCurve(painter);
   drawAxis(painter);
 }
 

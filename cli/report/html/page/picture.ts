@@ -79,7 +79,7 @@ export function painterOf(context: CanvasRenderingContext2D, model: RunModel, pi
 
 /** Where the rows of faults begin. */
 export function faultsTop({ page }: RunModel): number {
-  return AXIS + (page.explanation === null ? 0 : CURVE);
+  return AXIS + ((page.explanation?.curve.length ?? 0) === 0 ? 0 : CURVE);
 }
 
 /** Pixels above the lanes: the axis of time, the curve, and the faults. */
