@@ -19,6 +19,15 @@ const behind = (s: Scene, fields = {}, takesMore = true): Scene =>
 const drained = (s: Scene): Scene => s.tell("etcd.connection", { connection: 0, client: "c1", change: "drained" });
 
 const RULES: readonly Rule[] = [
+  [
+    "a round of notifications may go on when the connection fills",
+    (s, ok) =>
+      s
+        .requests({ create_request: { key: "a", progress_notify: ok } })
+        .sends({ created: true }, false)
+        .sends({}),
+    "an empty response",
+  ],
   ["no revision is skipped", (s, ok) => behind(s).sends(ok ? eventsAt(2, 3) : eventsAt(3)), "but not revision 2"],
   [
     "no revision is repeated",

@@ -139,10 +139,10 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     const watcher = stream.watchers.get(id);
     if (watcher === undefined) return `was sent a response for watch ${id}, which does not exist`;
     if (response["canceled"] === true) return this.#cancel(stream, id, watcher, numberOf(response["compact_revision"]));
-    // With a slow engine, a drain that was reported earlier takes effect later.
-    if (stream.isFull && !watcher.isInResponse && this.#limits.engineUsMax === 0)
-      return "was sent more although its connection is full";
     const events = listOf(response["events"]).map(eventOf);
+    // With a slow engine, a drain that was reported earlier takes effect later.
+    if (events.length > 0 && stream.isFull && !watcher.isInResponse && this.#limits.engineUsMax === 0)
+      return "was sent more events although its connection is full";
     if (events.length > 0) return watcher.take(events, response["fragment"] === true, this.#limits.responseBytesMax);
     return watcher.request["progress_notify"] === true ? watcher.progress(revision) : "was sent an empty response";
   }

@@ -21,6 +21,8 @@ import { WATCHERS } from "./workload.ts";
 import { floorsOf } from "../floors.ts";
 
 const WATCH_TO_END_US = 1_000_000;
+/** Several large values, with their previous values. */
+const RESPONSE_BYTES = 24_000;
 const BACKUP_US_MAX = 3_000_000;
 /** Of the leases that most workloads grant. */
 const TTL_US = 1_000_000;
@@ -145,12 +147,14 @@ function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
 }
 
 /** The watchers see what is left, the members show their hashes, and the client's longer tasks have to complete. */
-function finalOperations({ clients }: EtcdContext): PlannedOperation[] {
-  const watch = { f: "watch", value: { forUs: WATCH_TO_END_US, isToEnd: true } };
+function finalOperations({ clients, settings }: EtcdContext): PlannedOperation[] {
+  // A long response passes a small buffer in many round trips, and shows no progress until its end.
+  const transferUs = Math.floor(RESPONSE_BYTES / settings.windowBytes) * 4 * settings.latencyUs;
+  const watch = { f: "watch", value: { forUs: WATCH_TO_END_US, isToEnd: true, isPatient: true } };
   const tasks = [
     { f: "hashes", value: null },
-    { f: "maintenance/snapshot", value: { forUs: BACKUP_US_MAX } },
-    { f: "watch", value: { ...watch.value, isFollowed: true } },
+    { f: "maintenance/snapshot", value: { forUs: BACKUP_US_MAX + 2 * transferUs } },
+    { f: "watch", value: { ...watch.value, isFollowed: true, transferUs } },
   ];
   return clients.map((_, process) => {
     const read = tasks[process - WATCHERS] ?? { f: "kv/range", value: ALL_KEYS };

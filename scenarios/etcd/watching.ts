@@ -17,6 +17,8 @@ export type WatchPlan = {
   readonly progress_notify?: boolean;
   /** Its number on the connection; 0: the member gives it one. */
   readonly watch_id?: number;
+  /** How much longer `follow` waits for a response before it leaves a member. */
+  readonly transferUs?: number;
   /** At its end it waits for a connection that has stalled. */
   readonly isPatient?: boolean;
   /** At its end it is cancelled before the connection is closed. */
@@ -90,7 +92,7 @@ export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): 
   const cancelation = await follow(host, brittle(host, client), {
     create,
     onEvents: (events) => seen.take(make("WatchResponse", { events })),
-    lookEveryUs: LOOK_US,
+    lookEveryUs: LOOK_US + (plan.transferUs ?? 0),
     isWanted: () => host.clock.monotonicUs() < deadlineUs && (plan.target === 0 || seen.last < plan.target),
   });
   if (cancelation !== null) seen.take(cancelation);

@@ -342,7 +342,7 @@ export const BUGS: readonly Bug[] = [
       "A renewal of a lease that has expired by the member's own clock is refused without confirming the leadership. A leader that is cut off for longer than the TTL thus ends sessions that its successor keeps alive.",
     invariant: "only the current leader decides whether a lease has expired",
     scenario: "kv-lease",
-    checks: ["etcd.lease-clock"],
+    checks: ["etcd.lease-clock", "etcd.answers"],
     difficulty: "medium",
     rule: 8,
   },
@@ -354,6 +354,8 @@ export const BUGS: readonly Bug[] = [
       "When a full connection drains, its watchers continue at the oldest revision that is left. The client is not told that a compaction removed events in between.",
     invariant: "a watch delivers every event, or is cancelled with the compacted revision",
     scenario: "kv-watch",
+    // The connection has to fill, and a compaction has to overtake the watch before it drains.
+    settings: { windowBytes: "1024", compactions: "near" },
     checks: ["etcd.watch-streams", "watches"],
     difficulty: "medium",
     rule: 9,
