@@ -118,7 +118,7 @@ async function witnessPub19(root: string): Promise<Verdict> {
   let nowUs = 0;
   const store = new Store({ ttlMin: 1, nowUs: () => nowUs });
   const timers = { after: (_us: number, wake: () => void) => wake() };
-  const host = { clock: { monotonicUs: () => nowUs }, timers } as unknown as Host;
+  const host = { clock: { monotonicUs: () => nowUs }, timers, observe: () => undefined } as unknown as Host;
   const replica = new Replica(host, store, replicaOptions(), () => undefined);
   const node = { isLeader: true, term: 1, read: (done: (isConfirmed: boolean) => void) => done(true) };
   replica.join(node as unknown as Parameters<typeof replica.join>[0]);

@@ -354,8 +354,6 @@ export const BUGS: readonly Bug[] = [
       "When a full connection drains, its watchers continue at the oldest revision that is left. The client is not told that a compaction removed events in between.",
     invariant: "a watch delivers every event, or is cancelled with the compacted revision",
     scenario: "kv-watch",
-    // The connection has to fill, and a compaction has to overtake the watch before it drains.
-    settings: { windowBytes: "1024", compactions: "near" },
     checks: ["etcd.watch-streams", "watches"],
     difficulty: "medium",
     rule: 9,
