@@ -48,7 +48,11 @@ function thrown(error: unknown): Judged {
 /** Without stack frames, whose lines are those of the instrumented files. */
 function shortened(text: string): string {
   const lines = text.split("\n").filter((line) => !/^\s*at /.test(line));
-  return lines.slice(0, REASON_LINES_MAX).join(" ").slice(0, REASON_LENGTH_MAX);
+  return lines
+    .slice(0, REASON_LINES_MAX)
+    .map((line) => line.trim().replace(/[.:]$/, ""))
+    .join("; ")
+    .slice(0, REASON_LENGTH_MAX);
 }
 
 function answer(judged: Judged): void {

@@ -27,7 +27,7 @@ export function mutationProgress(
   };
   const budget = seconds(choice.budgetMs);
   line(
-    `${grouped(mutants.length)} of ${counted(total, "mutant")} in ${counted(texts.size, "file")}, at most ${budget} of processor time each; results are in ${folder}`,
+    `${grouped(mutants.length)} of ${counted(total, "mutant")} in ${counted(texts.size, "file")}, a budget of ${budget} of processor time each; results are in ${folder}`,
   );
   const onEvent = (event: MutationEvent): void => {
     if (event.type === "notice") {

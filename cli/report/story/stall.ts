@@ -72,7 +72,7 @@ export function waitingLines(
     ...(rest.length === 0 ? [] : [`not shown: ${listed(rest)}`]),
     ...[...groupedBy(waiting, ({ what }) => what)]
       .slice(0, 2)
-      .map(([what, all]) => `${listed(all.map(({ host }) => host))}: waits for ${what} to succeed`),
+      .map(([what, all]) => `${listed(all.map(({ host }) => host))}: its last ${what} has not succeeded`),
   ];
 }
 
