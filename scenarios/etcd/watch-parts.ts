@@ -16,6 +16,10 @@ import { etcdOperations, watching, WATCHERS } from "./workload.ts";
 /** Of the watches of parts, this share has several on one connection. */
 const MANY_PER_MILLION = 350_000;
 
+const SLOW_PER_MILLION = 60_000;
+/** Clients compact several times meanwhile. */
+const STALL_US = { min: 1_000_000, max: 2_500_000 };
+
 export const kvWatch: Scenario = etcdScenario({
   ...listed("kv-watch"),
   settings: {
@@ -36,13 +40,22 @@ export const kvWatch: Scenario = etcdScenario({
 function watchOperations(random: Random, context: EtcdContext): PlannedOperation[] {
   const parts = random.fork("parts");
   const many = random.fork("many");
+  const slow = random.fork("slow");
   return etcdOperations(random, context).map((operation) => {
     const isAsItWas = operation.process < WATCHERS || operation.process % 2 === 0;
     if (isAsItWas) return operation;
+    if (slow.chance(SLOW_PER_MILLION)) return { ...operation, f: "watch-many", value: slowReaderOf(slow) };
     if (many.chance(MANY_PER_MILLION))
       return { ...operation, ...drawWatches({ random: many, keys: etcdKeys(context) }) };
     return { ...operation, f: "watch", value: partOf(parts, context) };
   });
+}
+
+/** Several watches of all keys soon fill their connection, whose reader stalls and then catches up. */
+function slowReaderOf(random: Random): PlainJson {
+  const create = { create_request: { ...ALL_KEYS, prev_kv: true }, forUs: 1 };
+  const stall = { isStalled: true, forUs: random.between(STALL_US.min, STALL_US.max) };
+  return { steps: [create, create, create, create, stall, { forUs: 300_000 }] };
 }
 
 function partOf(random: Random, context: EtcdContext): PlainJson {
