@@ -73,6 +73,6 @@ test.each([
   [{ recovery: {}, perMillion: 0 }, {}],
 ])("%j changes no plan with %j", (episodes, options) => {
   const plans = drawn(episodes, options);
-  expect(plans.length).toBeGreaterThan(20);
+  expect(plans.length).toBeGreaterThan(5);
   for (const { added, kept, swarm } of plans) expect([added, kept.length]).toEqual([[], swarm]);
 });

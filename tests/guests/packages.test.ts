@@ -4,6 +4,8 @@ import { readPage } from "../docs/pages.ts";
 test("guests.md names every package that runs in a test, and no other", () => {
   const installed = ["tests/guests", "scenarios/guests/programs", "runtime/emulators/postgres"]
     .flatMap((folder) => Object.keys(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
+    // It compiles decorators, and is no guest.
+    .filter((name) => name !== "@swc/core")
     // The page lists Automerge's adapters together with the package.
     .map((name) => name.replace(/^(@automerge\/automerge-repo)-.*/, "$1"));
   const paragraph = /## Tested packages\n\n(.*?)\n\n/s.exec(readPage("docs/guests.md"))![1]!;
