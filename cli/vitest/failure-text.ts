@@ -18,6 +18,11 @@ export type CampaignDocument = {
   }[];
 };
 
+const LINES_MAX = 15;
+const HEAD_LINES_MAX = 8;
+/** The first line of a step of an explanation. */
+const STEP = /^ *[\d.]+ ms {2}/;
+
 export async function failureText(document: CampaignDocument, context: ToolContext): Promise<string> {
   const [scenario] = document.scenarios;
   if (scenario === undefined) return "no run was executed";
@@ -41,11 +46,27 @@ async function detailsOf(
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
-  const told = code === 1 ? stdout.trimEnd() : `seed ${JSON.stringify(seed)}: ${reason}`;
+  const told = code === 1 ? withinOneScreen(stdout.trimEnd(), smallest) : `seed ${JSON.stringify(seed)}: ${reason}`;
   return [
     told,
     "",
     `replay: npx seedbed replay ${shellPath(smallest)}`,
     `report: npx seedbed report ${shellPath(smallest)} --open`,
   ];
+}
+
+/** Keeps the violation, the faults that it needs and the last steps of an explanation. */
+export function withinOneScreen(explanation: string, repro: string): string {
+  const lines = explanation.split("\n");
+  if (lines.length <= LINES_MAX) return explanation;
+  const steps = lines.findIndex((line) => STEP.test(line));
+  const head = lines.slice(0, steps < 0 ? HEAD_LINES_MAX : Math.min(steps, HEAD_LINES_MAX));
+  const last = lines.slice(head.length + 1 - LINES_MAX);
+  const tail = last.slice(
+    Math.max(
+      0,
+      last.findIndex((line) => STEP.test(line)),
+    ),
+  );
+  return [...head, `  … all steps: npx seedbed explain ${shellPath(repro)}`, ...tail].join("\n");
 }

@@ -233,7 +233,7 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   const said = tested("register.test.ts");
   expect(said).toMatch(/^exit 1\n/);
   expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail\n/);
-  expect(said).toMatch(/needs power-loss: /);
+  expect(said).toMatch(/Needs the power-loss on n\d/);
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");
   expect(seedbed("replay", path.join("tested", file!)).exitCode).toBe(1);

@@ -93,7 +93,7 @@ describe.each([
     for (const { info, text } of blocksOf(readPage("docs/tutorial.md")))
       if (info.startsWith("ts example.")) write(info.slice(3), text.replace('"pause"]', '"pause", "kill"]'));
     const said = await vitest("example");
-    expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*needs kill.*example\.test\.ts:4:1.*exit 1/s);
+    expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*Needs the kill on .*example\.test\.ts:4:1.*exit 1/s);
     expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(
       24,
     );

@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { withinOneScreen } from "./failure-text.ts";
+
+const HEAD = ["linearizable fails: stale", "Needs the kill on n1.", "Steps that led to it:"];
+const steps = (count) =>
+  Array.from({ length: count }, (_, i) => [`    ${i}.000 ms  n1 acts`, "        at length"]).flat();
+
+test("a long explanation keeps its beginning and its last whole steps, and says how to see the rest", () => {
+  const lines = withinOneScreen([...HEAD, ...steps(12)].join("\n"), "a.json").split("\n");
+  expect(lines).toEqual([...HEAD, "  … all steps: npx seedbed explain a.json", ...steps(12).slice(-10)]);
+});
+
+test("a short one stays whole", () => {
+  const text = [...HEAD, ...steps(6)].join("\n");
+  expect(withinOneScreen(text, "a.json")).toBe(text);
+});
