@@ -133,7 +133,7 @@ export type Kernel = {
   readonly isTracingContents: boolean;
   /** File and line of the code under test that is running, for the trace; undefined where that is not known. */
   readonly callSite: () => string | undefined;
-  readonly describeWrite: DescribeWrite;
+  readonly describeWrite?: DescribeWrite;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 
   /** Records that a fault made an observed difference. */

@@ -82,7 +82,7 @@ export function makeProcessSide(
 function traceWrite(kernel: Kernel, { start }: Endpoint, bytes: Uint8Array): void {
   const { host, peer, localPort, remotePort, connection } = start;
   const ends = [`${host.name}:${localPort}`, `${peer.name}:${remotePort}`].sort((x, y) => (x < y ? -1 : 1));
-  const decoded = kernel.describeWrite(`${ends}/${connection}`, { host: host.name, port: localPort }, bytes);
+  const decoded = kernel.describeWrite?.(`${ends}/${connection}`, { host: host.name, port: localPort }, bytes) ?? null;
   if (decoded === null && !kernel.isTracingContents) return;
   const code = kernel.isTracingContents ? kernel.callSite() : undefined;
   kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, ...decoded, code });

@@ -17,7 +17,9 @@ test("try finds that the service of guests.md forgets, explains it, and leaves a
   const cwd = folderWith(notes);
   const found = await seedbed(["try", "server.js", "--durable", "--seeds", "20", "--base", "notes"], { cwd });
   expect(found.stdout).toContain("port 8080: HTTP\n  GET /   200\n  POST /  200  read back by GET /\n");
-  expect(found.stdout).toMatch(/\d+ runs?: [12] failed\n(?:.*\n)*memory: no leak found in GET routes\n\n[\w-]+ fails: /);
+  expect(found.stdout).toMatch(
+    /\d+ runs?: [12] failed\n(?:.*\n)*memory: no leak found in GET routes\n\n[\w-]+ fails: /,
+  );
   expect(found.code).toBe(EXIT.failed);
   const again = ["campaign", "server.scenario.mjs", "--seeds", "20", "--base", "notes", "--bail", "--no-shrink"];
   expect((await seedbed(again, { cwd })).code).toBe(EXIT.failed);

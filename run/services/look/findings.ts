@@ -1,6 +1,6 @@
 /** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
 import { isNodeName } from "../../node-names.ts";
-import { type Application, type ProgramHost, type ServerHost } from "../definition.ts";
+import type { Application, ProgramHost, ServerHost } from "../definition.ts";
 import { SERVER_PORTS } from "../layout.ts";
 import type { LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
