@@ -14,7 +14,7 @@ export const kvEtcd: Scenario = etcdScenario({
   settings: {
     quotaBytes: {
       kind: "choice",
-      of: [2_147_483_648, 2_147_483_648, 2_147_483_648, 6_000, 6_000],
+      of: [2_147_483_648, 2_147_483_648, 2_147_483_648, 6_000, 2_000],
       about: "storage quota; exceeding it raises the NOSPACE alarm, and clients then compact",
     },
   },
