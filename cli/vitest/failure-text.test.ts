@@ -7,10 +7,10 @@ const steps = (count) =>
 
 test("a long explanation keeps its beginning and its last whole steps, and says how to see the rest", () => {
   const lines = withinOneScreen([...HEAD, ...steps(12)].join("\n"), "a.json").split("\n");
-  expect(lines).toEqual([...HEAD, "  … all steps: npx seedbed explain a.json", ...steps(12).slice(-10)]);
+  expect(lines).toEqual([...HEAD, "  … all steps: npx seedbed explain a.json", ...steps(12).slice(-8)]);
 });
 
 test("a short one stays whole", () => {
-  const text = [...HEAD, ...steps(6)].join("\n");
+  const text = [...HEAD, ...steps(5)].join("\n");
   expect(withinOneScreen(text, "a.json")).toBe(text);
 });

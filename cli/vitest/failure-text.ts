@@ -18,7 +18,7 @@ export type CampaignDocument = {
   }[];
 };
 
-const LINES_MAX = 15;
+const LINES_MAX = 13;
 const HEAD_LINES_MAX = 8;
 /** The first line of a step of an explanation. */
 const STEP = /^ *[\d.]+ ms {2}/;
