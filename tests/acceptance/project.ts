@@ -24,6 +24,16 @@ export function tarball(): string {
   return file;
 }
 
+/** Node looks for packages in every parent directory, so one there would pass for a dependency of the project. */
+function demandNoPackagesAbove(folder: string): void {
+  const parent = path.dirname(folder);
+  if (parent === folder) return;
+  const modules = path.join(parent, "node_modules");
+  if (fs.existsSync(modules) && fs.readdirSync(modules).some((name) => !name.startsWith(".")))
+    throw new Error(`The packages in ${modules} are visible to test projects. Set TMPDIR to another directory.`);
+  demandNoPackagesAbove(parent);
+}
+
 export class Project {
   readonly folder: string;
   readonly #env: NodeJS.ProcessEnv;
@@ -37,6 +47,7 @@ export class Project {
   /** A temporary directory with a package.json. Its commands use the Node binary `execPath`. */
   static create(manifest: object = {}, execPath: string = process.execPath): Project {
     const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-acceptance-")));
+    demandNoPackagesAbove(folder);
     // Without the directories that `npm run` adds, whose programs belong to the repository.
     const inherited = (process.env["PATH"] ?? "")
       .split(path.delimiter)
