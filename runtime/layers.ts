@@ -22,12 +22,19 @@ type Traits = Pick<Layer, "usesNode" | "changesRuns" | "carries">;
 const SIMULATOR: Traits = { usesNode: false, changesRuns: true, carries: true };
 const CONTENT: Traits = { usesNode: false, changesRuns: true, carries: false };
 const DRIVER: Traits = { usesNode: true, changesRuns: true, carries: true };
+const SHIPPED: Traits = { usesNode: true, changesRuns: true, carries: false };
 const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 
 const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
+
+/** The part of a system that needs Node or a package. It runs the system on the production host. */
+function nodeLayerOf(system: string, ...imports: string[]): Layer {
+  const path = `systems/${system}/node`;
+  return { name: `${system}-node`, path, imports: ["sim/host.ts", "systems", "runtime/real", ...imports], ...SHIPPED };
+}
 
 export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
@@ -38,6 +45,12 @@ export const LAYERS: readonly Layer[] = [
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim"], ...DRIVER },
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
+  // The production host. Guests run it in simulation.
+  { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
+  nodeLayerOf("etcd", "cli/report/histogram/*.ts"),
+  nodeLayerOf("storage"),
+  nodeLayerOf("lsm", "systems/storage/node"),
+  nodeLayerOf("blink", "systems/storage/node"),
   { name: "guests", path: "runtime/guests", imports: ["sim", "runtime"], ...DRIVER },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
   { name: "services", path: "run/services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },

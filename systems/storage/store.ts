@@ -1,0 +1,67 @@
+/** What the LSM tree and the B-link tree have in common: an ordered map of bytes that changes by atomic batches. */
+
+/** A string stands for its UTF-8 bytes. */
+export type Data = Uint8Array | string;
+
+/** A null value deletes the key. */
+export type Write = { readonly key: Data; readonly value: Data | null };
+
+export type WriteOptions = {
+  /** Resolve only when this write, and every write committed before it, is durable. Default: false. */
+  readonly sync?: boolean;
+};
+
+/** Keys compare as bytes. `gte` takes precedence over `gt`, and `lte` over `lt`. */
+export type KeyRange = {
+  readonly gt?: Data | undefined;
+  readonly gte?: Data | undefined;
+  readonly lt?: Data | undefined;
+  readonly lte?: Data | undefined;
+  readonly reverse?: boolean | undefined;
+};
+
+/** The arrays belong to the caller. */
+export type Entry = readonly [key: Uint8Array, value: Uint8Array];
+
+/** Reads a range in order. Leaving a `for await` loop closes it. */
+export type Cursor = AsyncIterable<Entry> & {
+  /** The next entries, at most `count`; none only at the end of the range. */
+  nextMany(count: number): Promise<Entry[]>;
+  /** Continues at `key`, or at the next key in the direction of the cursor. It never leaves the range. */
+  seek(key: Data): void;
+  close(): void;
+};
+
+/** Arguments are copied before a call returns, and results belong to the caller. */
+export type Store = {
+  get(key: Data): Promise<Uint8Array | undefined>;
+  /** Applies all writes, in order, or none. */
+  write(batch: readonly Write[], options?: WriteOptions): Promise<void>;
+  iterator(range?: KeyRange): Cursor;
+  /** Makes every write that has resolved durable. */
+  flush(): Promise<void>;
+  /** The size of the store's files, in bytes. */
+  sizeOnDisk(): number;
+  /** Flushes, waits for background work, and releases the directory. */
+  close(): Promise<void>;
+};
+
+export type StorageErrorCode =
+  /** Stored data failed a check. */
+  | "CORRUPTION"
+  /** A disk operation failed. After a failed write or sync, the store refuses all writes until it is reopened. */
+  | "IO_ERROR"
+  /** The directory was written in a newer format. */
+  | "UNSUPPORTED_VERSION"
+  /** An argument is malformed or exceeds a limit. Nothing was changed. */
+  | "INVALID_ARGUMENT"
+  | "CLOSED";
+
+export class StorageError extends Error {
+  readonly code: StorageErrorCode;
+  constructor(code: StorageErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.name = "StorageError";
+    this.code = code;
+  }
+}
