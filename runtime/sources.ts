@@ -52,8 +52,9 @@ export function portable(file: string): string {
   return file.split(path.sep).join("/");
 }
 
-/** The code of a layer below `folder`, which is relative to `root`. */
+/** The code of a layer below `folder`, which is relative to `root`. The package has no folder for unused code. */
 function codeOf(layer: Layer, root: string, folder: string): string[] {
+  if (!fs.existsSync(path.join(root, folder))) return [];
   return fs.readdirSync(path.join(root, folder), { withFileTypes: true }).flatMap((entry) => {
     const name = `${folder}/${entry.name}`;
     if (runLayerOf(name) !== layer) return [];
