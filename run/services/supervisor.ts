@@ -60,7 +60,7 @@ export class Supervisor {
       return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
     }
     const { entry, env = {}, argv = [], files = [] } = definition;
-    const main = guest(entry, { env, argv, files, dns });
+    const main = guest(entry, { env, argv, files, dns, reordersFileCalls: true });
     const isFirst = this.#layout.programs[0] === node;
     const steps = isFirst ? this.#setup.map((file) => this.#stepOf(file, definition, dns)) : [];
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
@@ -83,7 +83,7 @@ export class Supervisor {
     if (!file.endsWith(".sql")) {
       const fromScript = (each: string): string =>
         path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
-      return guest(file, { env, dns, files: files.map(fromScript), isScript: true });
+      return guest(file, { env, dns, files: files.map(fromScript), isScript: true, reordersFileCalls: true });
     }
     const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX }));
     return async (host) => {

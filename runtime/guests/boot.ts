@@ -27,6 +27,11 @@ export type GuestOptions = {
   readonly mustRun?: boolean;
   /** If true, the program may exit at any time, and does so when it has nothing left to wait for, as under Node. */
   readonly isScript?: boolean;
+  /**
+   * If true, asynchronous file calls that are under way together take effect and complete in any order, as on Node's
+   * thread pool. By default they keep the order in which they were made.
+   */
+  readonly reordersFileCalls?: boolean;
   /** The values that `node:os`, `process` and `navigator` report. */
   readonly machine?: MachineOptions;
 };

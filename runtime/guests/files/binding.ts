@@ -14,6 +14,7 @@ import { checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
 import { canonical, parentOf } from "./paths.ts";
 import { writeToStream } from "./standard-streams.ts";
+import { type ThreadPool, threadPoolOf } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
 
 /** What no program can ask for: module resolution, which the bundle has done, and what the library refuses. */
@@ -52,8 +53,9 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
       };
   binding["StatWatcher"] = refusing("node:fs watchFile", NO_WATCH);
   const kUsePromises: unknown = real["kUsePromises"];
+  const pool = threadPoolOf(boot);
   for (const [name, operation] of Object.entries(FILE_OPERATIONS))
-    binding[name] = callable(boot, files, { name, operation, kUsePromises, cwd });
+    binding[name] = callable(boot, files, { name, operation, kUsePromises, cwd, pool });
   Object.assign(
     binding,
     wholeFiles(binding),
@@ -79,9 +81,10 @@ type Callable = {
   readonly operation: FileOperation;
   readonly kUsePromises: unknown;
   readonly cwd: () => string;
+  readonly pool: ThreadPool;
 };
 
-function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, cwd }: Callable): Call {
+function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, cwd, pool }: Callable): Call {
   const { arity, paths, systemCall = name, work } = operation;
   const calls = systemCallsOf(boot.host.disk);
   return (...all) => {
@@ -116,8 +119,10 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const submit = (): Promise<unknown> => {
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
-      const done = calls.submit(call);
-      const synced = sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
+      const synced = pool(() => {
+        const done = calls.submit(call);
+        return sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
+      });
       return synced.finally(() => boot.waiting.delete(pending));
     };
     if (request === kUsePromises && request !== undefined)
