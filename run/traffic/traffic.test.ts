@@ -105,3 +105,21 @@ test.each(Object.entries(DIALOGUES))(
 test("another protocol is left alone", () => {
   expect(trafficDecoder()("a", CLIENT, bytes("hello, this is something else"))).toBeNull();
 });
+
+test("Postgres is decoded after a TLS handshake", () => {
+  const decode = trafficDecoder();
+  const record = bytes([0x16, 3, 3, 0, 2], "{}");
+  const writes = [
+    [CLIENT, message("", int32(80_877_103))],
+    [SERVER, bytes("S")],
+    ...[CLIENT, SERVER, CLIENT].map((from) => [from, record]),
+    [CLIENT, bytes(DIALOGUES.postgres[0], message("Q", "select 1\0"))],
+    [SERVER, READY],
+  ];
+  const decoded = writes.map(([from, each]) => decode("a", from, each));
+  expect(decoded.flatMap((each) => each?.requests ?? each?.responses ?? [])).toEqual([
+    "(connect)",
+    "select 1",
+    "ready",
+  ]);
+});

@@ -5,6 +5,7 @@ import { http, isHttp } from "./http.ts";
 import { isPostgres, postgres } from "./postgres.ts";
 import { type Protocol, Reader } from "./reader.ts";
 import { isRedis, redis } from "./redis.ts";
+import { isHandshake } from "./tls.ts";
 
 type Decoding = {
   readonly protocol: string;
@@ -15,7 +16,7 @@ type Decoding = {
   readonly responses: Reader;
 };
 
-/** A TLS handshake takes a few writes before the first request. */
+/** The first request may follow a greeting. */
 const WRITES_SNIFFED = 4;
 
 /** One for each run. */
@@ -23,6 +24,7 @@ export function trafficDecoder(): DescribeWrite {
   const decodings = new Map<string, Decoding>();
   const sniffed = new Map<string, number>();
   return (id, from: Address, bytes) => {
+    if (isHandshake(bytes)) return null;
     const end = `${from.host}:${from.port}`;
     const writes = sniffed.get(id) ?? 0;
     if (!decodings.has(id) && writes < WRITES_SNIFFED) {

@@ -4,9 +4,16 @@ import type { Host, Program } from "../../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
 import { bundleOf } from "./bundle/bundle.ts";
 import { withOwnLines } from "./bundle/lines.ts";
+import { postgresServer, redisServer } from "./emulators.ts";
 import { entryOf } from "./entry.ts";
 import { requireOptions } from "./options.ts";
 import { bootGuest } from "./realm.ts";
+import { type Terminated, withTls } from "./tls-terminator.ts";
+
+const WITH_TLS: ReadonlyMap<string, Terminated> = new Map([
+  [fileURLToPath(redisServer), "any"],
+  [fileURLToPath(postgresServer), "postgres"],
+]);
 
 /**
  * Returns a `Program` that runs the file `entry` and its packages on a simulated host, as `node ENTRY` would. A relative
@@ -14,8 +21,10 @@ import { bootGuest } from "./realm.ts";
  */
 export function guest(entry: string | URL, options: GuestOptions = {}): Program {
   requireOptions(options);
-  const bundle = bundleOf(typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry));
-  return (host) => void bootGuest(host, bundle, options, "service");
+  const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
+  const bundle = bundleOf(file);
+  const tls = WITH_TLS.get(file);
+  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), bundle, options, "service");
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */

@@ -141,3 +141,16 @@ test("a crash that only the many requests of the measurement reach is named", as
   const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
   expect(stdout).toContain("the service crashed without any fault (Error: too many)\n");
 });
+
+test("try recognizes Redis behind TLS on any port", async () => {
+  const cwd = folderWith(`
+    const redis = require("tls").connect(25061, "cache.example").on("error", () => process.exit(1));
+    require("http").createServer((_, response) => {
+      redis.once("data", (reply) => response.end(reply)).write("*1\\r\\n$4\\r\\nPING\\r\\n");
+    }).listen(80);
+    redis.write("*1\\r\\n$4\\r\\nPING\\r\\n");
+    redis.on("end", () => process.exit(1)).resume();`);
+  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  expect(stdout).toContain("simulated Redis at cache.example:25061\n");
+  expect(stdout).toContain("  GET /  200\n");
+});

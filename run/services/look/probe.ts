@@ -1,14 +1,16 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
+import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Engine } from "../../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../../sim/host.ts";
+import { isHandshake } from "../../traffic/tls.ts";
 import { hostWith } from "../connections.ts";
 import { type Application, isServer } from "../definition.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../supervisor.ts";
 
-/** A connection to an address at which the application has nothing. */
+/** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
 
 const EVENTS_MAX = 2_000_000;
@@ -47,7 +49,7 @@ export class Probe {
       get: (known, name: string) =>
         known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${STAND_IN}${name.toLowerCase()}`),
     });
-    const sniffer: Program = (host) => void host.net.listen(SNIFFER.port, () => ({ onData: () => {} }));
+    const sniffer: Program = (host) => void withTls(host, "any").net.listen(SNIFFER.port, () => ({ onData: () => {} }));
     this.control.addHost({ name: SNIFFER.host, program: sniffer });
     for (const node of this.layout.nodes) {
       const program = this.#supervisor.programOf(node, dns);
@@ -98,7 +100,7 @@ export class Probe {
             handlers({
               ...connection,
               write: (bytes) => {
-                if (stray?.sent.length === 0) stray.sent = bytes;
+                if (stray?.sent.length === 0 && !isHandshake(bytes)) stray.sent = bytes;
                 // A request's timeout, and the renewal of a lock, are pending at this moment.
                 for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
                 return connection.write(bytes);

@@ -7,13 +7,16 @@ export type Message =
   | { readonly type: "client-hello"; readonly servername: string | false; readonly protocols: readonly string[] }
   | {
       readonly type: "server-hello";
-      /** DER in base64; null if the server has none. */
+      /** DER in base64, or `ANY_NAME`; null if the server has none. */
       readonly certificate: string | null;
       readonly protocol: string | false;
       readonly wantsCertificate: boolean;
     }
   | { readonly type: "finished"; readonly certificate: string | null }
   | { readonly type: "no-protocol" };
+
+/** In place of a certificate: it is valid for the name that the client expects, which a client need not send. */
+export const ANY_NAME = "*";
 
 /** The start of a real handshake record, by which servers tell TLS from plain text on one port. */
 const RECORD: Buffer = Buffer.from([0x16, 3, 3]);

@@ -2,10 +2,11 @@
  * The handle under tls.TLSSocket. Options, events, SNI and the check of the host name are Node's own code above it. Every
  * certificate is trusted: no simulated server can have one from a public authority.
  */
+import { isIP } from "node:net";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
-import { type Message, protocolList, protocolsIn } from "./tls-handshake.ts";
+import { ANY_NAME, type Message, protocolList, protocolsIn } from "./tls-handshake.ts";
 import { TlsStream } from "./tls-stream.ts";
 
 /** Node's native SecureContext, which has checked the keys and the options. */
@@ -201,7 +202,7 @@ class TlsHandle extends TlsStream {
   }
 
   #parse(certificate: string | null): Internal | undefined {
-    if (certificate === null) return undefined;
+    if (certificate === null || certificate === ANY_NAME) return undefined;
     return this.boot.internals.internalBinding("crypto")["parseX509"](Buffer.from(certificate, "base64"));
   }
 
@@ -227,8 +228,19 @@ class TlsHandle extends TlsStream {
   }
 
   getPeerCertificate(): object | undefined {
-    return this.getPeerX509Certificate()?.["toLegacy"]();
+    if (this.#peerCertificate !== ANY_NAME) return this.getPeerX509Certificate()?.["toLegacy"]();
+    const owner = Object.getOwnPropertySymbols(this).find(({ description }) => description === "owner_symbol")!;
+    const name = expectedName(Reflect.get(this, owner) as Internal);
+    const subjectaltname = `${isIP(name) === 0 ? "DNS" : "IP Address"}:${name}`;
+    return { subject: { CN: name }, issuer: { CN: "Seedbed" }, subjectaltname };
   }
+}
+
+/** The name that Node checks the certificate of a client's socket against. */
+function expectedName(socket: Internal): string {
+  const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "connect-options");
+  const options = (key && Reflect.get(socket, key)) ?? {};
+  return options.servername || options.host || options.socket?._host || "localhost";
 }
 
 /** Adapts Node's module of TLS sockets, of which each boot has its own copy. */

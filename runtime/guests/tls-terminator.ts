@@ -1,0 +1,59 @@
+/**
+ * Offers simulated TLS on the plain port of a server, as a proxy in front of it would. The server needs no key, and sees
+ * only the data after the handshake. A client that does not ask for TLS passes through.
+ */
+import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
+import { ANY_NAME, decode, encode } from "./bindings/tls-handshake.ts";
+
+/** With Postgres, a client may also ask for TLS by a message of that protocol. */
+export type Terminated = "postgres" | "any";
+
+const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
+/** What a Postgres client that begins with the handshake must be offered. */
+const POSTGRES_ALPN = "postgresql";
+
+/** The same host, with TLS on every port that it listens on. */
+export function withTls(host: Host, protocol: Terminated): Host {
+  const listen: Host["net"]["listen"] = (port, accept, options) =>
+    host.net.listen(port, (connection) => terminate(connection, accept(connection), protocol), options);
+  return Object.create(host, { net: { value: { ...host.net, listen } } }) as Host;
+}
+
+function terminate(connection: Connection, server: ConnectionHandlers, protocol: Terminated): ConnectionHandlers {
+  let expected: "client-hello" | "finished" | "data" = "client-hello";
+  let input: Buffer = Buffer.alloc(0);
+  /** Takes one message of the handshake from the input. False if it needs more bytes. */
+  const step = (): boolean => {
+    const start = input.subarray(0, SSL_REQUEST.length);
+    if (protocol === "postgres" && expected === "client-hello" && start.equals(SSL_REQUEST.subarray(0, start.length))) {
+      if (start.length < SSL_REQUEST.length) return false;
+      input = input.subarray(start.length);
+      connection.write(Buffer.from("S"));
+      return true;
+    }
+    const decoded = decode(input);
+    if (decoded === "incomplete") return false;
+    // The server refuses in its own way what is not TLS.
+    if (decoded === "not-tls" || decoded.message.type !== expected) expected = "data";
+    else {
+      const { message, rest } = decoded;
+      input = rest;
+      expected = message.type === "client-hello" ? "finished" : "data";
+      if (message.type !== "client-hello") return true;
+      const chosen = protocol === "postgres" && message.protocols.includes(POSTGRES_ALPN) && POSTGRES_ALPN;
+      connection.write(
+        encode({ type: "server-hello", certificate: ANY_NAME, protocol: chosen, wantsCertificate: false }),
+      );
+    }
+    return true;
+  };
+  return {
+    ...server,
+    onData: (bytes) => {
+      if (expected === "data") return server.onData(bytes);
+      input = Buffer.concat([input, bytes]);
+      while ((expected as string) !== "data") if (!step()) return;
+      return input.length > 0 ? server.onData(input) : undefined;
+    },
+  };
+}
