@@ -1,0 +1,102 @@
+/** The commits of a store in order, and the value of each key after each of them. A merge appends its operand. */
+import type { Change, Contents } from "./record.ts";
+
+/** `position` counts commits from 1; position 0 is the empty store. */
+export type Version = { readonly position: number; readonly value: string | null };
+
+/** The versions of one key, oldest first. The first one is its absence at position 0. */
+export type Versions = { readonly space: string; readonly key: string; readonly list: Version[] };
+
+export function valueAt({ list }: Versions, position: number): string | null {
+  return list.findLast((version) => version.position <= position)!.value;
+}
+
+export class CommitLog {
+  readonly #spaces: Map<string, Map<string, Versions>> = new Map();
+  /** The keys that each commit changed. */
+  readonly #touched: Versions[][] = [];
+
+  get length(): number {
+    return this.#touched.length;
+  }
+
+  /** The bytes of all present keys and values. */
+  get liveBytes(): number {
+    let bytes = 0;
+    for (const { key, list } of this.#all()) {
+      const { value } = list.at(-1)!;
+      if (value !== null) bytes += key.length + value.length;
+    }
+    return bytes;
+  }
+
+  versions(space: string, key: string): Versions {
+    const keys = this.#keysOf(space);
+    if (!keys.has(key)) keys.set(key, { space, key, list: [{ position: 0, value: null }] });
+    return keys.get(key)!;
+  }
+
+  /** The keys in a range that were ever named, in no order. */
+  within(space: string, from: string, to: string | null): Versions[] {
+    const found: Versions[] = [];
+    for (const versions of this.#keysOf(space).values())
+      if (versions.key >= from && (to === null || versions.key < to)) found.push(versions);
+    return found;
+  }
+
+  append(changes: readonly Change[]): void {
+    const position = this.length + 1;
+    const touched: Versions[] = [];
+    const set = (versions: Versions, value: string | null): void => {
+      if (versions.list.at(-1)!.position === position) versions.list.pop();
+      else touched.push(versions);
+      versions.list.push({ position, value });
+    };
+    for (const change of changes) {
+      if (change.type === "delete-range") {
+        for (const versions of this.within(change.space, change.key, change.end)) set(versions, null);
+        continue;
+      }
+      const versions = this.versions(change.space, change.key);
+      if (change.type === "merge") set(versions, (versions.list.at(-1)!.value ?? "") + change.value);
+      else set(versions, change.type === "put" ? change.value : null);
+    }
+    this.#touched.push(touched);
+  }
+
+  truncate(length: number): void {
+    while (this.length > length) for (const { list } of this.#touched.pop()!) list.pop();
+  }
+
+  /**
+   * The latest position at which the store was closest to `contents`, and the keys that differ there. None differs if
+   * the contents are the result of a prefix of the commits.
+   */
+  closest(contents: Contents): { position: number; differing: { versions: Versions; found: string | null }[] } {
+    const values = new Map<Versions, string>();
+    for (const [space, entries] of Object.entries(contents))
+      for (const [key, value] of entries) values.set(this.versions(space, key), value);
+    const differs = (versions: Versions, position: number): boolean =>
+      valueAt(versions, position) !== (values.get(versions) ?? null);
+    const wrong = new Set(this.#all().filter((versions) => differs(versions, this.length)));
+    let best = { position: this.length, keys: [...wrong] };
+    for (let position = this.length - 1; position >= 0 && best.keys.length > 0; position--) {
+      for (const versions of this.#touched[position]!) {
+        if (differs(versions, position)) wrong.add(versions);
+        else wrong.delete(versions);
+      }
+      if (wrong.size < best.keys.length) best = { position, keys: [...wrong] };
+    }
+    const differing = best.keys.map((versions) => ({ versions, found: values.get(versions) ?? null }));
+    return { position: best.position, differing };
+  }
+
+  #all(): Versions[] {
+    return [...this.#spaces.values()].flatMap((keys) => [...keys.values()]);
+  }
+
+  #keysOf(space: string): Map<string, Versions> {
+    if (!this.#spaces.has(space)) this.#spaces.set(space, new Map());
+    return this.#spaces.get(space)!;
+  }
+}
