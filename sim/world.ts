@@ -134,6 +134,8 @@ export class World implements Kernel {
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
   /** Set by the owner of the run: called for every named point, to fire triggers. */
   onPoint: PointListener | null = null;
+  /** Set by the owner of the run: receives all output of programs, as it was written. */
+  onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
   /** Wraps an error thrown by an observer, which ends the run. */
   onObserverError: (kind: string, error: unknown) => Error = (_kind, error) =>
     error instanceof Error ? error : new Error(String(error));
@@ -417,6 +419,7 @@ export class World implements Kernel {
 
   /** Keeps what a program printed, line by line. */
   print(host: string | null, stream: "stdout" | "stderr", text: string): void {
+    this.onPrint?.(stream, text);
     const lines = text.endsWith("\n") ? text.slice(0, -1) : text;
     for (const line of lines.split("\n")) {
       if (this.prints.length < PRINTS_MAX) this.prints.push({ timeUs: this.nowUs, host, stream, text: line });

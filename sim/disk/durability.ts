@@ -16,6 +16,7 @@ import { copySector, dropPagesBeyond, type FileData, isClean, type Page, stableO
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
 import { settleHarm } from "./sector-harm.ts";
+import { applyTear, changedSpan, type Span } from "./tears.ts";
 
 export type TearRule = {
   /** The odds without a fault, and with it. */
@@ -57,10 +58,8 @@ type FileJudgement = {
 type TornSector = {
   readonly page: Page;
   readonly pageIndex: number;
-  /** The sector in its page. */
-  readonly s: number;
-  /** Where it may be torn: from, to. */
-  readonly span: readonly [number, number];
+  /** The part of the page that may be torn. */
+  readonly span: Span;
 };
 
 const MOODS = [0, 250_000, 500_000, 750_000, 1_000_000] as const;
@@ -82,22 +81,27 @@ export function judgeFile(judgement: Judgement, path: string, data: FileData): v
 function judgeLength(judgement: Judgement, data: FileData, ordinal: number, keepPerMillion: number): number {
   const { kernel, consumer, report } = judgement;
   if (data.size === data.stableSize || keepPerMillion === 1_000_000) return data.size;
-  const { sectorBytes } = data.space;
   const bits = kernel.outcome(consumer, ordinal, PURPOSE.diskLengthFate);
   const fate = scale(bits, 4);
   const hasGrown = data.size > data.stableSize;
   if (keepPerMillion > 0 && (fate === 1 || fate === 2)) return data.size;
   report.lengthsLost += 1;
   if (hasGrown && keepPerMillion > 0 && fate === 3) {
-    const boundary = Math.ceil((data.stableSize + 1) / sectorBytes);
-    const sectors = Math.floor(data.size / sectorBytes) - boundary + 1;
-    if (sectors > 0) {
+    const { first, count } = partialLengths(data);
+    if (count > 0) {
       kernel.mark("disk.length-partial");
-      return (boundary + (bits % sectors)) * sectorBytes;
+      return first + (bits % count) * data.space.sectorBytes;
     }
   }
   kernel.mark(hasGrown ? "disk.length-lost" : "disk.truncate-lost");
   return data.stableSize;
+}
+
+/** The sector boundaries at which the unsynced growth of a file may stop. */
+export function partialLengths({ size, stableSize, space }: FileData): { first: number; count: number } {
+  const boundary = Math.ceil((stableSize + 1) / space.sectorBytes);
+  const count = Math.max(0, Math.floor(size / space.sectorBytes) - boundary + 1);
+  return { first: boundary * space.sectorBytes, count };
 }
 
 function judgePage(file: FileJudgement, index: number, page: Page): void {
@@ -122,8 +126,7 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
       const hit = {
         page,
         pageIndex: index,
-        s,
-        span: isByFault && tear.reach === "sector" ? ([0, sectorBytes] as const) : span,
+        span: isByFault && tear.reach === "sector" ? ([s * sectorBytes, (s + 1) * sectorBytes] as const) : span,
       };
       const isMixed = tearSector(file, hit, ordinal);
       if (isByFault && isMixed && tear.fault !== null) kernel.effect(tear.fault);
@@ -140,30 +143,13 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
   }
 }
 
-/** The first differing byte of a sector and the one after the last, within the sector; null when all are equal. */
-function changedSpan(
-  stable: Uint8Array,
-  cache: Uint8Array,
-  s: number,
-  sectorBytes: number,
-): readonly [number, number] | null {
-  const start = s * sectorBytes;
-  let from = 0;
-  while (from < sectorBytes && stable[start + from] === cache[start + from]) from += 1;
-  if (from === sectorBytes) return null;
-  let to = sectorBytes;
-  while (stable[start + to - 1] === cache[start + to - 1]) to -= 1;
-  return [from, to];
-}
-
 /**
  * Leaves a mix in the span: new then old, old then new, garbage between the two, or garbage throughout. False when the
  * mix is one of the two whole, as without a tear.
  */
-function tearSector(file: FileJudgement, { page, pageIndex, s, span }: TornSector, ordinal: number): boolean {
+function tearSector(file: FileJudgement, { page, pageIndex, span }: TornSector, ordinal: number): boolean {
   const { data, judgement } = file;
   const { kernel, consumer } = judgement;
-  const { sectorBytes } = data.space;
   const stable = page.stable!; // The caller made it.
   const pageStart = pageIndex * data.space.pageBytes;
   const [from, to] = span;
@@ -175,24 +161,18 @@ function tearSector(file: FileJudgement, { page, pageIndex, s, span }: TornSecto
   if (form === 3) [first, last] = [from, to];
   kernel.mark("disk.torn-sector");
   if (form >= 2 && first < last) kernel.mark("disk.garbage-sector");
-  let garbage = kernel.outcome(consumer, ordinal, PURPOSE.diskGarbage) | 1;
+  const old = stable.slice(from, to);
+  const garbage = kernel.outcome(consumer, ordinal, PURPOSE.diskGarbage);
+  applyTear(stable, page.cache, span, { isNewFirst: form !== 1, first, last: form >= 2 ? last : first, bits: garbage });
   let isDurableHurt = false;
   let [isOld, isNew] = [true, true];
   for (let i = from; i < to; i += 1) {
-    const position = s * sectorBytes + i;
-    const old = stable[position]!; // Within the page.
-    const isSynced = pageStart + position < data.stableSize && stable[position] === page.cache[position];
-    if (form >= 2 && i >= first && i < last) {
-      garbage ^= garbage << 13;
-      garbage ^= garbage >>> 17;
-      garbage ^= garbage << 5;
-      if (isSynced && stable[position] !== (garbage & 0xff)) isDurableHurt = true;
-      stable[position] = garbage & 0xff;
-    } else if (form === 1 ? i >= first : i < first) {
-      stable[position] = page.cache[position]!; // Within the page.
+    const isSynced = pageStart + i < data.stableSize && old[i - from] === page.cache[i];
+    if (stable[i] !== old[i - from]) {
+      isOld = false;
+      if (isSynced) isDurableHurt = true;
     }
-    if (stable[position] !== old) isOld = false;
-    if (stable[position] !== page.cache[position]) isNew = false;
+    if (stable[i] !== page.cache[i]) isNew = false;
   }
   const { tear } = file;
   if (isDurableHurt && tear.reach === "sector" && tear.fault !== null) {

@@ -168,6 +168,7 @@ export class DiskEffects {
       }
     }
     this.#makeStable(data);
+    this.#files.recorder?.record({ verb: "sync", path: file.path, node: file.node });
   }
 
   #maybeFailSync(operation: Operation, file: OpenFile): void {
@@ -237,6 +238,7 @@ export class DiskEffects {
       }
     }
     this.#files.names.sync(directory);
+    this.#files.recorder?.record({ verb: "syncDir", path, node: directory });
     this.durableVersion += 1;
   }
 

@@ -253,7 +253,7 @@ function cachedSector(data: FileData, sector: number): Uint8Array {
   return page === undefined ? new Uint8Array(sectorBytes) : page.cache.slice(start, start + sectorBytes);
 }
 
-function dirtySectors(data: FileData): number[] {
+export function dirtySectors(data: FileData): number[] {
   const sectors: number[] = [];
   for (const index of data.dirtyPages) {
     const dirty = data.pages.get(index)!.dirty; // Listed pages exist.

@@ -6,6 +6,7 @@
  */
 import { DiskError, type DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
+import type { ChangeRecorder } from "./changes.ts";
 import { Slab } from "./slab.ts";
 import { createFileData, missingPages, readCache, type Space, truncateData, writeBytes } from "./file-data.ts";
 import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode, NameTree } from "./names.ts";
@@ -32,11 +33,13 @@ export class PartialWriteError extends DiskError {
 export class FileSystem {
   readonly names: NameTree;
   readonly space: Space;
+  /** Set only by the crash checker. */
+  recorder: ChangeRecorder | null = null;
   readonly #handles: Set<OpenFile> = new Set();
   /** How many pages may be in use now; faults lower it. */
   readonly #pagesMax: () => number;
 
-  constructor(kernel: Kernel, sectorBytes: number, pagesMax: () => number) {
+  constructor(kernel: Pick<Kernel, "mark">, sectorBytes: number, pagesMax: () => number) {
     this.names = new NameTree(() => kernel.mark("disk.journal-full"));
     this.space = { sectorBytes, pageBytes: sectorBytes * SECTORS_PER_PAGE, slab: new Slab(), usedPages: 0 };
     this.#pagesMax = pagesMax;
@@ -45,6 +48,12 @@ export class FileSystem {
   /** Pages that can still be written, under the faults that are active. */
   get freePages(): number {
     return Math.max(0, this.#pagesMax() - this.space.usedPages);
+  }
+
+  /** See NameTree.install. */
+  install(path: string): void {
+    const folder = this.names.install(path);
+    if (folder !== null) this.recorder?.record({ verb: "install", path }, folder);
   }
 
   open(path: string, isCreating: boolean, isExclusive: boolean): OpenFile {
@@ -60,6 +69,7 @@ export class FileSystem {
       this.#requireRoom("open", path);
       node = { isDirectory: false, data: createFileData(this.space, pathHash), openCount: 0, isLinked: true };
       this.names.apply("create", [{ directory: place.directory, name: place.name, after: node }], null);
+      this.recorder?.record({ verb: "create", path }, node);
     }
     node.openCount += 1;
     const file: OpenFile = { path, pathHash, node, isOpen: true };
@@ -113,16 +123,23 @@ export class FileSystem {
         end = (index + 1) * pageBytes;
       }
       if (end <= offset) throw diskError("ENOSPC", "write", file.path);
-      writeBytes(data, offset, bytes.subarray(0, end - offset));
+      this.#store(file, offset, bytes.subarray(0, end - offset));
       throw new PartialWriteError(file.path, end - offset);
     }
-    writeBytes(data, offset, bytes);
+    this.#store(file, offset, bytes);
+  }
+
+  #store({ path, node }: OpenFile, offset: number, bytes: Uint8Array): void {
+    writeBytes(node.data, offset, bytes);
+    if (bytes.length > 0) this.recorder?.record({ verb: "write", path, node, offset, bytes: new Uint8Array(bytes) });
   }
 
   truncate(file: OpenFile, length: number): void {
     this.require(file, "truncate");
     requireRange("truncate", file.path, length, 0);
-    truncateData(file.node.data, length);
+    const { path, node } = file;
+    if (length !== node.data.size) this.recorder?.record({ verb: "truncate", path, node, length });
+    truncateData(node.data, length);
   }
 
   rename(from: string, to: string): void {
@@ -146,6 +163,7 @@ export class FileSystem {
       replaced?.isDirectory ? replaced : null,
     );
     if (replaced !== undefined && !replaced.isDirectory) this.#unlinked(replaced);
+    this.recorder?.record({ verb: "rename", path: from, to });
   }
 
   unlink(path: string): void {
@@ -155,13 +173,16 @@ export class FileSystem {
     if (place.node.isDirectory) throw diskError("EISDIR", "unlink", path);
     this.names.apply("unlink", [{ directory: place.directory, name: place.name, after: null }], null);
     this.#unlinked(place.node);
+    this.recorder?.record({ verb: "unlink", path });
   }
 
   mkdir(path: string): void {
     const place = this.names.place("mkdir", path);
     if (place === null || place.node !== undefined) throw diskError("EEXIST", "mkdir", path);
     this.#requireRoom("mkdir", path);
-    this.names.apply("mkdir", [{ directory: place.directory, name: place.name, after: createDirectory() }], null);
+    const created = createDirectory();
+    this.names.apply("mkdir", [{ directory: place.directory, name: place.name, after: created }], null);
+    this.recorder?.record({ verb: "mkdir", path }, created);
   }
 
   rmdir(path: string): void {
@@ -172,6 +193,7 @@ export class FileSystem {
     if (!node.isDirectory) throw diskError("ENOTDIR", "rmdir", path);
     if (node.entries.size > 0) throw diskError("ENOTEMPTY", "rmdir", path);
     this.names.apply("rmdir", [{ directory: place.directory, name: place.name, after: null }], node);
+    this.recorder?.record({ verb: "rmdir", path });
   }
 
   /** Counts pages again after names or bytes were judged, and drops the handles. */

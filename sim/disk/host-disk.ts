@@ -104,7 +104,8 @@ export class HostDisk {
     const submit: Submit = (kind, subject, length, effect, linkedSync) => {
       if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
       return new Promise((resolve, reject) => {
-        const operation = this.#operation(incarnation, kind, subject, length, effect, linkedSync);
+        const located = this.#files.recorder?.located(effect) ?? effect;
+        const operation = this.#operation(incarnation, kind, subject, length, located, linkedSync);
         this.#enqueue(operation, resolve, reject);
       });
     };
@@ -112,8 +113,9 @@ export class HostDisk {
     const files = (operation: Operation): SystemFiles => systemFiles(this.#effects, this.#files, operation);
     return withSystemCalls(disk, {
       install: (folders) => {
-        if (this.#kernel.enter(incarnation)) for (const folder of folders) this.#files.names.install(folder);
+        if (this.#kernel.enter(incarnation)) for (const folder of folders) this.#files.install(folder);
       },
+      fileSystem: this.#files,
       block: (call) => this.#block(incarnation, call, files),
       submit: ({ name, path, length = 0, work }) =>
         submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation))),
@@ -132,6 +134,7 @@ export class HostDisk {
     if (!incarnation.isAlive) return null;
     const operation = this.#operation(incarnation, KINDS[name], { path, pathHash: hashPath(path) }, length, nobody);
     kernel.block(incarnation, this.#latencyUs(operation));
+    this.#files.recorder?.locate();
     let done: { readonly value: T } | DiskError;
     try {
       done = { value: work(files(operation)) };

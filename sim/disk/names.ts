@@ -94,6 +94,11 @@ export class NameTree {
     return this.#root;
   }
 
+  /** The operations that a power loss may keep or lose, in order. */
+  get waiting(): readonly NameOperation[] {
+    return this.#waiting.filter(({ state }) => state === "waiting");
+  }
+
   /** Replaces the whole tree (wipe, rollback). */
   reset(root: DirectoryNode): void {
     this.#root = root;
@@ -136,13 +141,14 @@ export class NameTree {
     return { directory, name, node: directory.entries.get(name) };
   }
 
-  /** Makes a folder that was always there, unless there is something at the path. */
-  install(path: string): void {
+  /** Makes a folder that was always there, unless there is something at the path: then it returns null. */
+  install(path: string): DirectoryNode | null {
     const place = this.place("install", path);
-    if (place === null || place.node !== undefined) return;
+    if (place === null || place.node !== undefined) return null;
     const folder = createDirectory();
     place.directory.entries.set(place.name, folder);
     place.directory.stable.set(place.name, folder);
+    return folder;
   }
 
   list(path: string): readonly string[] {

@@ -45,6 +45,8 @@ export type SystemCalls = {
    * come first; one that is there stays as it is.
    */
   install(folders: readonly string[]): void;
+  /** For the crash checker, which loads and records it. */
+  readonly fileSystem: FileSystem;
 };
 
 /** What one call may do. Paths are absolute and canonical. */
@@ -113,6 +115,7 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
       if (typeof of !== "string" && "isOpen" in of && !of.isOpen) throw diskError("EBADF", "touch", of.path);
       const node = nodeOf(of);
       node.times = { accessedMs: 0, modifiedMs: 0, changedMs: 0, bornMs: 0, ...node.times, ...times };
+      system.recorder?.record({ verb: "touch", path: typeof of === "string" ? of : of.path, node, times: node.times });
     },
   };
 }

@@ -1,0 +1,100 @@
+/** The steps of a crash check: record the workload, search its crash states, shrink and describe a failure. */
+import { withNodeEngine } from "../../runtime/engine.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
+import { boot, type Environment, FIRST_START, type Problem, type Recording, type Task } from "./boot.ts";
+import { describeCrash } from "./operations.ts";
+import { CrashPoint, isOperation } from "./points.ts";
+import { type CrashFailure, type CrashReport, reportText } from "./report.ts";
+import { type Finding, Search, type SearchOptions } from "./search.ts";
+import { shrink } from "./shrink.ts";
+
+export type CrashCheckOptions = {
+  /** Determines the timing of the workload, its random numbers and any selection of states. Default: "1". */
+  readonly seed?: string | undefined;
+  /** The most crashes of the workload to check. If it has more, a selection is checked. Default: 10,000. */
+  readonly checksMax?: number | undefined;
+  /** The same for second crashes, over all recoveries together. Default: `checksMax`. */
+  readonly recoveryChecksMax?: number | undefined;
+  /** A power of two from 16 to 4,096. Small sectors let small writes tear. Default: 512. */
+  readonly sectorBytes?: number | undefined;
+};
+
+export type Tasks = {
+  readonly workload: Task;
+  readonly recovery: Task;
+  /** The subjects of messages, such as "the workload". */
+  readonly names: { readonly workload: string; readonly recovery: string };
+};
+
+const CHECKS_DEFAULT = 10_000;
+/** Both kinds together must fit in one Map. */
+export const CHECKS_MAX = 5_000_000;
+export const SECTOR_SIZES: readonly number[] = [16, 32, 64, 128, 256, 512, 1024, 2048, 4096];
+
+export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Promise<CrashReport> {
+  const { seed = "1", checksMax = CHECKS_DEFAULT, sectorBytes = DEFAULT_DISK_OPTIONS.sectorBytes, ...rest } = options;
+  const { recoveryChecksMax = checksMax, ...unknown } = rest;
+  for (const name of Object.keys(unknown)) throw new UsageError(`checkEveryCrash has no option ${quoted(name)}.`);
+  if (typeof seed !== "string") throw new UsageError(`seed must be a string, found ${quoted(seed)}.`);
+  if (!SECTOR_SIZES.includes(sectorBytes))
+    throw new UsageError(`sectorBytes must be a power of two from 16 to 4096, found ${quoted(sectorBytes)}.`);
+  requireCount("checksMax", checksMax, 1);
+  requireCount("recoveryChecksMax", recoveryChecksMax, 0);
+  // Guests report their source locations only while contents are traced.
+  return withNodeEngine({ isTracingContents: true }, async (engine) => {
+    const environment = { engine, seed, sectorBytes };
+    const recording = await recordWorkload(environment, tasks);
+    const searchOptions: SearchOptions = { seed, sectorBytes, recover: (at) => boot(environment, tasks.recovery, at) };
+    const search = new Search(searchOptions);
+    const found = await search.visitWorkload(recording, checksMax, recoveryChecksMax);
+    const finding = found && (await shrink(searchOptions, found));
+    const workload = { ...search.workload, isExhaustive: found === null && search.workload.isExhaustive };
+    // Without all first crashes, some recoveries were never run.
+    const recovery = { ...search.recovery, isExhaustive: workload.isExhaustive && search.recovery.isExhaustive };
+    const report: Omit<CrashReport, "text"> = {
+      verdict: finding === null ? "held" : finding.problem.kind === "limit" ? "unknown" : "failed",
+      states: search.states.size,
+      isExhaustive: recovery.isExhaustive,
+      workload,
+      recovery,
+      failure: finding && (await describeFailure(environment, tasks, finding)),
+    };
+    return { ...report, text: reportText(report) };
+  });
+}
+
+function requireCount(name: string, value: number, min: number): void {
+  if (!Number.isInteger(value) || value < min || value > CHECKS_MAX)
+    throw new UsageError(`${name} must be an integer from ${min} to ${CHECKS_MAX}, found ${quoted(value)}.`);
+}
+
+/** Throws UsageError if the tasks fail without a crash, or if no crash could make them fail. */
+async function recordWorkload(environment: Environment, { workload, recovery, names }: Tasks): Promise<Recording> {
+  const recording = await boot(environment, workload, FIRST_START, "sites");
+  if (recording.problem !== null)
+    throw new UsageError(`Without a crash, ${problemText(names.workload, recording.problem)}`);
+  if (recording.entries.every((entry) => !isOperation(entry) || /^(?:note|sync)/.test(entry.verb)))
+    throw new UsageError(`There is nothing to check: ${names.workload} writes nothing to the disk.`);
+  const end = new CrashPoint(recording, environment.sectorBytes).moveTo(recording.entries.length);
+  const { problem, hasUsedDisk } = await boot(environment, recovery, end.startAfter(null), "use");
+  if (problem !== null) throw new UsageError(`Without a crash, ${problemText(names.recovery, problem)}`);
+  if (!hasUsedDisk) throw new UsageError(`There is nothing to check: ${names.recovery} never reads the disk.`);
+  return recording;
+}
+
+function problemText(subject: string, { kind, message }: Problem): string {
+  return kind === "error" ? `${subject} fails: ${message}` : `${subject} ${message}.`;
+}
+
+async function describeFailure(environment: Environment, tasks: Tasks, finding: Finding): Promise<CrashFailure> {
+  const [first, second] = finding.crashes;
+  const crashes = [describeCrash(first!, environment.sectorBytes)];
+  if (second !== undefined) {
+    // The search records recoveries without source locations, which are slow to collect.
+    const located = await boot(environment, tasks.recovery, second.recording.start, "sites");
+    const isSame = located.entries.length === second.recording.entries.length;
+    crashes.push(describeCrash(isSame ? { ...second, recording: located } : second, environment.sectorBytes));
+  }
+  return { reason: problemText(tasks.names.recovery, finding.problem), crashes };
+}

@@ -1,0 +1,136 @@
+/** Visits the crash states of a recorded workload, and those of each recovery, until one fails. */
+import type { Fates } from "../../sim/disk/crash-states.ts";
+import { hashText } from "../../sim/hash.ts";
+import { Random } from "../../sim/random.ts";
+import type { Problem, Recording, Start } from "./boot.ts";
+import { type CrashChoice, CrashPoint, crashPositions } from "./points.ts";
+import type { CrashCoverage } from "./report.ts";
+import { allCrashes, countCrashes, selectCrashes } from "./selection.ts";
+
+/** One crash, or one and then another during its recovery. */
+export type Finding = { readonly crashes: readonly CrashChoice[]; readonly problem: Problem };
+
+export type SearchOptions = {
+  readonly seed: string;
+  readonly sectorBytes: number;
+  readonly recover: (start: Start) => Promise<Recording>;
+};
+
+type Tally = { -readonly [name in keyof CrashCoverage]: CrashCoverage[name] };
+
+/** How often a selection may repeat a known state for each new one that it is asked for. */
+const TRIES_PER_CHECK = 3;
+/** Replaying a recovery has a cost, so a small budget is spent on few recoveries with this many crashes each. */
+const RECOVERY_CHECKS_MIN = 12;
+/** A kill leaves unsynced data for the second crash to lose, so its recovery gets a larger share of the budget. */
+const KILL_WEIGHT = 4;
+
+export class Search {
+  readonly workload: Tally = { crashPoints: 0, crashPointsVisited: 0, checks: 0, isExhaustive: true };
+  readonly recovery: Tally = { ...this.workload };
+  /** The keys of the distinct disk states. */
+  readonly states: Set<string> = new Set();
+  readonly #options: SearchOptions;
+  readonly #random: Random;
+  /** States with their notes; true if the recovery from it was eligible for a second crash. */
+  readonly #checked: Map<string, boolean> = new Map();
+  #recoveryChecksMax = 0;
+
+  constructor(options: SearchOptions) {
+    this.#options = options;
+    this.#random = new Random(options.seed, "crash-selection");
+  }
+
+  visitWorkload(recording: Recording, checksMax: number, recoveryChecksMax: number): Promise<Finding | null> {
+    this.#recoveryChecksMax = recoveryChecksMax;
+    return this.#visit(recording, checksMax, this.workload, "");
+  }
+
+  visitRecovery(recording: Recording, checksMax: number, notesKey = ""): Promise<Finding | null> {
+    return this.#visit(recording, checksMax, this.recovery, notesKey);
+  }
+
+  async #visit(recording: Recording, budget: number, tally: Tally, firstNotesKey: string): Promise<Finding | null> {
+    const positions = crashPositions(recording);
+    const total = this.#count(recording, positions, budget);
+    const point = new CrashPoint(recording, this.#options.sectorBytes);
+    const end = tally.checks + Math.min(total, budget);
+    let [notesKey, noteCount, remaining] = [firstNotesKey, point.notes.length, Math.min(total, budget)];
+    tally.crashPoints += positions.length;
+    for (const [i, position] of positions.entries()) {
+      // An equal share of what is left, rounded at random so that small shares add up.
+      const points = positions.length - i;
+      const quota = total <= budget ? total : Math.floor((end - tally.checks + this.#random.below(points)) / points);
+      point.moveTo(position);
+      for (; noteCount < point.notes.length; noteCount++) {
+        const { lo, hi } = hashText(notesKey + JSON.stringify(point.notes[noteCount]));
+        notesKey = `${lo}:${hi}`;
+      }
+      const isComplete = total <= budget || (quota > 0 && countCrashes(point.states, quota) <= quota);
+      if (!isComplete) tally.isExhaustive = false;
+      if (quota === 0) continue;
+      tally.crashPointsVisited++;
+      const pointEnd = tally.checks + quota;
+      let tries = 0;
+      for (const fates of isComplete ? allCrashes(point.states) : selectCrashes(point.states, quota, this.#random)) {
+        if (!isComplete && (tally.checks >= pointEnd || tries++ >= quota * TRIES_PER_CHECK)) break;
+        remaining = total <= budget ? remaining - 1 : end - tally.checks - 1;
+        const finding = await this.#check(point, fates, { tally, notesKey, remaining });
+        if (finding !== null) return finding;
+      }
+    }
+    return null;
+  }
+
+  /** The number of crashes at all points; stops counting once it exceeds `max`. */
+  #count(recording: Recording, positions: readonly number[], max: number): number {
+    if (positions.length > max) return positions.length;
+    const point = new CrashPoint(recording, this.#options.sectorBytes);
+    let total = 0;
+    for (const position of positions) {
+      total += countCrashes(point.moveTo(position).states, max - total);
+      if (total > max) break;
+    }
+    return total;
+  }
+
+  /** `remaining` is at least the number of checks that will follow in this recording. */
+  async #check(
+    point: CrashPoint,
+    fates: Fates | null,
+    { tally, notesKey, remaining }: { tally: Tally; notesKey: string; remaining: number },
+  ): Promise<Finding | null> {
+    const isFirstCrash = tally === this.workload;
+    const state = point.state(fates);
+    // After a kill, a second crash also depends on what is unsynced, which the key does not cover.
+    const hasUnsynced = isFirstCrash && fates === null && point.states.unsynced.length > 0;
+    if (!hasUnsynced) {
+      const key = `${state.key}/${notesKey}`;
+      const earlier = this.#checked.get(key);
+      if (earlier === true || (earlier === false && !isFirstCrash)) return null;
+      this.#checked.set(key, isFirstCrash);
+    }
+    this.states.add(state.key);
+    tally.checks++;
+    const crash = { recording: point.recording, position: point.position, fates };
+    const recovery = await this.#options.recover(point.startAfter(fates, state));
+    if (recovery.problem !== null) return { crashes: [crash], problem: recovery.problem };
+    if (!isFirstCrash) return null;
+    const finding = await this.#crashAgain(recovery, hasUnsynced, notesKey, remaining);
+    return finding && { ...finding, crashes: [crash, ...finding.crashes] };
+  }
+
+  async #crashAgain(recovery: Recording, hasUnsynced: boolean, notesKey: string, remaining: number) {
+    const points = crashPositions(recovery).length;
+    // A recovery that changes nothing leaves only states that the first crash can produce as well.
+    if (points === 1) return null;
+    const left = this.#recoveryChecksMax - this.recovery.checks;
+    const weight = hasUnsynced ? KILL_WEIGHT : 1;
+    const share = (left * weight) / (remaining + weight);
+    if (left > 0 && this.#random.below(RECOVERY_CHECKS_MIN * 1000) < share * 1000)
+      return this.visitRecovery(recovery, Math.min(left, Math.max(RECOVERY_CHECKS_MIN, Math.floor(share))), notesKey);
+    this.recovery.crashPoints += points;
+    this.recovery.isExhaustive = false;
+    return null;
+  }
+}

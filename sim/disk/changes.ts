@@ -1,0 +1,52 @@
+/** A record of the operations that change a file system, from which replay.ts rebuilds it at any point. */
+import type { Node } from "./names.ts";
+import type { Effect } from "./service-queue.ts";
+import type { FileTimes } from "./system-calls.ts";
+
+/** `Ref` identifies a file or directory regardless of renames. `path` is the name under which it was opened. */
+export type Change<Ref = number> = { readonly path: string; readonly site?: string | undefined } & (
+  | { readonly verb: "install" | "create" | "mkdir" | "unlink" | "rmdir" }
+  | { readonly verb: "rename"; readonly to: string }
+  | { readonly verb: "write"; readonly node: Ref; readonly offset: number; readonly bytes: Uint8Array }
+  | { readonly verb: "truncate"; readonly node: Ref; readonly length: number }
+  | { readonly verb: "sync" | "syncDir"; readonly node: Ref }
+  | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
+);
+
+/** Numbers files and directories in the order in which they appear. */
+export class ChangeRecorder {
+  readonly #numbers: Map<Node, number>;
+  readonly #listener: (change: Change) => void;
+  readonly #callSite: (() => string | undefined) | null;
+  /** The source location that requested the operation in progress. */
+  #site: string | undefined;
+
+  /** `nodes` are those that exist already. */
+  constructor(nodes: readonly Node[], listener: (change: Change) => void, callSite: (() => string | undefined) | null) {
+    this.#numbers = new Map(nodes.map((node, number) => [node, number]));
+    this.#listener = listener;
+    this.#callSite = callSite;
+  }
+
+  /** `created` is the node that the change adds. */
+  record(change: Change<Node>, created?: Node): void {
+    if (created !== undefined) this.#numbers.set(created, this.#numbers.size);
+    const site = this.#site;
+    this.#listener("node" in change ? { ...change, node: this.#numbers.get(change.node)!, site } : { ...change, site });
+  }
+
+  /** Attributes the following changes to the code that is running. */
+  locate(): void {
+    this.#site = this.#callSite?.();
+  }
+
+  /** Attributes the changes of a queued operation to the code that is running, which submits it. */
+  located<T>(effect: Effect<T>): Effect<T> {
+    if (this.#callSite === null) return effect;
+    const site = this.#callSite();
+    return (operation) => {
+      this.#site = site;
+      return effect(operation);
+    };
+  }
+}
