@@ -99,6 +99,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/runtime": "runtime",
   "seedbed/nemesis": "nemesis",
   "seedbed/checkers": "checkers",
+  "seedbed/host": "runtime/real",
   "seedbed/crdt": "systems/crdt",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",

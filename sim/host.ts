@@ -134,6 +134,9 @@ export type Codec<M> = {
   decode(bytes: Uint8Array): M;
 };
 
+/** The largest payload of a UDP datagram. The production host drops a larger message. */
+export const DATAGRAM_BYTES_MAX = 65_507;
+
 export type DatagramOptions<M> = {
   readonly port: number;
   readonly codec: Codec<M>;

@@ -1,17 +1,22 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { openHost } from "../../runtime/real/index.ts";
 import type { Disk } from "../../sim/host.ts";
 import { DiskError } from "../../sim/host.ts";
 import { DISK_CASES } from "./disk-cases.ts";
-import { NodeDisk } from "./disk-node.ts";
 import { DiskRig } from "./disk-rig.ts";
 
 async function onNode<T>(body: (disk: Disk) => Promise<T>): Promise<T> {
-  const disk = await NodeDisk.make();
+  const directory = mkdtempSync(join(tmpdir(), "seedbed-disk-"));
+  const { host, close } = await openHost({ directory });
   try {
-    return await body(disk);
+    return await body(host.disk);
   } finally {
-    await disk.remove();
+    await close();
+    rmSync(directory, { recursive: true });
   }
 }
 
@@ -24,7 +29,7 @@ describe("the simulated disk", () => {
   }
 });
 
-describe("node:fs", () => {
+describe("the production host", () => {
   for (const { claim, run, seen } of DISK_CASES) it(claim, async () => expect(await onNode(run)).toEqual(seen));
 });
 
@@ -97,7 +102,7 @@ async function outcomes(disk: Disk, steps: readonly Step[]): Promise<unknown[]> 
   return seen;
 }
 
-describe("the simulated disk and node:fs", () => {
+describe("the simulated disk and the production host", () => {
   it("agree on random operations", async () => {
     const touchesRootByRename = ({ verb, a, b }: Step): boolean => verb === "rename" && (a === "/" || b === "/");
     const steps = fc

@@ -1,6 +1,6 @@
 /**
  * What the conformance suite for connections runs on: two hosts, "a" and "b", with a Net each. One rig simulates them,
- * the other one uses Node's own net on the loopback.
+ * the other one is the production host's, on the loopback.
  */
 import type { Net } from "../../sim/host.ts";
 import { makeNodeNet } from "./net-node.ts";
@@ -43,7 +43,7 @@ export function makeSimulatedRig(seed: string): NetRig {
 export function makeNodeRig(): NetRig {
   const node = makeNodeNet();
   return {
-    call: async (_host, act) => act(node.net),
+    call: async (_host, act) => act(node),
     until: async (what, condition) => {
       const end = performance.now() + REAL_MS_MAX;
       while (!condition()) {

@@ -1,4 +1,4 @@
-/** One suite for connections, against the simulated network and against Node's own net. */
+/** One suite for connections, against the simulated network and against the production host. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Address, Connection, ConnectionHandlers, Net, NetError } from "../../sim/host.ts";
 import { runsGuests } from "../../runtime/guests/majors.ts";
@@ -97,7 +97,7 @@ function pump(
 const rigs: readonly (readonly [name: string, make: () => NetRig])[] = [
   ["the simulated network", () => makeSimulatedRig("conformance")],
   ["the simulated network, another seed", () => makeSimulatedRig("conformance/2")],
-  ["Node's net", makeNodeRig],
+  ["the production host", makeNodeRig],
   ...(runsGuests(process.versions.node) ? [["the net of a guest", makeGuestRig] as const] : []),
 ];
 

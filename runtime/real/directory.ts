@@ -1,0 +1,158 @@
+/**
+ * The data directory: `seedbed.json` says whose it is and counts the boots, and `data/` is the program's disk. The
+ * counter is outside `data/`, so that erasing the program's files does not reset it. See docs/production.md.
+ */
+import { createHash } from "node:crypto";
+import fs from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { Boot } from "../../sim/host.ts";
+import { codeOf, messageOf, StartError } from "./errors.ts";
+import { isLockName, lock, staleLocks } from "./lock.ts";
+
+/** What a program keeps in its directory. A directory of another name or of a higher version is refused. */
+export type DataFormat = { readonly name: string; readonly version: number };
+
+export type DirectoryOptions = {
+  readonly directory: string;
+  readonly name: string;
+  readonly format: DataFormat;
+  readonly isClusterFirst: boolean;
+  readonly incarnation: number | undefined;
+};
+
+export type DataDirectory = { readonly root: string; readonly boot: Boot; release(): void };
+
+type Identity = {
+  readonly layout: number;
+  readonly format: string;
+  readonly version: number;
+  readonly name: string;
+  readonly incarnation: number;
+};
+
+const LAYOUT = 1;
+const IDENTITY = "seedbed.json";
+const TEMPORARY = `${IDENTITY}.tmp`;
+const DATA = "data";
+
+/** Locks the directory and counts this boot, durably. Every refusal comes before the first change. */
+export function openDirectory(options: DirectoryOptions): DataDirectory {
+  const given = resolve(options.directory);
+  let release = (): void => {};
+  try {
+    nextBoot(given, options);
+    fs.mkdirSync(given, { recursive: true, mode: 0o700 });
+    const directory = fs.realpathSync(given);
+    release = lock(directory);
+    // Another process may have used the directory between the first look and the lock.
+    const boot = nextBoot(directory, options, true);
+    if (!fs.existsSync(join(directory, IDENTITY))) syncParents(directory);
+    const { name, format } = options;
+    const { incarnation } = boot;
+    writeIdentity(directory, { layout: LAYOUT, format: format.name, version: format.version, name, incarnation });
+    const root = join(directory, DATA);
+    fs.mkdirSync(root, { recursive: true, mode: 0o700 });
+    syncDirectory(directory);
+    return { root, boot, release };
+  } catch (error) {
+    release();
+    if (error instanceof StartError) throw error;
+    throw new StartError("disk", `The data directory ${given} cannot be used: ${messageOf(error)}`);
+  }
+}
+
+function nextBoot(directory: string, options: DirectoryOptions, isLocked = false): Boot {
+  const names = namesIn(directory);
+  if (names.length > 0 && !isLocked) staleLocks(fs.realpathSync(directory));
+  const { incarnation, isClusterFirst } = options;
+  const refuse = (code: StartError["code"], text: string): StartError =>
+    new StartError(code, `The data directory ${directory} ${text}`);
+  if (names.includes(IDENTITY)) {
+    const last = readIdentity(fs.readFileSync(join(directory, IDENTITY), "utf8"), options, refuse);
+    if (names.includes(DATA) && !fs.statSync(join(directory, DATA)).isDirectory())
+      throw refuse("damaged", `is damaged: ${DATA} is not a directory.`);
+    return { incarnation: Math.max(last.incarnation + 1, incarnation ?? 1), isClusterFirst: false };
+  }
+  const other = names.find((name) => ![DATA, TEMPORARY, "lost+found"].includes(name) && !isLockName(name));
+  if (other !== undefined)
+    throw refuse("foreign", `holds other files, such as ${JSON.stringify(other)}. Choose an empty directory.`);
+  const hasData = names.includes(DATA);
+  if (incarnation !== undefined) return { incarnation, isClusterFirst: isClusterFirst && !hasData };
+  const advice = "give an incarnation above every earlier boot of this host.";
+  if (hasData) throw refuse("damaged", `is damaged: ${IDENTITY} is missing. Restore it, or ${advice}`);
+  if (!isClusterFirst)
+    throw refuse("empty", `is empty, but this is not the first start of the cluster. If its data was lost, ${advice}`);
+  return { incarnation: 1, isClusterFirst };
+}
+
+function namesIn(directory: string): string[] {
+  try {
+    return fs.readdirSync(directory);
+  } catch (error) {
+    if (codeOf(error) === "ENOENT") return [];
+    throw error;
+  }
+}
+
+function checksumOf({ layout, format, version, name, incarnation }: Identity): string {
+  const text = JSON.stringify([layout, format, version, name, incarnation]);
+  return createHash("sha256").update(text).digest("hex").slice(0, 16);
+}
+
+function readIdentity(
+  text: string,
+  { name, format }: DirectoryOptions,
+  refuse: (code: StartError["code"], text: string) => StartError,
+): Identity {
+  let found: Identity & { readonly checksum?: string };
+  try {
+    found = { ...JSON.parse(text) };
+  } catch {
+    throw refuse("damaged", `is damaged: ${IDENTITY} is not valid JSON.`);
+  }
+  const newer = (what: string, has: number, reads: number): StartError =>
+    refuse("newer", `was written by a newer version: it has ${what} ${has}, and this version reads up to ${reads}.`);
+  // A later layout may compute its checksum differently.
+  if (Number.isInteger(found.layout) && found.layout > LAYOUT) throw newer("layout", found.layout, LAYOUT);
+  if (found.checksum !== checksumOf(found)) throw refuse("damaged", `is damaged: ${IDENTITY} has a wrong checksum.`);
+  if (found.format !== format.name)
+    throw refuse("foreign", `holds data of ${JSON.stringify(found.format)}, not of ${JSON.stringify(format.name)}.`);
+  if (found.version > format.version) throw newer(`${format.name} format`, found.version, format.version);
+  if (found.name !== name)
+    throw refuse("foreign", `belongs to ${JSON.stringify(found.name)}, not to ${JSON.stringify(name)}.`);
+  return found;
+}
+
+function writeIdentity(directory: string, identity: Identity): void {
+  const fd = fs.openSync(join(directory, TEMPORARY), "w", 0o600);
+  try {
+    fs.writeFileSync(fd, `${JSON.stringify({ ...identity, checksum: checksumOf(identity) })}\n`);
+    fs.fsyncSync(fd);
+  } finally {
+    fs.closeSync(fd);
+  }
+  fs.renameSync(join(directory, TEMPORARY), join(directory, IDENTITY));
+  // Without an identity, a `data` that survived a power loss would look like damage.
+  if (!fs.existsSync(join(directory, DATA))) syncDirectory(directory);
+}
+
+/** Makes the path to a new directory durable. An earlier start that failed may have created any part of it. */
+function syncParents(directory: string): void {
+  for (let path = directory; path !== dirname(path); path = dirname(path)) {
+    try {
+      syncDirectory(dirname(path));
+    } catch (error) {
+      // This process has created nothing in a directory that it cannot read, or on a read-only file system.
+      if (!["EACCES", "EPERM", "EROFS", "EINVAL"].includes(codeOf(error) ?? "")) throw error;
+    }
+  }
+}
+
+function syncDirectory(path: string): void {
+  const fd = fs.openSync(path, "r");
+  try {
+    fs.fsyncSync(fd);
+  } finally {
+    fs.closeSync(fd);
+  }
+}

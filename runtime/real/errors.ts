@@ -1,0 +1,23 @@
+/** The errors of the production host. */
+
+export type StartErrorCode = "options" | "port" | "locked" | "damaged" | "newer" | "foreign" | "empty" | "disk";
+
+/** The host cannot start. The message is written for the operator, and needs no stack trace. */
+export class StartError extends Error {
+  readonly code: StartErrorCode;
+  constructor(code: StartErrorCode, message: string) {
+    super(message);
+    this.name = "StartError";
+    this.code = code;
+  }
+}
+
+/** The code of a system error, such as "ENOENT". */
+export function codeOf(error: unknown): string | undefined {
+  const code = (error as { readonly code?: unknown } | null)?.code;
+  return typeof code === "string" ? code : undefined;
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,137 @@
+/** Assembles a production Host. It has no effect on the process: see run-program.ts for signals and exit codes. */
+import { isIP } from "node:net";
+import type { Host, PlainData } from "../../sim/host.ts";
+import { type DataDirectory, openDirectory } from "./directory.ts";
+import { RealDisk } from "./disk.ts";
+import { type Ending, Life } from "./life.ts";
+import type { LogLevel } from "./log.ts";
+import { LOOPBACK, Names, type Peer } from "./names.ts";
+import { RealNet } from "./net.ts";
+import { type HostOptions, resolveOptions } from "./options.ts";
+import { realRandom } from "./random.ts";
+import { realClock, realTimers } from "./timers.ts";
+
+export type OpenHost = {
+  readonly host: Host;
+  /** Resolves when the boot has ended, for any reason, and its ports, files and lock are released. Never rejects. */
+  readonly ended: Promise<Ending>;
+  /** Adds or moves a peer; null removes it. Throws StartError for a malformed address. */
+  setPeer(name: string, peer: Peer | null): void;
+  log(level: LogLevel, message: string, details?: PlainData): void;
+  /** Ends the boot at once, like a kill: disk operations that have not started are dropped. Returns `ended`. */
+  close(): Promise<Ending>;
+};
+
+export type Assembly = {
+  readonly opened: OpenHost;
+  readonly life: Life;
+  /** Calls the program's `onStop` handler. True if the program ends the boot itself. */
+  askToStop(): boolean;
+  releaseLock(): void;
+};
+
+/**
+ * Opens a Host for use inside another program, such as a library with `open(directory)`. It handles no signals, prints
+ * nothing and never exits the process. Timers of `after` with a delay do not keep the process alive; `sleep`, sockets
+ * and disk operations do. Rejects with StartError.
+ */
+export async function openHost(options: HostOptions): Promise<OpenHost> {
+  return (await assemble(options, true)).opened;
+}
+
+export async function assemble(options: HostOptions, isEmbedded: boolean): Promise<Assembly> {
+  const { name, format, isClusterFirst, own, reservations } = await resolveOptions(options);
+  const { onLog, onObserve, onMark } = options;
+  const log: OpenHost["log"] = (level, message, details) =>
+    onLog?.({
+      time: new Date().toISOString(),
+      level,
+      host: name,
+      message,
+      ...(details === undefined ? {} : { details }),
+    });
+  const names = new Names(isIP(own.address) === 6 ? 6 : 4, options.resolve);
+  names.set(name, ["0.0.0.0", "::"].includes(own.address) ? LOOPBACK : own.address);
+  for (const [peer, place] of Object.entries(options.peers ?? {})) names.set(peer, place);
+
+  let finish: (ending: Ending) => void;
+  const life = new Life((ending) => finish(ending));
+  const net = new RealNet({ life, name, own, names, warn: (message) => log("warn", message) });
+  let directory: DataDirectory;
+  try {
+    for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
+    const { incarnation } = options;
+    directory = openDirectory({ directory: options.directory, name, format, isClusterFirst, incarnation });
+  } catch (error) {
+    net.close();
+    throw error;
+  }
+  const disk = new RealDisk(life, directory.root);
+  const timers = realTimers(life, isEmbedded);
+  const ended = new Promise<Ending>((resolve) => {
+    finish = (ending) => {
+      timers.close();
+      net.close();
+      void disk.close().then(() => {
+        directory.release();
+        resolve(ending);
+      });
+    };
+  });
+
+  let onStop = (): boolean => false;
+  const host: Host = {
+    name,
+    boot: directory.boot,
+    clock: realClock(),
+    timers: timers.timers,
+    random: realRandom(),
+    // Plain functions, as in simulation: a program may spread or destructure them.
+    net: { open: net.open.bind(net), listen: net.listen.bind(net), connect: net.connect.bind(net) },
+    disk,
+    spawn: (_name, task) => life.call(task),
+    onUncaught: (handler) => {
+      life.onUncaught = handler;
+    },
+    onStop: (handler) => {
+      onStop = handler;
+    },
+    exit: (reason) => life.end({ kind: "exited", reason }),
+    log: (message, details) => {
+      if (onLog !== undefined && life.isAlive) log("info", message, details?.());
+    },
+    observe: (kind, data) => {
+      if (life.isAlive) onObserve?.(kind, data());
+    },
+    channel: (kind) => ({
+      hasSubscribers: onObserve !== undefined,
+      publish: (data) => {
+        if (life.isAlive) onObserve?.(kind, data);
+      },
+    }),
+    mark: (mark) => {
+      if (life.isAlive) onMark?.(mark);
+    },
+    always: (condition, property, details) => {
+      if (condition || !life.isAlive) return;
+      const error = new Error(`The property "${property}" was violated.`, { cause: details?.() });
+      life.end({ kind: "violated", reason: error.message, error });
+    },
+    // These serve campaigns only.
+    identify: () => {},
+    sometimes: () => {},
+    reachable: () => {},
+    buggify: () => false,
+  };
+  const close = (): Promise<Ending> => {
+    life.end({ kind: "stopped", reason: "closed" });
+    return ended;
+  };
+  const setPeer: OpenHost["setPeer"] = (peer, place) => names.set(peer, place);
+  return {
+    opened: { host, ended, setPeer, log, close },
+    life,
+    askToStop: () => onStop(),
+    releaseLock: directory.release,
+  };
+}

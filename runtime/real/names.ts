@@ -1,0 +1,110 @@
+/** Maps the host names that programs use to real addresses, and the senders of packets back to names. */
+import { lookup } from "node:dns";
+import { isIP } from "node:net";
+import type { Address } from "../../sim/host.ts";
+import { StartError } from "./errors.ts";
+
+/**
+ * Where a host is: an IP address or a DNS name. `portOffset` is added to each of its ports, so that several hosts can
+ * share one address.
+ */
+export type Peer = string | { readonly address: string; readonly portOffset?: number };
+
+export type Place = { readonly address: string; readonly portOffset: number };
+
+type Entry = Place & { ip: string | null; lookedUpMs: number };
+
+export const LOOPBACK = "127.0.0.1";
+const LOOKUP_EVERY_MS = 10_000;
+const LOOKUP_RETRY_MS = 1_000;
+
+export function placeOf(name: string, peer: Peer): Place {
+  const { address, portOffset = 0 } = typeof peer === "string" ? { address: peer } : peer;
+  const refuse = (text: string): StartError => new StartError("options", `The host ${JSON.stringify(name)} ${text}`);
+  if (typeof address !== "string" || (isIP(address) === 0 && !/^[\w.-]+$/.test(address)))
+    throw refuse(`has the address ${JSON.stringify(address)}. Give an IP address or a DNS name, without a port.`);
+  if (!Number.isInteger(portOffset) || Math.abs(portOffset) > 65_535)
+    throw refuse(`has the port offset ${portOffset}. Give an integer from -65535 to 65535.`);
+  return { address: address === "localhost" ? LOOPBACK : address, portOffset };
+}
+
+export class Names {
+  /** The program's datagram ports. Among hosts that share an address, the port tells which one has sent. */
+  readonly datagramPorts: Set<number> = new Set();
+  readonly #entries: Map<string, Entry> = new Map();
+  readonly #resolve: ((name: string) => Peer | undefined) | undefined;
+  readonly #family: 4 | 6;
+  #byIp: Map<string, (readonly [string, Entry])[]> | null = null;
+
+  constructor(family: 4 | 6, resolve?: (name: string) => Peer | undefined) {
+    this.#family = family;
+    this.#resolve = resolve;
+  }
+
+  set(name: string, peer: Peer | null): void {
+    this.#byIp = null;
+    if (peer === null) this.#entries.delete(name);
+    else this.#entries.set(name, entryOf(placeOf(name, peer)));
+  }
+
+  /** Undefined for an unknown name. An IP address is its own name. */
+  find(name: string): Entry | undefined {
+    const known = this.#entries.get(name);
+    if (known !== undefined) return known;
+    if (isIP(name) !== 0) return { address: name, portOffset: 0, ip: name, lookedUpMs: 0 };
+    const peer = this.#resolve?.(name);
+    if (peer === undefined) return undefined;
+    try {
+      this.set(name, peer);
+    } catch {
+      // The name may have come from the network: a malformed one is only unreachable.
+    }
+    return this.#entries.get(name);
+  }
+
+  /** The IP address for a datagram; null until a DNS name has been looked up. */
+  ipOf(entry: Entry): string | null {
+    if (entry.ip === entry.address) return entry.ip;
+    const nowMs = performance.now();
+    if (nowMs - entry.lookedUpMs < (entry.ip === null ? LOOKUP_RETRY_MS : LOOKUP_EVERY_MS)) return entry.ip;
+    entry.lookedUpMs = nowMs;
+    lookup(entry.address, this.#family, (error, ip) => {
+      if (error !== null || ip === entry.ip) return;
+      entry.ip = ip;
+      this.#byIp = null;
+    });
+    return entry.ip;
+  }
+
+  /** Starts to look up all DNS names, so that their datagrams are recognized. */
+  lookUpAll(): void {
+    for (const entry of this.#entries.values()) this.ipOf(entry);
+  }
+
+  /** The address that a program sees for a sender, and can answer. An unknown sender is named by its IP address. */
+  nameOf(address: string, port: number, isDatagram: boolean): Address {
+    const ip = address.startsWith("::ffff:") ? address.slice(7) : address;
+    const candidates = this.#index().get(ip) ?? [];
+    for (const [host, { portOffset }] of candidates) {
+      const isOwnPort = isDatagram && this.datagramPorts.has(port - portOffset);
+      // Any local process can send from 127.0.0.1, so that address alone names nobody.
+      if (isOwnPort || (candidates.length === 1 && ip !== LOOPBACK && ip !== "::1"))
+        return { host, port: port - portOffset };
+    }
+    return { host: ip, port };
+  }
+
+  #index(): Map<string, (readonly [string, Entry])[]> {
+    if (this.#byIp !== null) return this.#byIp;
+    this.#byIp = new Map();
+    for (const pair of this.#entries) {
+      const { ip } = pair[1];
+      if (ip !== null) this.#byIp.set(ip, [...(this.#byIp.get(ip) ?? []), pair]);
+    }
+    return this.#byIp;
+  }
+}
+
+function entryOf(place: Place): Entry {
+  return { ...place, ip: isIP(place.address) === 0 ? null : place.address, lookedUpMs: -LOOKUP_EVERY_MS };
+}

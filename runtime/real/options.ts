@@ -1,0 +1,88 @@
+/** The options of the production host, and their validation. */
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import { PORT_MAX } from "./bind.ts";
+import type { DataFormat } from "./directory.ts";
+import { messageOf, StartError } from "./errors.ts";
+import type { LogRecord } from "./log.ts";
+import { LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
+
+/** A port as the program names it. Its `address` replaces the host's. */
+export type Port = number | { readonly port: number; readonly address?: string };
+
+export type HostOptions = {
+  /** The data directory. It is created if it is missing. */
+  readonly directory: string;
+  /** `host.name`. A directory belongs to one name. Default: "local". */
+  readonly name?: string;
+  /** Default: `{ name: "program", version: 1 }`. */
+  readonly format?: DataFormat;
+  /** The address to listen on. Default: this host's entry in `peers`, or else 127.0.0.1. */
+  readonly address?: string;
+  /** Where each host is, by name. It may include this host. */
+  readonly peers?: { readonly [name: string]: Peer };
+  /** Asked for a name that is not in `peers`. `(name) => name` uses DNS. By default such a host is unreachable. */
+  readonly resolve?: (name: string) => Peer | undefined;
+  /** Ports to bind before the directory is touched. Other ports are bound when the program asks for them. */
+  readonly ports?: { readonly tcp?: readonly Port[]; readonly udp?: readonly Port[] };
+  /**
+   * Whether an empty directory means that the cluster is new; it has no effect on a used one. If false, an empty
+   * directory needs `incarnation`. Default: true unless `peers` names another host.
+   */
+  readonly isClusterFirst?: boolean;
+  /** The lowest number for this boot: 1 for a name that is new, and above every earlier boot after a lost directory. */
+  readonly incarnation?: number;
+  /** Receives the records of `host.log` and of the host itself. */
+  readonly onLog?: (record: LogRecord) => void;
+  /** Receives what the program publishes with `host.observe` and `host.channel`. */
+  readonly onObserve?: (kind: string, data: unknown) => void;
+  /** Receives each `host.mark`. */
+  readonly onMark?: (name: string) => void;
+};
+
+export type Reservation = { readonly protocol: "TCP" | "UDP"; readonly port: number; readonly ip: string };
+
+export type Resolved = {
+  readonly name: string;
+  readonly format: DataFormat;
+  readonly isClusterFirst: boolean;
+  readonly own: Place;
+  readonly reservations: readonly Reservation[];
+};
+
+function check(condition: boolean, message: string): void {
+  if (!condition) throw new StartError("options", message);
+}
+
+const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
+const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
+
+async function ipOf(name: string, given: string): Promise<string> {
+  const { address } = placeOf(name, given);
+  try {
+    return isIP(address) === 0 ? (await lookup(address)).address : address;
+  } catch (error) {
+    throw new StartError("port", `Cannot listen on ${address}: ${messageOf(error)}.`);
+  }
+}
+
+export async function resolveOptions(options: HostOptions): Promise<Resolved> {
+  const { name = "local", format = { name: "program", version: 1 }, peers = {}, incarnation = 1 } = options;
+  check(isText(options?.directory), "The option directory must be a path.");
+  check(isText(name), "The option name must be a string that is not empty.");
+  check(isText(format.name) && isCount(format.version), "The option format needs a name and a version from 1.");
+  check(isCount(incarnation), `The incarnation must be an integer from 1, not ${incarnation}.`);
+  const listed = placeOf(name, Object.hasOwn(peers, name) ? peers[name]! : LOOPBACK);
+  const own = { address: await ipOf(name, options.address ?? listed.address), portOffset: listed.portOffset };
+  const reservations: Reservation[] = [];
+  for (const protocol of ["TCP", "UDP"] as const) {
+    for (const given of options.ports?.[protocol === "TCP" ? "tcp" : "udp"] ?? []) {
+      const { port, address = own.address } = typeof given === "object" ? given : { port: given };
+      const real = port + own.portOffset;
+      check(isCount(port) && isCount(real) && real <= PORT_MAX, `A port must be from 1 to ${PORT_MAX}, not ${real}.`);
+      reservations.push({ protocol, port, ip: await ipOf(name, address) });
+    }
+  }
+  const isClusterFirst = options.isClusterFirst ?? Object.keys(peers).every((peer) => peer === name);
+  return { name, format, isClusterFirst, own, reservations };
+}

@@ -1,0 +1,65 @@
+/** The real clocks and timers. A timer never fires early, because leases depend on that. */
+import type { Clock, Timer, Timers } from "../../sim/host.ts";
+import type { Life } from "./life.ts";
+
+/** The most by which NTP slews a clock. */
+const DRIFT_PPM_MAX = 500;
+const DELAY_MS_MAX = 0x7fff_ffff;
+
+export function realClock(): Clock {
+  const bootMs = performance.now();
+  return {
+    wallUs: () => Date.now() * 1_000,
+    monotonicUs: () => Math.floor((performance.now() - bootMs) * 1_000),
+    driftPpmMax: DRIFT_PPM_MAX,
+  };
+}
+
+export type RealTimers = { readonly timers: Timers; close(): void };
+
+/** With `isBackground`, a timer of `after` with a delay does not keep the process alive. */
+export function realTimers(life: Life, isBackground: boolean): RealTimers {
+  const pending = new Set<Timer>();
+  const start = (delayUs: number, callback: () => void | Promise<void>, isUnref: boolean): Timer => {
+    if (!(delayUs >= 0 && Number.isInteger(delayUs)))
+      throw new RangeError(`timers.after(${delayUs}): the delay must be an integer number of microseconds from 0 on`);
+    let timeout: NodeJS.Timeout | undefined;
+    const timer: Timer = {
+      cancel: () => {
+        pending.delete(timer);
+        clearTimeout(timeout);
+      },
+    };
+    if (!life.isAlive) return timer;
+    pending.add(timer);
+    const fire = (): void => {
+      if (pending.delete(timer)) life.call(callback);
+    };
+    if (delayUs === 0) {
+      setImmediate(fire);
+      return timer;
+    }
+    const dueMs = performance.now() + delayUs / 1_000;
+    const wait = (leftMs: number): void => {
+      timeout = setTimeout(check, Math.min(Math.ceil(leftMs), DELAY_MS_MAX));
+      if (isUnref) timeout.unref();
+    };
+    // Node counts whole milliseconds from the start of the loop's turn, so it can be early.
+    const check = (): void => {
+      const leftMs = dueMs - performance.now();
+      if (leftMs > 0) wait(leftMs);
+      else fire();
+    };
+    wait(delayUs / 1_000);
+    return timer;
+  };
+  return {
+    timers: {
+      after: (delayUs, callback) => start(delayUs, callback, isBackground),
+      sleep: (delayUs) => new Promise((resolve) => void start(delayUs, resolve, false)),
+    },
+    close: () => {
+      for (const timer of pending) timer.cancel();
+    },
+  };
+}
