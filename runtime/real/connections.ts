@@ -49,7 +49,8 @@ export class RealConnection implements Connection {
     socket.on("drain", () => {
       if (!this.#wantsDrain) return;
       this.#wantsDrain = false;
-      this.#tell(() => handlers.onDrain?.());
+      // Also during a pause: a relay pauses each side until the other one drains.
+      if (!this.#isClosed) this.#life.call(() => handlers.onDrain?.());
     });
     socket.on("end", () => this.#tell(() => handlers.onEnd?.()));
     socket.on("error", (cause) => {
@@ -82,7 +83,7 @@ export class RealConnection implements Connection {
     if (socket.destroyed) return;
     this.#error ??= new NetError("ECONNABORTED", "reset by this side");
     // libuv refuses a reset while a shutdown is pending, and Node then never closes the socket.
-    if (socket.writableEnded) socket.destroy();
+    if (socket.writableEnded && socket.writableLength === 0) socket.destroy();
     else socket.resetAndDestroy();
   }
 

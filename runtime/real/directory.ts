@@ -7,7 +7,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Boot } from "../../sim/host.ts";
 import { codeOf, messageOf, StartError } from "./errors.ts";
-import { isLockName, lock, staleLocks } from "./lock.ts";
+import { isLockName, lock, requireUnlocked } from "./lock.ts";
 
 /** What a program keeps in its directory. A directory of another name or of a higher version is refused. */
 export type DataFormat = { readonly name: string; readonly version: number };
@@ -18,6 +18,7 @@ export type DirectoryOptions = {
   readonly format: DataFormat;
   readonly isClusterFirst: boolean;
   readonly incarnation: number | undefined;
+  readonly verify: ((root: string) => Promise<void>) | undefined;
 };
 
 export type DataDirectory = { readonly root: string; readonly boot: Boot; release(): void };
@@ -36,16 +37,23 @@ const TEMPORARY = `${IDENTITY}.tmp`;
 const DATA = "data";
 
 /** Locks the directory and counts this boot, durably. Every refusal comes before the first change. */
-export function openDirectory(options: DirectoryOptions): DataDirectory {
+export async function openDirectory(options: DirectoryOptions): Promise<DataDirectory> {
   const given = resolve(options.directory);
+  let stale: readonly string[] = [];
+  try {
+    if (namesIn(given).length > 0) stale = await requireUnlocked(fs.realpathSync(given));
+    nextBoot(given, options);
+  } catch (error) {
+    throw toStartError(given, error);
+  }
+  if (fs.existsSync(join(given, DATA))) await options.verify?.(join(given, DATA));
   let release = (): void => {};
   try {
-    nextBoot(given, options);
     fs.mkdirSync(given, { recursive: true, mode: 0o700 });
     const directory = fs.realpathSync(given);
-    release = lock(directory);
+    release = lock(directory, stale);
     // Another process may have used the directory between the first look and the lock.
-    const boot = nextBoot(directory, options, true);
+    const boot = nextBoot(directory, options);
     if (!fs.existsSync(join(directory, IDENTITY))) syncParents(directory);
     const { name, format } = options;
     const { incarnation } = boot;
@@ -56,14 +64,17 @@ export function openDirectory(options: DirectoryOptions): DataDirectory {
     return { root, boot, release };
   } catch (error) {
     release();
-    if (error instanceof StartError) throw error;
-    throw new StartError("disk", `The data directory ${given} cannot be used: ${messageOf(error)}`);
+    throw toStartError(given, error);
   }
 }
 
-function nextBoot(directory: string, options: DirectoryOptions, isLocked = false): Boot {
+function toStartError(directory: string, error: unknown): StartError {
+  if (error instanceof StartError) return error;
+  return new StartError("disk", `The data directory ${directory} cannot be used: ${messageOf(error)}`);
+}
+
+function nextBoot(directory: string, options: DirectoryOptions): Boot {
   const names = namesIn(directory);
-  if (names.length > 0 && !isLocked) staleLocks(fs.realpathSync(directory));
   const { incarnation, isClusterFirst } = options;
   const refuse = (code: StartError["code"], text: string): StartError =>
     new StartError(code, `The data directory ${directory} ${text}`);

@@ -6,7 +6,7 @@ import { DiskError, type DiskErrorCode } from "../../sim/host.ts";
 import { codeOf, messageOf } from "./errors.ts";
 import { type Life, never } from "./life.ts";
 
-export type Done = (error: unknown) => void;
+type Done = (error: unknown) => void;
 
 type Job = {
   readonly work: (done: Done) => unknown;
@@ -49,13 +49,9 @@ export class DiskQueue {
     this.#life = life;
   }
 
-  /** Whether a change submitted now would have to wait. */
-  get isBusy(): boolean {
-    return this.#state !== "idle" || this.#inlineLeft === 0;
-  }
-
   change<T>(work: () => T): Promise<T> {
-    return this.isBusy ? this.#enqueue(work, false) : this.#inline(work);
+    const mustWait = this.#state !== "idle" || this.#inlineLeft === 0;
+    return mustWait ? this.#enqueue(work, false) : this.#inline(work);
   }
 
   read<T>(work: () => T): Promise<T> {

@@ -1,7 +1,7 @@
 /** The Disk interface on a real directory. */
 import fs from "node:fs";
 import { type Disk, DiskError, type File } from "../../sim/host.ts";
-import { DiskQueue, type Done } from "./disk-queue.ts";
+import { DiskQueue } from "./disk-queue.ts";
 import type { Life } from "./life.ts";
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
@@ -9,164 +9,107 @@ const CANONICAL = /^(?:\/(?!\.\.?(?:\/|$))[^/\0]{1,255})+$/;
 /** A longer read first asks for the size of the file, so as not to allocate more than there is. */
 const BLIND_READ_BYTES_MAX = 1 << 20;
 
-export class RealDisk implements Disk {
-  readonly #root: string;
-  readonly #queue: DiskQueue;
-  readonly #descriptors: Set<number> = new Set();
-
-  constructor(life: Life, root: string) {
-    this.#root = root;
-    this.#queue = new DiskQueue(life);
-  }
-
+export type RealDisk = {
+  readonly disk: Disk;
   /** After the end of the boot: waits for the sync in flight, and closes all files. */
-  async close(): Promise<void> {
-    await new Promise<void>((resolve) => this.#queue.whenIdle(resolve));
-    for (const fd of this.#descriptors) closeQuietly(fd);
-    this.#descriptors.clear();
-  }
+  close(): Promise<void>;
+};
 
-  open(path: string, options: { readonly create?: boolean; readonly exclusive?: boolean } = {}): Promise<File> {
-    return this.#queue.change(() => {
-      if (options.exclusive && !options.create) throw new DiskError("EINVAL", "exclusive without create");
-      const flags = O_RDWR | (options.create ? O_CREAT : 0) | (options.exclusive ? O_EXCL : 0);
-      const fd = fs.openSync(this.#real(path), flags, 0o600);
-      this.#descriptors.add(fd);
-      return new RealFile(path, fd, this.#queue, this.#descriptors);
-    });
-  }
-
-  rename(from: string, to: string): Promise<void> {
-    return this.#queue.change(() => fs.renameSync(this.#real(from), this.#real(to)));
-  }
-
-  unlink(path: string): Promise<void> {
-    return this.#queue.change(() => fs.unlinkSync(this.#real(path)));
-  }
-
-  mkdir(path: string): Promise<void> {
-    return this.#queue.change(() => void fs.mkdirSync(this.#real(path), 0o700));
-  }
-
-  rmdir(path: string): Promise<void> {
-    return this.#queue.change(() => {
-      if (path === "/") throw new DiskError("EINVAL", "the root cannot be removed");
-      fs.rmdirSync(this.#real(path));
-    });
-  }
-
-  list(path: string): Promise<readonly string[]> {
-    const byCodePoints = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
-    return this.#queue.read(() => fs.readdirSync(this.#real(path)).sort(byCodePoints));
-  }
-
-  syncDir(path: string): Promise<void> {
-    return this.#queue.sync((done) => {
-      const fd = fs.openSync(this.#real(path), O_RDONLY | O_DIRECTORY);
-      fs.fsync(fd, (error) => {
-        closeQuietly(fd);
-        done(error);
-      });
-    });
-  }
-
-  #real(path: string): string {
-    if (path === "/") return this.#root;
+export function realDisk(life: Life, root: string): RealDisk {
+  const queue = new DiskQueue(life);
+  const descriptors = new Set<number>();
+  const real = (path: string): string => {
+    if (path === "/") return root;
     if (!CANONICAL.test(path)) throw new DiskError("EINVAL", `the path ${JSON.stringify(path)} is not canonical`);
-    return this.#root + path;
-  }
+    return root + path;
+  };
+  const disk: Disk = {
+    open: (path, options = {}) =>
+      queue.change(() => {
+        if (options.exclusive && !options.create) throw new DiskError("EINVAL", "exclusive without create");
+        const flags = O_RDWR | (options.create ? O_CREAT : 0) | (options.exclusive ? O_EXCL : 0);
+        return realFile(path, fs.openSync(real(path), flags, 0o600), queue, descriptors);
+      }),
+    rename: (from, to) => queue.change(() => fs.renameSync(real(from), real(to))),
+    unlink: (path) => queue.change(() => fs.unlinkSync(real(path))),
+    mkdir: (path) => queue.change(() => void fs.mkdirSync(real(path), 0o700)),
+    rmdir: (path) =>
+      queue.change(() => {
+        if (path === "/") throw new DiskError("EINVAL", "the root cannot be removed");
+        fs.rmdirSync(real(path));
+      }),
+    list: (path) => queue.read(() => fs.readdirSync(real(path)).sort(byCodePoints)),
+    syncDir: (path) =>
+      queue.sync((done) => {
+        const fd = fs.openSync(real(path), O_RDONLY | O_DIRECTORY);
+        fs.fsync(fd, (error) => {
+          closeQuietly(fd);
+          done(error);
+        });
+      }),
+  };
+  const close = async (): Promise<void> => {
+    await new Promise<void>((resolve) => queue.whenIdle(resolve));
+    for (const fd of descriptors) closeQuietly(fd);
+    descriptors.clear();
+  };
+  return { disk, close };
 }
 
-class RealFile implements File {
-  readonly path: string;
-  #descriptor: number;
-  readonly #queue: DiskQueue;
-  readonly #descriptors: Set<number>;
+function realFile(path: string, opened: number, queue: DiskQueue, descriptors: Set<number>): File {
+  descriptors.add(opened);
+  let isOpen = true;
+  const fd = (): number => {
+    if (!isOpen) throw new DiskError("EBADF", `${path} is closed`);
+    return opened;
+  };
+  return {
+    path,
+    read: ({ offset, length }) => queue.read(() => readAt(fd(), offset, length)),
+    write: (offset, bytes) => queue.change(() => writeAt(fd(), offset, bytes)),
+    writeAndSync: (offset, bytes) =>
+      queue.sync((done) => {
+        writeAt(fd(), offset, bytes);
+        fs.fdatasync(opened, done);
+      }),
+    append: (bytes) =>
+      queue.change(() => {
+        const { size } = fs.fstatSync(fd());
+        writeAt(opened, size, bytes);
+        return size;
+      }),
+    truncate: (length) =>
+      queue.change(() => {
+        requireCount(length);
+        fs.ftruncateSync(fd(), length);
+      }),
+    sync: () => queue.sync((done) => fs.fdatasync(fd(), done)),
+    size: () => queue.read(() => fs.fstatSync(fd()).size),
+    close: () =>
+      queue.change(() => {
+        descriptors.delete(fd());
+        isOpen = false;
+        fs.closeSync(opened);
+      }),
+  };
+}
 
-  constructor(path: string, fd: number, queue: DiskQueue, descriptors: Set<number>) {
-    this.path = path;
-    this.#descriptor = fd;
-    this.#queue = queue;
-    this.#descriptors = descriptors;
-  }
+function readAt(fd: number, offset: number, length: number): Uint8Array {
+  requireCount(offset);
+  requireCount(length);
+  const wanted = length > BLIND_READ_BYTES_MAX ? Math.max(0, Math.min(length, fs.fstatSync(fd).size - offset)) : length;
+  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(wanted).buffer, 0, wanted);
+  const count = wanted === 0 ? 0 : fs.readSync(fd, bytes, 0, wanted, offset);
+  return count === wanted ? bytes : bytes.slice(0, count);
+}
 
-  read({ offset, length }: { readonly offset: number; readonly length: number }): Promise<Uint8Array> {
-    return this.#queue.read(() => {
-      const fd = this.#fd();
-      requireCount(offset);
-      requireCount(length);
-      const wanted = length > BLIND_READ_BYTES_MAX ? Math.max(0, Math.min(length, this.#size() - offset)) : length;
-      const bytes = new Uint8Array(Buffer.allocUnsafeSlow(wanted).buffer, 0, wanted);
-      const count = wanted === 0 ? 0 : fs.readSync(fd, bytes, 0, wanted, offset);
-      return count === wanted ? bytes : bytes.slice(0, count);
-    });
-  }
+function writeAt(fd: number, offset: number, bytes: Uint8Array): void {
+  requireCount(offset);
+  for (let done = 0; done < bytes.length; ) done += fs.writeSync(fd, bytes, done, bytes.length - done, offset + done);
+}
 
-  write(offset: number, bytes: Uint8Array): Promise<void> {
-    const kept = this.#keep(bytes);
-    return this.#queue.change(() => this.#write(offset, kept));
-  }
-
-  writeAndSync(offset: number, bytes: Uint8Array): Promise<void> {
-    const kept = this.#keep(bytes);
-    return this.#queue.sync((done: Done) => {
-      this.#write(offset, kept);
-      fs.fdatasync(this.#fd(), done);
-    });
-  }
-
-  append(bytes: Uint8Array): Promise<number> {
-    const kept = this.#keep(bytes);
-    return this.#queue.change(() => {
-      const size = this.#size();
-      this.#write(size, kept);
-      return size;
-    });
-  }
-
-  truncate(length: number): Promise<void> {
-    return this.#queue.change(() => {
-      requireCount(length);
-      fs.ftruncateSync(this.#fd(), length);
-    });
-  }
-
-  sync(): Promise<void> {
-    return this.#queue.sync((done) => fs.fdatasync(this.#fd(), done));
-  }
-
-  size(): Promise<number> {
-    return this.#queue.read(() => this.#size());
-  }
-
-  close(): Promise<void> {
-    return this.#queue.change(() => {
-      const fd = this.#fd();
-      this.#descriptor = -1;
-      this.#descriptors.delete(fd);
-      fs.closeSync(fd);
-    });
-  }
-
-  /** The caller may reuse its array, so a write that has to wait takes a copy. */
-  #keep(bytes: Uint8Array): Uint8Array {
-    return this.#queue.isBusy ? Buffer.from(bytes) : bytes;
-  }
-
-  #fd(): number {
-    if (this.#descriptor < 0) throw new DiskError("EBADF", `${this.path} is closed`);
-    return this.#descriptor;
-  }
-
-  #size(): number {
-    return fs.fstatSync(this.#fd()).size;
-  }
-
-  #write(offset: number, bytes: Uint8Array): void {
-    const fd = this.#fd();
-    requireCount(offset);
-    for (let done = 0; done < bytes.length; ) done += fs.writeSync(fd, bytes, done, bytes.length - done, offset + done);
-  }
+function byCodePoints(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
 /** Node throws its own error for numbers that the system call would refuse. */

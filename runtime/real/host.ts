@@ -1,8 +1,8 @@
 /** Assembles a production Host. It has no effect on the process: see run-program.ts for signals and exit codes. */
 import { isIP } from "node:net";
-import type { Host, PlainData } from "../../sim/host.ts";
+import type { Disk, Host, PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
-import { RealDisk } from "./disk.ts";
+import { realDisk } from "./disk.ts";
 import { type Ending, Life } from "./life.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
@@ -61,18 +61,26 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
   try {
     for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
     const { incarnation } = options;
-    directory = openDirectory({ directory: options.directory, name, format, isClusterFirst, incarnation });
+    const verify = options.verify && inspecting(options.verify);
+    directory = await openDirectory({
+      directory: options.directory,
+      name,
+      format,
+      isClusterFirst,
+      incarnation,
+      verify,
+    });
   } catch (error) {
     net.close();
     throw error;
   }
-  const disk = new RealDisk(life, directory.root);
+  const { disk, close: closeDisk } = realDisk(life, directory.root);
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {
     finish = (ending) => {
       timers.close();
       net.close();
-      void disk.close().then(() => {
+      void closeDisk().then(() => {
         directory.release();
         resolve(ending);
       });
@@ -133,5 +141,19 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
     life,
     askToStop: () => onStop(),
     releaseLock: directory.release,
+  };
+}
+
+/** Gives `verify` a disk of its own, whose files are closed afterwards. */
+function inspecting(verify: (disk: Disk) => Promise<void>): (root: string) => Promise<void> {
+  return async (root) => {
+    const life = new Life(() => {});
+    const { disk, close } = realDisk(life, root);
+    try {
+      await verify(disk);
+    } finally {
+      life.end({ kind: "stopped", reason: "verified" });
+      await close();
+    }
   };
 }

@@ -1,6 +1,7 @@
 /** The options of the production host, and their validation. */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import type { Disk } from "../../sim/host.ts";
 import { PORT_MAX } from "./bind.ts";
 import type { DataFormat } from "./directory.ts";
 import { messageOf, StartError } from "./errors.ts";
@@ -32,6 +33,11 @@ export type HostOptions = {
   readonly isClusterFirst?: boolean;
   /** The lowest number for this boot: 1 for a name that is new, and above every earlier boot after a lost directory. */
   readonly incarnation?: number;
+  /**
+   * Inspects the files of earlier boots before anything is written. If it rejects, so does the start, with the same
+   * error. It is not called for a new directory.
+   */
+  readonly verify?: (disk: Disk) => Promise<void>;
   /** Receives the records of `host.log` and of the host itself. */
   readonly onLog?: (record: LogRecord) => void;
   /** Receives what the program publishes with `host.observe` and `host.channel`. */
@@ -68,7 +74,7 @@ async function ipOf(name: string, given: string): Promise<string> {
 
 export async function resolveOptions(options: HostOptions): Promise<Resolved> {
   const { name = "local", format = { name: "program", version: 1 }, peers = {}, incarnation = 1 } = options;
-  check(isText(options?.directory), "The option directory must be a path.");
+  check(isText(options.directory), "The option directory must be a path.");
   check(isText(name), "The option name must be a string that is not empty.");
   check(isText(format.name) && isCount(format.version), "The option format needs a name and a version from 1.");
   check(isCount(incarnation), `The incarnation must be an integer from 1, not ${incarnation}.`);
