@@ -101,6 +101,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/checkers": "checkers",
   "seedbed/host": "runtime/real",
   "seedbed/crdt": "systems/crdt",
+  "seedbed/lsm": "systems/lsm/node",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",

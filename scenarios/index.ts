@@ -6,10 +6,11 @@ import * as etcd from "./etcd/index.ts";
 import * as guests from "./guests/index.ts";
 import * as kv from "./kv/index.ts";
 import * as lessons from "./lessons/index.ts";
+import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
 import type { Listed } from "./listed.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

@@ -55,6 +55,8 @@ export type StorageErrorCode =
   | "UNSUPPORTED_VERSION"
   /** An argument is malformed or exceeds a limit. Nothing was changed. */
   | "INVALID_ARGUMENT"
+  /** Another process, or this one, has the directory open. */
+  | "LOCKED"
   | "CLOSED";
 
 export class StorageError extends Error {

@@ -1,0 +1,48 @@
+/** Copies the current tables and their manifest to another directory. */
+import { corruption, type LsmHost, makeDirectory, numberedPath, readExactly, withFile } from "./files.ts";
+import { writeManifest } from "./manifest.ts";
+import { invalid } from "./options.ts";
+import type { Table } from "./table/table.ts";
+import type { Tree } from "./tree.ts";
+
+/** Where a checkpoint goes. */
+export type Destination = { readonly host: LsmHost; readonly directory: string; close(): Promise<unknown> };
+
+/** The manifest comes last, so a copy that was interrupted cannot be opened with some of its data missing. */
+export async function writeCheckpoint(tree: Tree, destination: Destination): Promise<void> {
+  const { host, directory } = destination;
+  const { manifest } = tree;
+  const { version } = tree.view;
+  version.retain();
+  try {
+    await makeDirectory(host, directory);
+    if ((await host.disk.list(directory)).length > 0) throw invalid(`The directory ${directory} is not empty.`);
+    for (const table of version.levels.flat()) await copyTable(tree, table, destination);
+    await host.disk.syncDir(directory);
+    await writeManifest(host, directory, manifest);
+  } finally {
+    version.release();
+    await destination.close();
+  }
+}
+
+/** Verifies what it copies. */
+async function copyTable({ context, files }: Tree, table: Table, destination: Destination): Promise<void> {
+  const { host, settings, checksum } = context;
+  const { number, bytes, indexStart, indexChecksum } = table.info;
+  const index = await files.loadIndex(table);
+  const path = numberedPath(context.directory, number, "table");
+  const copyPath = numberedPath(destination.directory, number, "table");
+  await withFile(destination.host.disk.open(copyPath, { create: true, exclusive: true }), async (copy) => {
+    for (let first = 0, end = 1; end <= index.blocks; end++) {
+      if (end < index.blocks && index.startOf(end) - index.startOf(first) < settings.sliceBytes) continue;
+      await copy.write(index.startOf(first), await files.readBlocks(table, first, end));
+      await host.timers.sleep(0);
+      first = end;
+    }
+    const tail = await withFile(host.disk.open(path), (file) => readExactly(file, indexStart, bytes - indexStart));
+    if (checksum(tail, 0, tail.length, 0) !== indexChecksum) throw corruption(path, "its index fails its checksum");
+    await copy.write(indexStart, tail);
+    await copy.sync();
+  });
+}

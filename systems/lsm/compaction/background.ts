@@ -1,0 +1,99 @@
+/** Schedules background work: one flush and one compaction at a time, which take turns on the event loop. */
+import type { Logs } from "../log/logs.ts";
+import type { Tree } from "../tree.ts";
+import { Mutex } from "../waiting.ts";
+import { type Compaction, pickCompaction, pickSweep, pushDown } from "./picker.ts";
+import { compact, flush } from "./rewrite.ts";
+
+const MEMTABLES_MAX = 3;
+/** Writes stall when level 0, or the number of range deletes, is this many times its target. */
+const STALL_FACTOR = 3;
+
+export class Background {
+  /** Whether a compaction that applies filters is in progress. It knows only the snapshots from before its start. */
+  isFiltering = false;
+  readonly #tree: Tree;
+  readonly #logs: Logs;
+  readonly #compactions = new Mutex();
+  #isFlushing = false;
+  #isCompacting = false;
+
+  constructor(tree: Tree, logs: Logs) {
+    this.#tree = tree;
+    this.#logs = logs;
+  }
+
+  /** Whether another frozen memtable has to wait. A database that is closing starts no compaction to wait for. */
+  isBehind(): boolean {
+    const { view, context, snapshots, isClosed } = this.#tree;
+    const { version, memtables } = view;
+    if (memtables.length >= MEMTABLES_MAX) return true;
+    if (isClosed) return false;
+    if (version.levels[0]!.length >= STALL_FACTOR * context.settings.level0Tables) return true;
+    return (
+      version.rangeDeletes.all.length >= STALL_FACTOR * context.settings.rangeDeletes &&
+      pickSweep(version, context.settings, snapshots.oldestSequence()) !== null
+    );
+  }
+
+  /** Starts the work that is due. */
+  wake(): void {
+    const tree = this.#tree;
+    if (tree.failure !== null) return;
+    if (!this.#isFlushing && tree.view.memtables.length > 1) {
+      this.#isFlushing = true;
+      tree.start(async () => {
+        await flush(tree, tree.view.memtables.at(-1)!);
+        await this.#logs.removeBefore(tree.manifest.logNumber);
+        this.#isFlushing = false;
+        this.wake();
+      });
+    }
+    if (!this.#isCompacting && this.#pick() !== null) {
+      this.#isCompacting = true;
+      tree.start(async () => {
+        await this.#compactions.run(() => this.#compact(this.#pick()));
+        this.#isCompacting = false;
+        this.wake();
+      });
+    }
+  }
+
+  /** Pushes every level down to the deepest one in use, and rewrites that. */
+  compactAll(): Promise<void> {
+    const tree = this.#tree;
+    return this.#compactions.run(async () => {
+      const deepest = tree.view.version.levels.findLastIndex((tables, level) => level === 1 || tables.length > 0);
+      for (let level = 0; level < deepest; level++) {
+        const { levels } = tree.view.version;
+        if (level < deepest - 1) {
+          if (levels[level]!.length > 0) await this.#compact(pushDown(levels, level, levels[level]!));
+          continue;
+        }
+        const upper = level === 0 ? levels[0]!.map((table) => [table]) : [levels[level]!];
+        await this.#compact({ action: "rewrite", runs: [...upper, levels[deepest]!], level: deepest });
+      }
+      this.wake();
+    });
+  }
+
+  #pick(): Compaction | null {
+    const { view, context, snapshots, isClosed } = this.#tree;
+    return isClosed ? null : pickCompaction(view.version, context.settings, snapshots.oldestSequence());
+  }
+
+  async #compact(compaction: Compaction | null): Promise<void> {
+    if (compaction === null) return;
+    const tree = this.#tree;
+    tree.checkHealthy();
+    this.isFiltering = compaction.action === "rewrite" && tree.families.hasFilters;
+    try {
+      await compact(tree, compaction);
+    } catch (error) {
+      tree.fail(error);
+      throw error;
+    } finally {
+      this.isFiltering = false;
+    }
+  }
+}

@@ -1,0 +1,65 @@
+/** The tables that one flush or compaction writes. */
+import type { File } from "../../../sim/host.ts";
+import { Growing } from "../bytes.ts";
+import { closeQuietly, numberedPath } from "../files.ts";
+import { TableBuilder } from "../table/builder.ts";
+import { Table } from "../table/table.ts";
+import type { Tree } from "../tree.ts";
+
+export class Output {
+  /** Takes the entries of the current table. */
+  builder: TableBuilder;
+  readonly #tree: Tree;
+  readonly #sweptSequence: number;
+  readonly #buffer = new Growing();
+  readonly #tables: Table[] = [];
+  #current: { readonly number: number; readonly file: File } | null = null;
+
+  constructor(tree: Tree, sweptSequence: number) {
+    this.#tree = tree;
+    this.#sweptSequence = sweptSequence;
+    this.builder = new TableBuilder(tree.context, this.#buffer);
+  }
+
+  /** Writes the complete blocks. */
+  async write(): Promise<void> {
+    if (this.builder.bytes === 0) return;
+    const { file } = await this.#open();
+    await this.builder.drain((offset, bytes) => file.write(offset, bytes));
+  }
+
+  /** Completes and syncs the current table, if it has an entry. */
+  async endTable(): Promise<void> {
+    if (this.builder.bytes === 0) return;
+    const { number, file } = await this.#open();
+    const info = this.builder.finish(number, this.#sweptSequence);
+    await this.write();
+    await file.sync();
+    await this.close();
+    this.#tables.push(new Table(info));
+    this.builder = new TableBuilder(this.#tree.context, this.#buffer);
+    this.#tree.context.host.mark("lsm.table-written");
+  }
+
+  /** Returns the tables once they are durable, with their names. */
+  async finish(): Promise<Table[]> {
+    const { host, directory } = this.#tree.context;
+    await this.endTable();
+    if (this.#tables.length > 0) await host.disk.syncDir(directory);
+    return this.#tables;
+  }
+
+  /** A table that is incomplete stays on the disk until the next open. */
+  async close(): Promise<void> {
+    if (this.#current !== null) await closeQuietly(this.#current.file);
+    this.#current = null;
+  }
+
+  async #open(): Promise<{ readonly number: number; readonly file: File }> {
+    if (this.#current !== null) return this.#current;
+    const { host, directory } = this.#tree.context;
+    const number = this.#tree.newNumber();
+    const file = await host.disk.open(numberedPath(directory, number, "table"), { create: true, exclusive: true });
+    return (this.#current = { number, file });
+  }
+}

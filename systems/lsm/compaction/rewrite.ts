@@ -1,0 +1,124 @@
+/** Flushes and compactions: both merge sources, reduce their entries, write tables and install them. */
+import { compareKeys, type Growing } from "../bytes.ts";
+import type { Memtable } from "../memtable.ts";
+import { MemtableSource } from "../read/memtable-source.ts";
+import { Merger } from "../read/merger.ts";
+import { ALL_KEYS, type Source, type Wait } from "../read/run.ts";
+import { TableSource } from "../read/table-source.ts";
+import type { Table } from "../table/table.ts";
+import type { Tree } from "../tree.ts";
+import { firstReaching, type Levels } from "../version.ts";
+import { Output } from "./output.ts";
+import type { Compaction } from "./picker.ts";
+import { Reducer, type Rules } from "./reducer.ts";
+
+/** What an entry costs besides its key and value, in bytes of a slice. */
+const ENTRY_COST = 16;
+
+type Job = Pick<Rules, "rangeDeletes" | "appliesFilters" | "hasOlder"> & {
+  readonly sources: readonly Source[];
+  readonly level: number;
+  /** Each range delete up to this one is in `rangeDeletes`, or hides nothing in the sources. */
+  readonly knownSequence: number;
+};
+
+/** Replaces the oldest memtable with a table in level 0. */
+export async function flush(tree: Tree, memtable: Memtable): Promise<void> {
+  const added = await rewrite(tree, {
+    sources: [new MemtableSource(memtable, ALL_KEYS)],
+    level: 0,
+    rangeDeletes: memtable.rangeDeletes,
+    knownSequence: memtable.lastSequence,
+    appliesFilters: false,
+    hasOlder: () => true,
+  });
+  await tree.install({ removed: [], added, level: 0, flushed: memtable });
+}
+
+/** Only one compaction may run at a time, so its input stays in the tree until it ends. */
+export async function compact(tree: Tree, { action, runs, level }: Compaction): Promise<void> {
+  const { host } = tree.context;
+  const { version } = tree.view;
+  const removed = runs.flat();
+  host.mark("lsm.compaction-started");
+  host.sometimes(action === "move", "lsm: a table moves down without being rewritten");
+  host.sometimes(action === "drop", "lsm: a range delete removes a whole table");
+  host.sometimes(level >= 3, "lsm: a compaction reaches level 3");
+  let added = action === "move" ? removed : [];
+  if (action === "rewrite") {
+    const deeper = version.levels.slice(level + 1);
+    added = await rewrite(tree, {
+      sources: runs.map((run) => new TableSource(tree.files, run, ALL_KEYS, true)),
+      level,
+      rangeDeletes: version.rangeDeletes,
+      knownSequence: tree.manifest.flushedSequence,
+      appliesFilters: tree.families.hasFilters,
+      hasOlder: (key) => level === 0 || mayHold(deeper, key),
+    });
+  }
+  await tree.install({ removed, added, level });
+}
+
+function mayHold(levels: Levels, wanted: Growing): boolean {
+  const key = wanted.view();
+  return levels.some((tables) => {
+    const table = tables[firstReaching(tables, key)];
+    return table !== undefined && compareKeys(table.info.firstKey, key) <= 0;
+  });
+}
+
+async function rewrite(tree: Tree, job: Job): Promise<Table[]> {
+  const { host, settings } = tree.context;
+  const { rangeDeletes, appliesFilters, hasOlder } = job;
+  const snapshots = tree.snapshots.sequences();
+  const output = new Output(tree, Math.min(job.knownSequence, tree.snapshots.oldestSequence()));
+  const reducer = new Reducer({ families: tree.families, snapshots, rangeDeletes, appliesFilters, hasOlder }, output);
+  // Level 0 is ordered by age, so what is rewritten there stays one table.
+  const tableBytes = job.level === 0 ? Number.POSITIVE_INFINITY : settings.tableBytes;
+  const merger = await Merger.open(job.sources, false);
+  const slice = { bytesLeft: settings.sliceBytes, tableBytes };
+  try {
+    while (merger.top !== null) {
+      const wait = reduceSome(merger, reducer, output, slice);
+      if (wait !== null) await wait;
+      else if (output.builder.bytes >= tableBytes) await output.endTable();
+      else if (merger.top !== null) {
+        await output.write();
+        await host.timers.sleep(0);
+        tree.checkHealthy();
+        slice.bytesLeft = settings.sliceBytes;
+      }
+    }
+    reducer.endKey();
+    const { counts } = reducer;
+    host.sometimes(counts.keptForSnapshot > 0, "lsm: an old entry is kept for a snapshot");
+    host.sometimes(counts.droppedDeletes > 0, "lsm: a compaction drops a delete");
+    host.sometimes(counts.hidden > 0, "lsm: an entry under a range delete is dropped");
+    host.sometimes(counts.merged > 0, "lsm: merge operands are folded into a value");
+    if (appliesFilters) host.sometimes(counts.filtered > 0, "lsm: a compaction filter deletes a value");
+    return await output.finish();
+  } finally {
+    await output.close();
+  }
+}
+
+/** Returns a read to wait for; or null at the end of the input, and between keys once the slice or table is full. */
+function reduceSome(
+  merger: Merger,
+  reducer: Reducer,
+  output: Output,
+  slice: { bytesLeft: number; readonly tableBytes: number },
+): Wait {
+  for (let run = merger.top; run !== null; run = merger.top) {
+    if (!reducer.key.equals(run.keys, run.keyStart, run.keyEnd)) {
+      reducer.endKey();
+      if (slice.bytesLeft <= 0 || output.builder.bytes >= slice.tableBytes) return null;
+      reducer.key.assign(run.keys, run.keyStart, run.keyEnd);
+    }
+    reducer.add(run);
+    slice.bytesLeft -= ENTRY_COST + run.keyEnd - run.keyStart + run.valueEnd - run.valueStart;
+    const wait = merger.next();
+    if (wait !== null) return wait;
+  }
+  return null;
+}

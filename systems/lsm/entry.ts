@@ -1,0 +1,6 @@
+/** The kinds of entries. Every entry has a sequence number, which counts the changes since the database was created. */
+export const PUT = 0;
+export const DELETE = 1;
+export const MERGE = 2;
+/** Only in logs. Memtables and the manifest keep range deletes apart from the other entries. */
+export const DELETE_RANGE = 3;

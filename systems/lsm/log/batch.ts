@@ -1,0 +1,147 @@
+/**
+ * A batch as a frame of the log, which memtables store unchanged. Numbers are big-endian.
+ *
+ *     frame   CRC-32 of the rest, continued from the log's number (4), length of the frame (4),
+ *             sequence number of the first change (6), changes
+ *     change  kind (1), length of the key (2), length of the value (4), stored key, value
+ *
+ * The value of a range delete is the stored key at which it ends.
+ */
+import type { Change } from "../../../checkers/storage/record.ts";
+import { bytesOfArray } from "../../kit/byte-string.ts";
+import { getU32, setU32 } from "../../kit/bytes.ts";
+import { compareRanges, Growing, Pool } from "../bytes.ts";
+import { DELETE, DELETE_RANGE, MERGE, PUT } from "../entry.ts";
+import type { Families } from "../families.ts";
+import type { Checksum } from "../files.ts";
+import { appendData, appendKey } from "../keys.ts";
+import { BATCH_BYTES_MAX, invalid, VALUE_BYTES_MAX } from "../options.ts";
+import type { LsmWrite } from "../types.ts";
+
+export const FRAME_HEADER = 14;
+export const CHANGE_HEADER = 7;
+const U32_RADIX = 4_294_967_296;
+/** The encoder does not keep a larger buffer between batches. */
+const KEPT_BYTES_MAX = 1_048_576;
+/** As the end of a range in a commit record, it is greater than every byte string. */
+const AFTER_ALL_KEYS = "\u0100";
+
+export type Batch = { readonly frame: Uint8Array; readonly changes: number; readonly rangeDeletes: number };
+
+export function getU48(bytes: Uint8Array, at: number): number {
+  return ((bytes[at]! << 8) | bytes[at + 1]!) * U32_RADIX + getU32(bytes, at + 2);
+}
+
+export function setU48(bytes: Uint8Array, at: number, value: number): void {
+  const high = Math.floor(value / U32_RADIX);
+  bytes[at] = high >>> 8;
+  bytes[at + 1] = high;
+  setU32(bytes, at + 2, value >>> 0);
+}
+
+/** Of the change that starts at `at`. Its value starts there. */
+export function keyEndOf(bytes: Uint8Array, at: number): number {
+  return at + CHANGE_HEADER + ((bytes[at + 1]! << 8) | bytes[at + 2]!);
+}
+
+/** Of the change that starts at `at`. The next change starts there. */
+export function valueEndOf(bytes: Uint8Array, at: number): number {
+  return keyEndOf(bytes, at) + (getU32(bytes, at + 3) | 0);
+}
+
+export class BatchEncoder {
+  readonly #families: Families;
+  readonly #pool = new Pool();
+  #buffer = new Growing();
+
+  constructor(families: Families) {
+    this.#families = families;
+  }
+
+  /** Checks and copies a batch. `sealFrame` completes its frame. */
+  encode(writes: readonly LsmWrite[], defaultFamily: number): Batch {
+    if (!Array.isArray(writes)) throw invalid("A batch must be an array.");
+    const buffer = this.#buffer;
+    buffer.length = FRAME_HEADER;
+    let rangeDeletes = 0;
+    try {
+      for (const write of writes) {
+        if (this.#append(write, defaultFamily) === DELETE_RANGE) rangeDeletes += 1;
+        if (buffer.length > BATCH_BYTES_MAX) throw invalid(`A batch may have at most ${BATCH_BYTES_MAX} bytes.`);
+      }
+      return { frame: this.#pool.copy(buffer.bytes, 0, buffer.length), changes: writes.length, rangeDeletes };
+    } finally {
+      if (buffer.bytes.length > KEPT_BYTES_MAX) this.#buffer = new Growing();
+    }
+  }
+
+  #append(write: LsmWrite, defaultFamily: number): number {
+    if (typeof write !== "object" || write === null) throw invalid("Each change of a batch must be an object.");
+    const family = write.family === undefined ? defaultFamily : this.#families.numberOf(write.family);
+    const buffer = this.#buffer;
+    const at = buffer.length;
+    buffer.reserve(CHANGE_HEADER);
+    buffer.length += CHANGE_HEADER;
+    appendKey(buffer, family, write.key);
+    const keyEnd = buffer.length;
+    let kind: number;
+    if (write.type === undefined) {
+      kind = write.value === null ? DELETE : PUT;
+      if (write.value !== null) appendData(buffer, write.value, "value", VALUE_BYTES_MAX);
+    } else if (write.type === "merge") {
+      kind = MERGE;
+      this.#families.checkMerges(family);
+      appendData(buffer, write.value, "merge operand", VALUE_BYTES_MAX);
+    } else if (write.type === "delete-range") {
+      kind = DELETE_RANGE;
+      if (write.end === undefined) appendKey(buffer, family + 1, "");
+      else appendKey(buffer, family, write.end);
+      if (compareRanges(buffer.bytes, at + CHANGE_HEADER, keyEnd, buffer.bytes, keyEnd, buffer.length) > 0)
+        throw invalid("The end of a range must not be before its start.");
+    } else throw invalid('The type of a change must be "merge", "delete-range" or absent.');
+    const { bytes } = buffer;
+    const keyLength = keyEnd - at - CHANGE_HEADER;
+    bytes[at] = kind;
+    bytes[at + 1] = keyLength >>> 8;
+    bytes[at + 2] = keyLength;
+    setU32(bytes, at + 3, buffer.length - keyEnd);
+    return kind;
+  }
+}
+
+export function sealFrame(frame: Uint8Array, firstSequence: number, log: number, checksum: Checksum): void {
+  setU32(frame, 4, frame.length);
+  setU48(frame, 8, firstSequence);
+  setU32(frame, 0, checksum(frame, 4, frame.length, log >>> 0));
+}
+
+export function firstSequenceOf(frame: Uint8Array): number {
+  return getU48(frame, 8);
+}
+
+/** The frame that starts at `at`; null if it is incomplete or damaged. */
+export function frameAt(bytes: Uint8Array, at: number, log: number, checksum: Checksum): Uint8Array | null {
+  if (at + FRAME_HEADER > bytes.length) return null;
+  const end = at + getU32(bytes, at + 4);
+  if (end < at + FRAME_HEADER || end > bytes.length) return null;
+  return checksum(bytes, at + 4, end, log >>> 0) === getU32(bytes, at) ? bytes.subarray(at, end) : null;
+}
+
+/** The changes of a frame, for the commit model. */
+export function changesOf(frame: Uint8Array, familyNames: readonly string[]): Change[] {
+  const changes: Change[] = [];
+  const text = (start: number, end: number): string => bytesOfArray(frame.subarray(start, end));
+  for (let at = FRAME_HEADER; at < frame.length; at = valueEndOf(frame, at)) {
+    const [family, keyEnd, end] = [frame[at + CHANGE_HEADER]!, keyEndOf(frame, at), valueEndOf(frame, at)];
+    const place = { space: familyNames[family]!, key: text(at + CHANGE_HEADER + 1, keyEnd) };
+    if (frame[at] === DELETE) changes.push({ type: "delete", ...place });
+    else if (frame[at] === DELETE_RANGE)
+      changes.push({
+        type: "delete-range",
+        ...place,
+        end: frame[keyEnd] === family ? text(keyEnd + 1, end) : AFTER_ALL_KEYS,
+      });
+    else changes.push({ type: frame[at] === PUT ? "put" : "merge", ...place, value: text(keyEnd, end) });
+  }
+  return changes;
+}

@@ -1,0 +1,110 @@
+/** An LSM tree on any Host. See docs/lsm.md. */
+import { crc32OfRange } from "../kit/checksum.ts";
+import { type Destination, writeCheckpoint } from "./checkpoint.ts";
+import { Background } from "./compaction/background.ts";
+import { familyOf } from "./family.ts";
+import { type Checksum, type LsmHost, publicError } from "./files.ts";
+import { BatchEncoder } from "./log/batch.ts";
+import { Logs } from "./log/logs.ts";
+import { Writer } from "./log/writer.ts";
+import { invalid, type LsmOptions, settingsOf } from "./options.ts";
+import { recover } from "./recovery.ts";
+import type { Tree } from "./tree.ts";
+import type { Lsm } from "./types.ts";
+import { bytesOf } from "./version.ts";
+
+/** What the Node layer replaces. */
+export type Platform = {
+  /** A faster implementation of CRC-32. */
+  readonly checksum?: Checksum;
+  /** By default, a checkpoint goes to the same host. */
+  readonly openDestination?: (directory: string) => Promise<Destination>;
+};
+
+/** Opens the database in a directory of the host's disk, or creates it. It takes no lock: open it only once. */
+export async function openLsm(
+  host: LsmHost,
+  directory: string,
+  options: LsmOptions = {},
+  { checksum = crc32OfRange, openDestination }: Platform = {},
+): Promise<Lsm> {
+  const context = { host, directory: checkDirectory(directory), settings: settingsOf(options), checksum };
+  const onSameHost = async (path: string): Promise<Destination> => ({
+    host,
+    directory: checkDirectory(path),
+    close: async () => {},
+  });
+  return databaseOf(await recover(context).catch(rethrow), openDestination ?? onSameHost);
+}
+
+function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<Destination>): Lsm {
+  const logs = new Logs(tree.context);
+  const background = new Background(tree, logs);
+  const writer = new Writer(tree, logs, background);
+  const encoder = new BatchEncoder(tree.families);
+  const families = tree.families.names.map((_, number) => familyOf(tree, writer, encoder, number));
+  let closing: Promise<void> | null = null;
+
+  /** Moves all earlier writes into tables. */
+  const flushMemtables = async (): Promise<void> => {
+    await writer.submit(null, "freeze");
+    const frozen = tree.view.memtables[1];
+    await tree.changes.until(() => tree.failure !== null || !tree.view.memtables.includes(frozen!));
+    tree.checkHealthy();
+  };
+
+  const afterFlush = async (work: () => Promise<void>): Promise<void> => {
+    tree.checkOpen();
+    await tree.track(() => flushMemtables().then(work)).catch(rethrow);
+  };
+
+  const close = async (): Promise<void> => {
+    tree.isClosed = true;
+    tree.changes.notify();
+    try {
+      await flushMemtables();
+    } finally {
+      await tree.end();
+      await logs.close();
+    }
+  };
+
+  background.wake();
+  return {
+    ...families[0]!,
+    family: (name) => families[tree.families.numberOf(name)]!,
+    familyNames: () => [...tree.families.names],
+    snapshot() {
+      tree.checkOpen();
+      // A filter that is running could delete what this snapshot sees, so the snapshot keeps the current tables.
+      const view = background.isFiltering ? tree.view : null;
+      return tree.snapshots.create({ sequence: tree.memtable.lastSequence, view }, () => background.wake());
+    },
+    async flush() {
+      tree.checkOpen();
+      await writer.submit(null, "sync");
+    },
+    compact: () => afterFlush(() => background.compactAll()),
+    checkpoint: (directory) => afterFlush(async () => writeCheckpoint(tree, await openDestination(directory))),
+    sizeOnDisk: () => tree.tableBytes + logs.bytes,
+    statistics: () => ({
+      levels: tree.view.version.levels.map((tables) => ({ tables: tables.length, bytes: bytesOf(tables) })),
+      memtables: tree.view.memtables.length,
+      rangeDeletes: tree.rangeDeletes,
+      openTables: tree.files.openTables,
+      indexBytes: tree.files.indexBytes,
+      isBusy: tree.isBusy,
+    }),
+    close: () => (closing ??= close()),
+  };
+}
+
+function checkDirectory(directory: string): string {
+  if (typeof directory !== "string" || !directory.startsWith("/"))
+    throw invalid("A directory must be an absolute path.");
+  return directory.replace(/(?<=.)\/+$/, "");
+}
+
+function rethrow(error: unknown): never {
+  throw publicError(error);
+}

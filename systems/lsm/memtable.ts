@@ -1,0 +1,140 @@
+/** A memtable: a skip list over the frames of one log, held in two typed arrays. Keys ascend, newest entry first. */
+import { compareRanges, Growing, prefixOf } from "./bytes.ts";
+import { DELETE_RANGE } from "./entry.ts";
+import { CHANGE_HEADER, FRAME_HEADER, keyEndOf, valueEndOf } from "./log/batch.ts";
+import type { Settings } from "./options.ts";
+import { RangeDeletes } from "./range-deletes.ts";
+
+/** A node is an offset into `#nodes`, where these fields are. It has a NEXT for each level of its height. */
+const PREFIX = 0;
+const CHANGE = 1;
+const SEQUENCE = 2;
+const PREVIOUS = 3;
+const NEXT = 4;
+const HEIGHT_MAX = 12;
+/** The head of the list, which also stands for its end. */
+export const NO_NODE = 0;
+
+export class Memtable {
+  readonly logNumber: number;
+  readonly rangeDeletes: RangeDeletes = new RangeDeletes();
+  lastSequence: number;
+  readonly #settings: Settings;
+  readonly #baseSequence: number;
+  readonly #changes = new Growing();
+  #nodes = new Int32Array(NEXT + HEIGHT_MAX);
+  #nodesEnd = NEXT + HEIGHT_MAX;
+  #height = 1;
+  /** For each level, the last node before the key of the latest search. */
+  readonly #path = new Int32Array(HEIGHT_MAX);
+
+  constructor(settings: Settings, logNumber: number, lastSequence: number) {
+    this.#settings = settings;
+    this.logNumber = logNumber;
+    this.#baseSequence = lastSequence;
+    this.lastSequence = lastSequence;
+  }
+
+  get isEmpty(): boolean {
+    return this.lastSequence === this.#baseSequence;
+  }
+
+  get isFull(): boolean {
+    const { memtableBytes, rangeDeletes } = this.#settings;
+    return this.#changes.length >= memtableBytes || this.rangeDeletes.all.length >= rangeDeletes;
+  }
+
+  /** The array that `changeOf` points into. */
+  get bytes(): Uint8Array {
+    return this.#changes.bytes;
+  }
+
+  /** Adds the changes of a frame, with the next sequence numbers. */
+  apply(frame: Uint8Array): void {
+    const changes = this.#changes;
+    let at = changes.length;
+    // One allocation usually suffices, and the system commits its pages only when they are written.
+    if (at === 0) changes.reserve(this.#settings.memtableBytes + (this.#settings.memtableBytes >>> 3));
+    changes.append(frame, FRAME_HEADER, frame.length);
+    for (const { bytes } = changes; at < changes.length; at = valueEndOf(bytes, at)) {
+      this.lastSequence += 1;
+      if (bytes[at] !== DELETE_RANGE) this.#insert(at);
+      else {
+        const start = bytes.slice(at + CHANGE_HEADER, keyEndOf(bytes, at));
+        const end = bytes.slice(keyEndOf(bytes, at), valueEndOf(bytes, at));
+        this.rangeDeletes.add({ start, end, sequence: this.lastSequence });
+      }
+    }
+  }
+
+  /** The last node with a smaller key, or NO_NODE. */
+  before(key: Uint8Array, start: number, end: number): number {
+    const nodes = this.#nodes;
+    const { bytes } = this.#changes;
+    const prefix = prefixOf(key, start, end);
+    let node = NO_NODE;
+    for (let level = this.#height - 1; level >= 0; level--) {
+      for (let next = nodes[node + NEXT + level]!; next !== NO_NODE; next = nodes[node + NEXT + level]!) {
+        const other = nodes[next + PREFIX]!;
+        if (other > prefix) break;
+        if (other === prefix) {
+          const at = nodes[next + CHANGE]!;
+          if (compareRanges(bytes, at + CHANGE_HEADER, keyEndOf(bytes, at), key, start, end) >= 0) break;
+        }
+        node = next;
+      }
+      this.#path[level] = node;
+    }
+    return node;
+  }
+
+  next(node: number): number {
+    return this.#nodes[node + NEXT]!;
+  }
+
+  previous(node: number): number {
+    return this.#nodes[node + PREVIOUS]!;
+  }
+
+  /** Where the node's change starts in `bytes`. */
+  changeOf(node: number): number {
+    return this.#nodes[node + CHANGE]!;
+  }
+
+  sequenceOf(node: number): number {
+    return this.#baseSequence + this.#nodes[node + SEQUENCE]!;
+  }
+
+  #insert(at: number): void {
+    const { bytes } = this.#changes;
+    const keyEnd = keyEndOf(bytes, at);
+    const count = this.lastSequence - this.#baseSequence;
+    const height = heightOf(count);
+    this.#height = Math.max(this.#height, height);
+    const previous = this.before(bytes, at + CHANGE_HEADER, keyEnd);
+    const node = this.#nodesEnd;
+    this.#nodesEnd += NEXT + height;
+    if (this.#nodesEnd > this.#nodes.length) {
+      const grown = new Int32Array(4 * this.#nodes.length);
+      grown.set(this.#nodes);
+      this.#nodes = grown;
+    }
+    const nodes = this.#nodes;
+    nodes[node + PREFIX] = prefixOf(bytes, at + CHANGE_HEADER, keyEnd);
+    nodes[node + CHANGE] = at;
+    nodes[node + SEQUENCE] = count;
+    nodes[node + PREVIOUS] = previous;
+    for (let level = 0; level < height; level++) {
+      const link = this.#path[level]! + NEXT + level;
+      nodes[node + NEXT + level] = nodes[link]!;
+      nodes[link] = node;
+    }
+    nodes[nodes[node + NEXT]! + PREVIOUS] = node;
+  }
+}
+
+/** Each level has a quarter of the nodes of the one below, chosen by a hash of their number. */
+function heightOf(count: number): number {
+  const mixed = Math.imul(count, 0x9e3779b1);
+  return Math.min(HEIGHT_MAX, 1 + (Math.clz32(Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b)) >>> 1));
+}

@@ -1,0 +1,97 @@
+/** A run: some decoded entries of a memtable or table, in the order of a scan. Within a key, the newest comes first. */
+import { compareRanges, NO_BYTES, prefixOf } from "../bytes.ts";
+
+/** Null if the work is done already. */
+export type Wait = Promise<void> | null;
+
+/** Refills a run with the next entries. At the end, it leaves the run empty. */
+export type Source = { fill(run: Run): Wait };
+
+/** keyStart, keyEnd, valueStart, valueEnd, kind and sequence. */
+const FIELDS = 6;
+
+export class Run {
+  readonly source: Source;
+  keys: Uint8Array = NO_BYTES;
+  values: Uint8Array = NO_BYTES;
+  count = 0;
+  /** The position of the current entry, which the following fields describe. */
+  at = 0;
+  keyStart = 0;
+  keyEnd = 0;
+  prefix = 0;
+  valueStart = 0;
+  valueEnd = 0;
+  kind = 0;
+  sequence = 0;
+  readonly #entries: number[] = [];
+
+  constructor(source: Source) {
+    this.source = source;
+  }
+
+  push(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number, kind: number, sequence: number): void {
+    const entries = this.#entries;
+    const at = FIELDS * this.count++;
+    entries[at] = keyStart;
+    entries[at + 1] = keyEnd;
+    entries[at + 2] = valueStart;
+    entries[at + 3] = valueEnd;
+    entries[at + 4] = kind;
+    entries[at + 5] = sequence;
+  }
+
+  /** Makes an entry the current one. False if the run has no such entry. */
+  moveTo(position: number): boolean {
+    this.at = position;
+    if (position >= this.count) return false;
+    const entries = this.#entries;
+    const at = FIELDS * position;
+    this.keyStart = entries[at]! | 0;
+    this.keyEnd = entries[at + 1]! | 0;
+    this.valueStart = entries[at + 2]! | 0;
+    this.valueEnd = entries[at + 3]! | 0;
+    this.kind = entries[at + 4]! | 0;
+    this.sequence = entries[at + 5]!;
+    this.prefix = prefixOf(this.keys, this.keyStart, this.keyEnd);
+    return true;
+  }
+
+  compareKey(key: Uint8Array): number {
+    return compareRanges(this.keys, this.keyStart, this.keyEnd, key, 0, key.length);
+  }
+
+  reverse(first: number, end: number): void {
+    const entries = this.#entries;
+    for (let a = FIELDS * first, b = FIELDS * (end - 1); a < b; a += FIELDS, b -= FIELDS) {
+      for (let i = 0; i < FIELDS; i++) {
+        const field = entries[a + i]!;
+        entries[a + i] = entries[b + i]!;
+        entries[b + i] = field;
+      }
+    }
+  }
+
+  /** Entries that were collected backwards have the oldest of each key first. This restores their order. */
+  reverseEachKey(): void {
+    for (let first = 0, end = 1; end <= this.count; end++) {
+      if (end < this.count && this.haveSameKey(first, end)) continue;
+      this.reverse(first, end);
+      first = end;
+    }
+  }
+
+  haveSameKey(first: number, second: number): boolean {
+    const { keys } = this;
+    const entries = this.#entries;
+    const a = FIELDS * first;
+    const b = FIELDS * second;
+    return compareRanges(keys, entries[a]!, entries[a + 1]!, keys, entries[b]!, entries[b + 1]!) === 0;
+  }
+}
+
+/** The keys from `start` up to `end`, which is excluded, and the direction in which to read them. */
+export type Span = { readonly start: Uint8Array; readonly end: Uint8Array; readonly isReverse: boolean };
+
+/** No family has the number 255. */
+export const ALL_KEYS: Span = { start: NO_BYTES, end: Uint8Array.of(255), isReverse: false };

@@ -1,0 +1,100 @@
+/** Turns the merged entries of a span into the keys and values that one sequence number sees. */
+import type { Entry } from "../../storage/store.ts";
+import { Growing } from "../bytes.ts";
+import { MERGE, PUT } from "../entry.ts";
+import type { Tree } from "../tree.ts";
+import { overlapping } from "../version.ts";
+import type { View } from "../view.ts";
+import { MemtableSource } from "./memtable-source.ts";
+import { Merger } from "./merger.ts";
+import type { Run, Span, Wait } from "./run.ts";
+import { TableSource } from "./table-source.ts";
+
+/** One call returns no further entry after this many bytes. */
+const RESULT_BYTES_MAX = 4_194_304;
+
+export class Scan {
+  readonly #tree: Tree;
+  readonly #view: View;
+  readonly #sequence: number;
+  readonly #span: Span;
+  #merger: Merger | null = null;
+  #isAtEnd = false;
+  /** The key whose entries are being read. */
+  readonly #key = new Growing();
+  /** Whether older entries of that key are irrelevant. */
+  #isKeyDone = true;
+  /** Its merge operands so far, newest first. */
+  #operands: Uint8Array[] = [];
+  #results: Entry[] = [];
+  #resultBytes = 0;
+
+  constructor(tree: Tree, view: View, sequence: number, span: Span) {
+    this.#tree = tree;
+    this.#view = view;
+    this.#sequence = sequence;
+    this.#span = span;
+  }
+
+  /** At most `count` entries; none only at the end. */
+  async read(count: number): Promise<Entry[]> {
+    this.#merger ??= await this.#open();
+    this.#results = [];
+    this.#resultBytes = 0;
+    for (let wait = this.#collect(this.#merger, count); wait !== null; wait = this.#collect(this.#merger, count))
+      await wait;
+    return this.#results;
+  }
+
+  #open(): Promise<Merger> {
+    const span = this.#span;
+    const { memtables, version } = this.#view;
+    const sources = [
+      ...memtables.map((memtable) => new MemtableSource(memtable, span)),
+      ...version.runs.map((run) => new TableSource(this.#tree.files, overlapping(run, span), span, false)),
+    ];
+    return Merger.open(sources, span.isReverse);
+  }
+
+  #collect(merger: Merger, count: number): Wait {
+    const { start, end, isReverse } = this.#span;
+    while (!this.#isAtEnd && this.#results.length < count && this.#resultBytes < RESULT_BYTES_MAX) {
+      const run = merger.top;
+      if (run === null || !this.#key.equals(run.keys, run.keyStart, run.keyEnd)) {
+        if (this.#operands.length > 0) {
+          this.#finishKey(undefined);
+          continue;
+        }
+        this.#isAtEnd = run === null || (isReverse ? run.compareKey(start) < 0 : run.compareKey(end) >= 0);
+        if (run === null || this.#isAtEnd) break;
+        this.#key.assign(run.keys, run.keyStart, run.keyEnd);
+        this.#isKeyDone = false;
+      }
+      if (!this.#isKeyDone && run.sequence <= this.#sequence) this.#take(run);
+      const wait = merger.next();
+      if (wait !== null) return wait;
+    }
+    return null;
+  }
+
+  #take(run: Run): void {
+    const { pool } = this.#tree;
+    const isHidden = run.sequence < this.#view.covering(run.keys, run.keyStart, run.keyEnd, this.#sequence);
+    if (!isHidden && run.kind === MERGE) this.#operands.push(pool.copy(run.values, run.valueStart, run.valueEnd));
+    else if (!isHidden && run.kind === PUT) this.#finishKey(pool.copy(run.values, run.valueStart, run.valueEnd));
+    else this.#finishKey(undefined);
+  }
+
+  #finishKey(base: Uint8Array | undefined): void {
+    const key = this.#key;
+    let value = base;
+    if (this.#operands.length > 0) {
+      value = this.#tree.families.merge(key.view(), base, this.#operands);
+      this.#operands = [];
+    }
+    this.#isKeyDone = true;
+    if (value === undefined) return;
+    this.#results.push([this.#tree.pool.copy(key.bytes, 1, key.length), value]);
+    this.#resultBytes += key.length + value.length;
+  }
+}

@@ -1,0 +1,130 @@
+/** Reads tables that do not overlap, a block at a time, from one end of a span on. */
+import { Growing, NO_BYTES } from "../bytes.ts";
+import { BlockReader } from "../table/block.ts";
+import type { Table, TableIndex } from "../table/table.ts";
+import type { TableFiles } from "../table/table-files.ts";
+import type { Run, Source, Span, Wait } from "./run.ts";
+
+const READ_AHEAD_BYTES_MAX = 65_536;
+
+export class TableSource implements Source {
+  readonly #files: TableFiles;
+  /** Those not yet finished. The current one is the last. */
+  readonly #tables: Table[];
+  readonly #span: Span;
+  #index: TableIndex | null = null;
+  /** The next one to decode. */
+  #block = 0;
+  /** Whether the next block may have keys before the span. */
+  #isSeeking = true;
+  /** The blocks from `#chunkFirst` up to `#chunkEnd` of the current table. */
+  #chunk = NO_BYTES;
+  #chunkFirst = 0;
+  #chunkEnd = 0;
+  /** It doubles with each read. Only the first read enters the cache, so a long scan displaces nothing. */
+  #readAheadBytes: number;
+  readonly #cachedBlock = new Growing();
+  readonly #keys = new Growing();
+  readonly #reader = new BlockReader();
+
+  /** `tables` ascend. With `readsAll`, reads are long from the start. */
+  constructor(files: TableFiles, tables: readonly Table[], span: Span, readsAll: boolean) {
+    this.#files = files;
+    this.#tables = span.isReverse ? [...tables] : tables.toReversed();
+    this.#span = span;
+    this.#readAheadBytes = readsAll ? READ_AHEAD_BYTES_MAX : 0;
+  }
+
+  fill(run: Run): Wait {
+    const wait = this.#fillOrLoad(run);
+    return wait === null ? null : this.#fillAfter(wait, run);
+  }
+
+  async #fillAfter(first: Promise<void>, run: Run): Promise<void> {
+    for (let wait: Wait = first; wait !== null; wait = this.#fillOrLoad(run)) await wait;
+  }
+
+  /** Fills the run, or starts to load what is needed for that. */
+  #fillOrLoad(run: Run): Wait {
+    for (let table = this.#tables.at(-1); table !== undefined; table = this.#tables.at(-1)) {
+      if (this.#index === null) {
+        if (table.index === null) return this.#files.loadIndex(table).then((index) => this.#enter(index));
+        this.#enter(table.index);
+      }
+      const index = this.#index!;
+      const block = this.#block;
+      if (block < 0 || block === index.blocks) {
+        this.#tables.pop();
+        this.#index = null;
+        continue;
+      }
+      if (!this.#openBlock(index, block)) return this.#read(table, index, block);
+      this.#block += this.#span.isReverse ? -1 : 1;
+      if (this.#decode(run)) return null;
+    }
+    run.count = 0;
+    return null;
+  }
+
+  #enter(index: TableIndex): void {
+    const { start, end, isReverse } = this.#span;
+    this.#index = index;
+    this.#block = isReverse ? Math.min(index.blockOf(end), index.blocks - 1) : index.blockOf(start);
+    this.#chunkFirst = this.#chunkEnd = 0;
+  }
+
+  /** False if the block is not in memory. */
+  #openBlock(index: TableIndex, block: number): boolean {
+    const length = index.lengthOf(block);
+    if (block >= this.#chunkFirst && block < this.#chunkEnd) {
+      const start = index.startOf(block) - index.startOf(this.#chunkFirst);
+      this.#reader.open(this.#chunk, start, start + length);
+      return true;
+    }
+    const { cache } = this.#files;
+    const start = cache.find(index, block);
+    if (start < 0) return false;
+    this.#cachedBlock.assign(cache.bytes, start, start + length);
+    this.#reader.open(this.#cachedBlock.bytes, 0, length);
+    return true;
+  }
+
+  async #read(table: Table, index: TableIndex, block: number): Promise<void> {
+    let [first, end] = [block, block + 1];
+    while (index.startOf(end) - index.startOf(first) < this.#readAheadBytes) {
+      if (this.#span.isReverse ? first === 0 : end === index.blocks) break;
+      if (this.#span.isReverse) first -= 1;
+      else end += 1;
+    }
+    this.#chunk = await this.#files.readBlocks(table, first, end);
+    [this.#chunkFirst, this.#chunkEnd] = [first, end];
+    if (this.#readAheadBytes === 0) this.#files.cache.add(index, block, this.#chunk);
+    this.#readAheadBytes = Math.min(READ_AHEAD_BYTES_MAX, 2 * Math.max(this.#readAheadBytes, this.#chunk.length));
+  }
+
+  /** False if all entries of the block are before the span. */
+  #decode(run: Run): boolean {
+    const reader = this.#reader;
+    const keys = this.#keys;
+    keys.length = run.count = 0;
+    for (let previous = 0; reader.next(); ) {
+      const start = keys.length;
+      keys.append(keys.bytes, previous, previous + reader.shared);
+      keys.append(reader.bytes, reader.restStart, reader.valueStart);
+      run.push(start, keys.length, reader.valueStart, reader.valueEnd, reader.kind, reader.sequence);
+      previous = start;
+    }
+    run.keys = keys.bytes;
+    run.values = reader.bytes;
+    const { start, end, isReverse } = this.#span;
+    if (isReverse) {
+      run.reverse(0, run.count);
+      run.reverseEachKey();
+    }
+    let hasEntry = run.moveTo(0);
+    while (this.#isSeeking && hasEntry && (isReverse ? run.compareKey(end) >= 0 : run.compareKey(start) < 0))
+      hasEntry = run.moveTo(run.at + 1);
+    this.#isSeeking = false;
+    return hasEntry;
+  }
+}

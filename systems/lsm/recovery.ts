@@ -1,0 +1,67 @@
+/** Opens a directory. When it returns, everything that reads can see is durable in tables, and no log is left. */
+import { flush } from "./compaction/rewrite.ts";
+import {
+  type Context,
+  corruption,
+  hasCode,
+  MANIFEST,
+  makeDirectory,
+  numberedFiles,
+  numberedPath,
+  pathOf,
+  readWhole,
+} from "./files.ts";
+import { replayLogs } from "./log/replay.ts";
+import { decodeManifest, type Manifest, writeManifest } from "./manifest.ts";
+import { DEFAULT_FAMILY, FAMILIES_MAX, invalid, LEVELS } from "./options.ts";
+import { Tree } from "./tree.ts";
+
+const EMPTY: Manifest = {
+  flushedSequence: 0,
+  logNumber: 1,
+  families: [],
+  levels: Array.from({ length: LEVELS }, () => []),
+  rangeDeletes: [],
+};
+
+export async function recover(context: Context): Promise<Tree> {
+  const { host, directory, settings } = context;
+  const names = await host.disk.list(directory).catch((error: unknown): readonly string[] => {
+    if (hasCode(error, "ENOENT")) return [];
+    throw error;
+  });
+  const files = numberedFiles(names);
+  const path = pathOf(directory, MANIFEST);
+  let stored = EMPTY;
+  if (names.includes(MANIFEST)) stored = decodeManifest(path, await readWhole(host, path));
+  else if (files.length > 0) throw corruption(directory, "it has tables or logs, but no manifest");
+  else await makeDirectory(host, directory);
+
+  const live = new Set(stored.levels.flat().map(({ number }) => number));
+  const present = new Set(files.filter(({ kind }) => kind === "table").map(({ number }) => number));
+  for (const number of live)
+    if (!present.has(number))
+      throw corruption(directory, `the table ${numberedPath(directory, number, "table")} is missing`);
+  const families = [...new Set([DEFAULT_FAMILY, ...stored.families, ...Object.keys(settings.families)])];
+  if (families.length > FAMILIES_MAX) throw invalid(`A database may have at most ${FAMILIES_MAX} families.`);
+
+  const tree = new Tree(context, { ...stored, families }, Math.max(stored.logNumber, (files.at(-1)?.number ?? 0) + 1));
+  const logs = files.filter(({ kind, number }) => kind !== "table" && number >= stored.logNumber);
+  const { memtable } = tree;
+  await replayLogs(context, logs, memtable);
+
+  // Nothing was changed up to here. The previous process may have ended before it synced the manifest's name.
+  await host.disk.syncDir(directory);
+  if (names.includes(`${MANIFEST}.tmp`)) await host.disk.unlink(`${path}.tmp`);
+  const obsolete = files.filter((file) => !logs.includes(file) && !(file.kind === "table" && live.has(file.number)));
+  host.sometimes(obsolete.length > 0, "lsm: recovery removes an obsolete file");
+  for (const { number, kind } of obsolete) await host.disk.unlink(numberedPath(directory, number, kind));
+  if (logs.length > 0) {
+    // A log is never continued: after a failed sync, its data may be readable although it will never be durable.
+    host.mark("lsm.logs-replayed");
+    tree.freeze();
+    await flush(tree, memtable);
+    for (const { number, kind } of logs) await host.disk.unlink(numberedPath(directory, number, kind));
+  } else if (families.length > stored.families.length) await writeManifest(host, directory, tree.manifest);
+  return tree;
+}

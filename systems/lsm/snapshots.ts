@@ -1,0 +1,41 @@
+/** The snapshots that have not been released. */
+import { invalid } from "./options.ts";
+import type { Snapshot } from "./types.ts";
+import type { View } from "./view.ts";
+
+/** `view` is set if the snapshot reads the tables of its own moment instead of the current ones. */
+export type SnapshotState = { readonly sequence: number; readonly view: View | null };
+
+export class Snapshots {
+  /** Oldest first. */
+  readonly #live = new Map<Snapshot, SnapshotState>();
+
+  create(state: SnapshotState, onRelease: () => void): Snapshot {
+    const snapshot: Snapshot = {
+      release: () => {
+        if (!this.#live.delete(snapshot)) return;
+        state.view?.version.release();
+        onRelease();
+      },
+    };
+    state.view?.version.retain();
+    this.#live.set(snapshot, state);
+    return snapshot;
+  }
+
+  stateOf(snapshot: Snapshot): SnapshotState {
+    const state = this.#live.get(snapshot);
+    if (state === undefined) throw invalid("The snapshot is released, or does not belong to this database.");
+    return state;
+  }
+
+  /** Ascending. */
+  sequences(): number[] {
+    return [...this.#live.values()].map(({ sequence }) => sequence);
+  }
+
+  /** Infinity if there is none. */
+  oldestSequence(): number {
+    return this.#live.values().next().value?.sequence ?? Number.POSITIVE_INFINITY;
+  }
+}

@@ -1,0 +1,176 @@
+/** The state of an open database, and the one way in which its tables change: `install`. */
+import { compareKeys, Pool } from "./bytes.ts";
+import { Families } from "./families.ts";
+import { type Context, closedError, numberedPath, publicError } from "./files.ts";
+import { type Manifest, writeManifest } from "./manifest.ts";
+import { Memtable } from "./memtable.ts";
+import { RangeDeletes } from "./range-deletes.ts";
+import { Snapshots } from "./snapshots.ts";
+import { BlockReader } from "./table/block.ts";
+import { Table } from "./table/table.ts";
+import { TableFiles } from "./table/table-files.ts";
+import { affectedBy, type Levels, runsOf, Version } from "./version.ts";
+import { View } from "./view.ts";
+import { Mutex, Signal } from "./waiting.ts";
+
+/** Tables leave the tree, and others enter one level. `flushed` is the oldest memtable, if they replace it. */
+export type Edit = {
+  readonly removed: readonly Table[];
+  readonly added: readonly Table[];
+  readonly level: number;
+  readonly flushed?: Memtable;
+};
+
+export class Tree {
+  readonly context: Context;
+  readonly families: Families;
+  readonly files: TableFiles;
+  readonly snapshots: Snapshots = new Snapshots();
+  /** Notified when the view changes, a task ends, a snapshot is released or the tree fails. */
+  readonly changes: Signal = new Signal();
+  /** For results, and for searches that do not wait. */
+  readonly pool: Pool = new Pool();
+  readonly blockReader: BlockReader = new BlockReader();
+  view: View;
+  /** The latest durable one. It describes `view.version`. */
+  manifest: Manifest;
+  /** The error that stopped all writes. */
+  failure: unknown = null;
+  isClosed = false;
+  /** Of the tables in any version. */
+  tableBytes = 0;
+  #nextNumber: number;
+  #tasks = 0;
+  #hasEnded = false;
+  readonly #installs = new Mutex();
+
+  /** `nextNumber` must be above those of all files, and not below the manifest's `logNumber`. */
+  constructor(context: Context, manifest: Manifest, nextNumber: number) {
+    this.context = context;
+    this.manifest = manifest;
+    this.#nextNumber = nextNumber;
+    this.families = new Families(manifest.families, context.settings.families);
+    this.files = new TableFiles(context);
+    const levels = manifest.levels.map((level) => level.map((info) => new Table(info)));
+    const memtable = new Memtable(context.settings, this.newNumber(), manifest.flushedSequence);
+    this.view = new View([memtable], this.#newVersion(levels, new RangeDeletes(manifest.rangeDeletes)));
+  }
+
+  /** The one that takes writes. Its last sequence number is what reads see. */
+  get memtable(): Memtable {
+    return this.view.memtables[0]!;
+  }
+
+  get isBusy(): boolean {
+    return this.#tasks > 0;
+  }
+
+  get rangeDeletes(): number {
+    const { memtables, version } = this.view;
+    return [...memtables, version].reduce((sum, { rangeDeletes }) => sum + rangeDeletes.all.length, 0);
+  }
+
+  newNumber(): number {
+    return this.#nextNumber++;
+  }
+
+  checkOpen(): void {
+    if (this.isClosed) throw closedError();
+  }
+
+  checkHealthy(): void {
+    if (this.failure !== null) throw this.failure;
+  }
+
+  /** Stops all writes. After a failed write or sync, only recovery can find out what is on the disk. */
+  fail(error: unknown): void {
+    this.failure ??= publicError(error);
+    this.changes.notify();
+  }
+
+  /** Runs work that `end` has to wait for. */
+  async track<T>(work: () => Promise<T>): Promise<T> {
+    this.#tasks += 1;
+    try {
+      return await work();
+    } finally {
+      this.#tasks -= 1;
+      this.changes.notify();
+    }
+  }
+
+  /** The same in the background. An error stops all writes. */
+  start(work: () => Promise<void>): void {
+    void this.track(() => work().catch((error: unknown) => this.fail(error)));
+  }
+
+  /** Starts a new memtable. */
+  freeze(): void {
+    const memtable = new Memtable(this.context.settings, this.newNumber(), this.memtable.lastSequence);
+    this.view = new View([memtable, ...this.view.memtables], this.view.version);
+    this.context.host.mark("lsm.memtable-frozen");
+  }
+
+  /** Makes an edit durable, and then visible. The added tables must be durable, with their names. */
+  install(edit: Edit): Promise<void> {
+    return this.#installs.run(async () => {
+      this.checkHealthy();
+      const { host, directory } = this.context;
+      const { flushed } = edit;
+      const old = this.view.version;
+      const levels = edited(old.levels, edit);
+      const runs = runsOf(levels);
+      const pending = [...old.rangeDeletes.all, ...(flushed?.rangeDeletes.all ?? [])];
+      const rangeDeletes = pending.filter((range) => affectedBy(runs, range).length > 0);
+      const manifest: Manifest = {
+        flushedSequence: flushed?.lastSequence ?? this.manifest.flushedSequence,
+        logNumber: flushed === undefined ? this.manifest.logNumber : flushed.logNumber + 1,
+        families: this.families.names,
+        levels: levels.map((level) => level.map(({ info }) => info)),
+        rangeDeletes,
+      };
+      // The next install must not start before the failure is recorded.
+      await writeManifest(host, directory, manifest).catch((error: unknown) => {
+        this.fail(error);
+        throw error;
+      });
+      host.mark("lsm.manifest-written");
+      host.sometimes(rangeDeletes.length < old.rangeDeletes.all.length, "lsm: a range delete is fully applied");
+      this.manifest = manifest;
+      const memtables = this.view.memtables.filter((memtable) => memtable !== flushed);
+      this.view = new View(memtables, this.#newVersion(levels, new RangeDeletes(rangeDeletes)));
+      old.release();
+      this.changes.notify();
+    });
+  }
+
+  /** Waits for all tasks, and closes the tables. The next open removes tables that only an open cursor still holds. */
+  async end(): Promise<void> {
+    await this.changes.until(() => (this.#hasEnded = !this.isBusy));
+    await this.files.closeAll();
+  }
+
+  #newVersion(levels: Levels, rangeDeletes: RangeDeletes): Version {
+    for (const table of levels.flat()) if (table.versions === 0) this.tableBytes += table.info.bytes;
+    return new Version(levels, rangeDeletes, (table) => this.#remove(table));
+  }
+
+  #remove(table: Table): void {
+    if (this.#hasEnded) return;
+    const { host, directory } = this.context;
+    this.start(async () => {
+      await this.files.close(table);
+      await host.disk.unlink(numberedPath(directory, table.info.number, "table"));
+      this.tableBytes -= table.info.bytes;
+    });
+  }
+}
+
+function edited(levels: Levels, { removed, added, level }: Edit): Levels {
+  const gone = new Set(removed);
+  const result = levels.map((tables) => tables.filter((table) => !gone.has(table)));
+  result[level] = [...result[level]!, ...added].sort(({ info: a }, { info: b }) =>
+    level === 0 ? b.sequenceMax - a.sequenceMax : compareKeys(a.firstKey, b.firstKey),
+  );
+  return result;
+}
