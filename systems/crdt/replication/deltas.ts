@@ -6,6 +6,7 @@
  *   the state in pieces if it lacks something that no delta on its way brings.
  */
 import type { Address, DatagramSocket } from "../../../sim/host.ts";
+import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Clock } from "../causal/clock.ts";
 import { encodeState, equalBytes } from "../crdt.ts";
 import { DeltaLog } from "./delta-log.ts";
@@ -30,7 +31,7 @@ export class Deltas<S, O> implements Mode<O> {
     this.#parts = parts;
     this.#actor = actorOf(host);
     this.#log = new DeltaLog(contents.type, { ...options, after: contents.seen.get(this.#actor) });
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port,
       codec: replicaCodec,
       onMessage: (message, from) => this.#receive(message, from),

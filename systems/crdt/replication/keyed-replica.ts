@@ -12,6 +12,7 @@
  * - Updates are numbered for each object and actor, and every boot is an actor of its own: see replica.ts.
  */
 import type { Address, DatagramSocket, Host, PlainData } from "../../../sim/host.ts";
+import { openLarge } from "../../kit/large-datagrams.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
@@ -79,7 +80,7 @@ export class KeyedReplica<S, O> {
     this.#store = store;
     this.#peers = new Peers(host, options, (peer) => this.#forgetAcks(peer));
     this.#queues = new Map(options.peers.map((peer) => [peer, new PushQueue()]));
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port: options.port,
       codec: keyedCodec,
       onMessage: (message, from) => this.#receive(message, from),

@@ -10,6 +10,7 @@
  *   state in pieces.
  */
 import type { Address, DatagramSocket } from "../../../sim/host.ts";
+import { openLarge } from "../../kit/large-datagrams.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { encodeOp } from "../crdt.ts";
 import { HoldBack, isDeliverable } from "./hold-back.ts";
@@ -44,7 +45,7 @@ export class Operations<S, O> implements Mode<O> {
     this.#log = new OpLog({ peers, own: this.#actor, countMax });
     for (const record of loaded) this.#keep(record);
     this.#holdBack = new HoldBack(holdBackCountMax);
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port,
       codec: opCodec,
       onMessage: (message, from) => this.#receive(message, from),

@@ -13,6 +13,7 @@
  */
 import type { KvKnown } from "../../../checkers/membership/record.ts";
 import type { DatagramSocket, Host, Timer } from "../../../sim/host.ts";
+import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Routes } from "../membership.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import { plainClock } from "./entry.ts";
@@ -60,7 +61,7 @@ export class Entropy {
     const { host, options, overlay, routes } = parts;
     // Not from 0: a late answer to an earlier boot must not fit a walk of this one.
     this.#walks = host.random.uint32();
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port: options.port,
       codec: entropyCodec,
       onMessage: (message, from) => this.#receive(message, from.host),

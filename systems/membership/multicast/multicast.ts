@@ -8,6 +8,7 @@
  * origin was silent for `forgetUs`.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
+import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Branch, Multicast, MulticastMessage, Routes } from "../membership.ts";
 import type { MulticastRecord } from "../../../checkers/membership/record.ts";
 import type { Overlay } from "../overlay/overlay.ts";
@@ -53,7 +54,7 @@ class Carrier implements Multicast {
       neighbours: () => overlay.activeView(),
       send: (peer, message) => this.#send(peer, message),
     });
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port: options.port,
       codec: multicastCodec,
       onMessage: (message, from) => this.#receive(message, from.host),
