@@ -14,6 +14,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: true,
     load: async () => (await import("./balancer.ts")).balancerGrey,
   },
+  {
+    name: "balancer-tcp",
+    title: "the balancer's TCP proxy, with slow readers, half-closed connections and resets",
+    default: true,
+    load: async () => (await import("./tcp.ts")).balancerTcp,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -1,5 +1,6 @@
 /** The witness of each bug of the balancer's family, and what it breaks. */
 import type { AttemptRecord } from "../../../checkers/balancer/record.ts";
+import { playProxy } from "./proxy.fixture.ts";
 import { type Play, playBalancer, type Stage, WEB, webTask, MS } from "./world.fixture.ts";
 import { type Case, expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
@@ -176,4 +177,10 @@ export const CASES: { readonly [id: string]: Case } = {
   "L4LB-11": { witness: silentBehindBusy, breaks: ["balancer.idle"] },
   "L4LB-12": { witness: onNodes(["n1", "n2"], outOfService), breaks: ["balancer.installed-union"] },
   "L4LB-13": { witness: pausedBalancer, breaks: ["balancer.own-pause"] },
+  "L4LB-14": { witness: (root) => playProxy(root, { clientStallUs: 100 * MS }), breaks: ["proxy.buffer"] },
+  "L4LB-15": { witness: (root) => playProxy(root, { mode: "backend-resets" }), breaks: ["proxy.end"] },
+  "L4LB-16": {
+    witness: (root) => playProxy(root, { backendStallUs: 200 * MS, clientStallUs: 200 * MS }),
+    breaks: ["proxy.reset"],
+  },
 };

@@ -165,4 +165,40 @@ export const BUGS: readonly Bug[] = [
     difficulty: "medium",
     rule: 5,
   },
+  {
+    id: "L4LB-14",
+    title: "The TCP proxy ignores a full send buffer",
+    source: "invented",
+    mechanism:
+      "The proxy keeps reading from a fast sender while the receiver has stalled. Every byte arrives, but the proxy's memory grows without limit.",
+    invariant: "the proxy reads from one side only while the other side has room",
+    scenario: "balancer-tcp",
+    checks: ["balancer-proxy"],
+    difficulty: "easy",
+    rule: 9,
+  },
+  {
+    id: "L4LB-15",
+    title: "The TCP proxy turns a backend's reset into an orderly end",
+    source: "invented",
+    mechanism:
+      "When a backend fails, the proxy ends the client's stream instead of resetting it. The client takes a truncated response for a complete one.",
+    invariant: "a stream ends only after its source has ended",
+    scenario: "balancer-tcp",
+    checks: ["balancer-proxy"],
+    difficulty: "easy",
+    rule: 2,
+  },
+  {
+    id: "L4LB-16",
+    title: "The TCP proxy's idle timeout ignores activity",
+    source: "invented",
+    mechanism:
+      "Traffic does not postpone the idle timer. A slow but steady transfer is reset once it has lasted for the idle time.",
+    invariant: "a connection is idle only if no bytes have moved for the idle time",
+    scenario: "balancer-tcp",
+    checks: ["balancer-proxy"],
+    difficulty: "easy",
+    rule: 2,
+  },
 ];

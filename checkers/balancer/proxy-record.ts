@@ -1,0 +1,24 @@
+/** What is observed at the sockets of a TCP proxy. The proxy reports nothing itself. */
+
+export type Side = "client" | "backend";
+
+export type ProxyEvent =
+  | { readonly type: "accept" | "connected" | "connect-failed" }
+  | { readonly type: "connect"; readonly backend: string }
+  /** What the proxy is told. */
+  | { readonly type: "data"; readonly side: Side; readonly bytes: number }
+  | { readonly type: "drain" | "peer-end" | "closed" | "error"; readonly side: Side }
+  /** What it does. */
+  | { readonly type: "write"; readonly side: Side; readonly bytes: number; readonly isFull: boolean }
+  | { readonly type: "end" | "reset" | "pause" | "resume"; readonly side: Side };
+
+/** `client` numbers the accepted connections of a boot. `atUs` is the proxy's monotonic time. */
+export type ProxyRecord = ProxyEvent & { readonly client: number; readonly atUs: number };
+
+export type ProxyRecords = {
+  readonly "proxy.socket": ProxyRecord;
+  /** The backends with a positive weight, as the operator has set them. */
+  readonly "proxy.backends": readonly string[];
+  /** The proxy was told to stop, and may reset its connections from this monotonic time on. */
+  readonly "proxy.stop": number;
+};

@@ -1,0 +1,74 @@
+/** Reports the events at a proxy's sockets to the monitor, and tells which client each backend connection is for. */
+import type { ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
+import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
+
+type Accept = (connection: Connection) => ConnectionHandlers;
+
+export function tapped(host: Host): Host {
+  const channel = host.channel<ProxyRecord>("proxy.socket");
+  let accepted = 0;
+  /** A proxy connects in the event in which it accepts a client, or hears that an attempt for it has failed. */
+  let current = 0;
+  const tell = (client: number, event: ProxyEvent): void => {
+    if (channel.hasSubscribers) channel.publish({ ...event, client, atUs: host.clock.monotonicUs() });
+  };
+  const listen: Net["listen"] = (port, accept, options) => {
+    const onClient: Accept = (connection) => {
+      current = ++accepted;
+      tell(current, { type: "accept" });
+      return watch(connection, accept, "client", tell.bind(null, current));
+    };
+    return host.net.listen(port, onClient, options);
+  };
+  const connect: Net["connect"] = (to, handlers, options) => {
+    const client = current;
+    tell(client, { type: "connect", backend: `${to.host}:${to.port}` });
+    const onBackend: Accept = (connection) => {
+      tell(client, { type: "connected" });
+      return watch(connection, handlers, "backend", tell.bind(null, client));
+    };
+    return host.net.connect(to, onBackend, options).catch((error: unknown) => {
+      current = client;
+      tell(client, { type: "connect-failed" });
+      throw error;
+    });
+  };
+  return { ...host, net: { ...host.net, listen, connect } };
+}
+
+function watch(real: Connection, accept: Accept, side: Side, tell: (event: ProxyEvent) => void): ConnectionHandlers {
+  const told = (type: "end" | "reset" | "pause" | "resume") => (): void => {
+    tell({ type, side });
+    real[type]();
+  };
+  const handlers = accept({
+    ...real,
+    write: (bytes) => {
+      const hasRoom = real.write(bytes);
+      tell({ type: "write", side, bytes: bytes.length, isFull: !hasRoom });
+      return hasRoom;
+    },
+    end: told("end"),
+    reset: told("reset"),
+    pause: told("pause"),
+    resume: told("resume"),
+  });
+  return {
+    onData: (bytes) => {
+      tell({ type: "data", side, bytes: bytes.length });
+      return handlers.onData(bytes);
+    },
+    onDrain: () => {
+      tell({ type: "drain", side });
+      return handlers.onDrain?.();
+    },
+    onEnd: () => {
+      tell({ type: "peer-end", side });
+      return handlers.onEnd?.();
+    },
+    onClose: (error) => {
+      tell({ type: error === null ? "closed" : "error", side });
+      return handlers.onClose?.(error);
+    },
+  };
+}

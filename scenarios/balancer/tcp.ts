@@ -1,0 +1,129 @@
+/** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
+import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import { linkOf } from "../../run/phases.ts";
+import { type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import type { ProxyBackend } from "../../systems/balancer/pool.ts";
+import { startProxy } from "../../systems/balancer/proxy.ts";
+import { floorsOf } from "../floors.ts";
+import { PACE_SETTING, paced } from "../pace.ts";
+import { listed } from "./index.ts";
+import { type Exchange, exchangeWith, serveExchanges } from "./tcp-exchange.ts";
+import { tapped } from "./tcp-tap.ts";
+
+const SETTINGS = {
+  nodes: { kind: "choice", of: [2, 3, 3, 5], about: "nodes, each with a proxy and a backend" },
+  bufferBytes: { kind: "choice", of: [1_024, 4_096, 16_384], about: "size of the send and receive buffers of TCP" },
+  connectionsMax: { kind: "choice", of: [2, 4, 100], about: "connections that a proxy serves at once" },
+  attemptsMax: { kind: "integer", min: 1, max: 4, about: "backends that are tried for one client" },
+  connectTimeoutUs: { kind: "integer", min: 50_000, max: 300_000, about: "timeout for connecting to a backend" },
+  idleUs: { kind: "integer", min: 250_000, max: 900_000, about: "idle timeout of a connection" },
+  failuresMax: { kind: "integer", min: 1, max: 5, about: "consecutive failures that open a circuit breaker" },
+  pace: PACE_SETTING,
+} as const;
+
+type Context = ScenarioContext<typeof SETTINGS>;
+
+const PROXY_PORT = 80;
+const BACKEND_PORT = 9001;
+/** Nothing listens on it. */
+const CLOSED_PORT = 9002;
+const DRAIN_US = 200_000;
+
+export const balancerTcp: Scenario = scenario({
+  ...listed("balancer-tcp"),
+  settings: SETTINGS,
+  node: (_name, context) => (host) => startNode(host, context),
+  client: (host, { nodes }) => ({
+    invoke: ({ value }) => exchangeWith(host, { host: host.random.pick(nodes), port: PROXY_PORT }, value as Exchange),
+  }),
+  operations,
+  livenessOperations: (process, { settings }) =>
+    (["after-end", "at-once"] as const).map((mode, i) => {
+      const [id, bytes] = [1_000_000 + 2 * process + i, 3 * settings.bufferBytes];
+      const value = { id, mode, upBytes: bytes, downBytes: bytes, clientStallUs: 0, backendStallUs: 0 };
+      return { process, afterUs: 0, f: "exchange", value };
+    }),
+  network: ({ settings }) => {
+    const bytes = settings.bufferBytes;
+    const stream = { sendBufferBytes: bytes, receiveBufferBytes: bytes, segmentBytesMax: bytes / 2 };
+    return { link: linkOf(settings), stream };
+  },
+  faults: {
+    kinds: [
+      ...(["partition", "loss", "delay", "reorder", "corrupt", "hold", "slow-link"] as const),
+      ...(["kill", "power-loss", "group-crash", "pause", "stop", "reader-stall", "clock-drift"] as const),
+    ],
+    killsClients: true,
+    points: { disk: [], message: ["stream"], mark: ["proxy.back-pressure", "proxy.connect-failed"] },
+    episodes: ({ idleUs }) => ({
+      recovery: { message: ["stream"], mark: ["proxy.connect-failed"] },
+      transfers: ["stream"],
+      stalledUs: idleUs,
+    }),
+  },
+  watch: (control, { nodes, settings }, options) => {
+    const monitor = new ProxyMonitor(settings);
+    return {
+      monitors: watchMonitors(control, nodes, options, [monitor]).monitors,
+      silently: [{ name: "proxy-releases", withinUs: 5_000_000, pending: () => monitor.held() }],
+    };
+  },
+  checks: [],
+  floors: floorsOf(20),
+});
+
+function startNode(host: Host, { nodes, settings }: Context): void {
+  const { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax } = settings;
+  const options = { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax, backoffUs: 300_000 };
+  serveExchanges(host, BACKEND_PORT);
+  const proxy = startProxy(tapped(host), { port: PROXY_PORT, backends: operate(host, nodes), options });
+  host.onStop(() => {
+    host.observe("proxy.stop", () => host.clock.monotonicUs() + DRAIN_US - 1);
+    host.spawn("drain", async () => {
+      await proxy.drain(DRAIN_US);
+      host.exit("stopped");
+    });
+    return true;
+  });
+}
+
+/** Backends are drained, removed and restored, and stay so for up to 600 ms. */
+function operate(host: Host, nodes: readonly string[]): () => readonly ProxyBackend[] {
+  let backends: readonly ProxyBackend[] = [];
+  const change = (): void => {
+    const { random } = host;
+    const live = nodes.map((node) => ({ host: node, port: BACKEND_PORT, weight: random.pick([0, 1, 1, 1, 1, 3]) }));
+    const closed = { host: random.pick(nodes), port: CLOSED_PORT, weight: random.below(2) };
+    backends = [...live, closed].filter(() => !random.chance(100_000));
+    const taking = backends.filter(({ weight }) => weight !== 0);
+    host.observe("proxy.backends", () => taking.map((backend) => `${backend.host}:${backend.port}`));
+    host.timers.after(random.between(20_000, 600_000), change);
+  };
+  change();
+  return () => backends;
+}
+
+const USUAL_MODES = ["after-end", "at-once"] as const;
+const ODD_MODES = ["silent", "client-resets", "backend-resets"] as const;
+
+function operations(random: Random, { clients, settings }: Context): PlannedOperation[] {
+  const bytes = (): number => (random.chance(100_000) ? 0 : random.logarithmic(1, 8 * settings.bufferBytes));
+  const stallUs = (): number => (random.chance(120_000) ? random.logarithmic(5_000, 2 * settings.idleUs) : 0);
+  const planned = Array.from({ length: 80 * clients.length }, (_, id) => {
+    const mode = random.chance(150_000) ? random.pick(ODD_MODES) : random.pick(USUAL_MODES);
+    const value = {
+      id,
+      mode,
+      upBytes: bytes(),
+      downBytes: bytes(),
+      clientStallUs: stallUs(),
+      backendStallUs: stallUs(),
+    };
+    return { process: id % clients.length, afterUs: random.between(1_000, 80_000), f: "exchange", value };
+  });
+  const asRead = ({ f, value }: PlannedOperation) => ({ f, value: { ...(value as Exchange), upBytes: 0 } });
+  return paced(planned, random, settings, { operationUs: 50_000, asRead });
+}

@@ -1,0 +1,92 @@
+/**
+ * The backends of named services, shared through membership's replicated map. Each node publishes its own backends and
+ * reads those of all nodes.
+ */
+import type { Address, Host } from "../../sim/host.ts";
+import { addressText } from "../kit/single-port.ts";
+import type { Membership } from "../membership/membership.ts";
+import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
+import { BALANCER_DEFAULTS } from "./options.ts";
+import { Publisher } from "./publisher.ts";
+import type { Task } from "./tasks.ts";
+import { parseBackend } from "./vip.ts";
+
+/** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
+export type Registration = Address & { readonly service: string; readonly weight: number };
+
+export type PublishedBackend = Address & {
+  readonly weight: number;
+  /** The node that published it. */
+  readonly node: string;
+  /** Whether membership reaches that node. */
+  readonly isReachable: boolean;
+};
+
+export type DirectoryParts = {
+  readonly membership: Pick<Membership, "kv" | "routes">;
+  /** This node's backends. Polled every `pollUs`. */
+  readonly own: () => readonly Registration[];
+  /** Default: 200 ms. */
+  readonly pollUs?: number;
+};
+
+export type Directory = {
+  /** The services that have backends, sorted. */
+  services(): readonly string[];
+  /** An address that several nodes publish appears once: with the smallest weight of those that are reachable. */
+  backendsOf(service: string): readonly PublishedBackend[];
+};
+
+/** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
+const FRAMEWORK = "proxy";
+const [KEY_START, KEY_END] = [keyOfVip("tcp/"), `.${FRAMEWORK}:1`];
+
+/** A lower-case letter, then up to 62 lower-case letters, digits, dots, dashes and underscores. */
+export function isServiceName(text: string): boolean {
+  return /^[a-z][a-z0-9._-]{0,62}$/.test(text);
+}
+
+/** Starts publishing. Registrations with an invalid name or weight are not listed. */
+export function startDirectory(host: Host, { membership, own, pollUs = 200_000 }: DirectoryParts): Directory {
+  const { kv, routes } = membership;
+  // The text of a backend reserves characters that a node's name may contain.
+  const agent = { ...host, name: encodeURIComponent(host.name) };
+  const tasks = { poll: async () => own().map(taskOf) };
+  const publisher = new Publisher(agent, kv, tasks, { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs });
+  host.spawn("balancer.publisher", () => publisher.run());
+  const backendsOf = (service: string): PublishedBackend[] => {
+    const found = new Map<string, PublishedBackend>();
+    for (const text of backendsIn(kv.read(KEY_START + service + KEY_END).value)) {
+      const { agent, address, port, weight } = parseBackend(text);
+      const node = nodeOf(agent);
+      const backend = { host: address, port, weight, node, isReachable: routes.reachable(node) };
+      const known = found.get(addressText(backend));
+      if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);
+    }
+    return [...found.values()];
+  };
+  const services = (): string[] =>
+    kv
+      .keys(VIP_PREFIX)
+      .filter((key) => key.startsWith(KEY_START) && key.endsWith(KEY_END))
+      .map((key) => key.slice(KEY_START.length, -KEY_END.length))
+      .filter((service) => backendsOf(service).length > 0);
+  return { services, backendsOf };
+}
+
+function taskOf({ service, host, port, weight }: Registration): Task {
+  const ports = [{ protocol: "tcp", port, labels: [`/${service}:1`], weight }] as const;
+  return { id: service, framework: FRAMEWORK, state: "TASK_RUNNING", address: host, ports };
+}
+
+function nodeOf(agent: string): string {
+  try {
+    return decodeURIComponent(agent);
+  } catch {
+    return agent;
+  }
+}
+
+function supersedes(backend: PublishedBackend, known: PublishedBackend): boolean {
+  return backend.isReachable === known.isReachable ? backend.weight < known.weight : backend.isReachable;
+}

@@ -1,0 +1,118 @@
+/** What the TCP proxy knows of its backends, and which of them gets the next connection. */
+import type { Address, Host } from "../../sim/host.ts";
+import { addressText } from "../kit/single-port.ts";
+import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
+import { choose } from "./choice.ts";
+import { costQ8At, type Ewma, observeLatency, scoreOf } from "./ewma.ts";
+import { BALANCER_DEFAULTS } from "./options.ts";
+import type { ProxyOptions } from "./proxy-options.ts";
+
+export type ProxyBackend = Address & {
+  /** Its relative share of the open connections, up to 65,535. With 0 it gets no new ones. Default: 1. */
+  readonly weight?: number;
+  /** If false, it is chosen only when no reachable backend is left. Default: true. */
+  readonly isReachable?: boolean;
+};
+
+export type BackendStatus = { readonly connections: number; readonly isBreakerOpen: boolean };
+
+/** One use of a backend, from the attempt to connect until `release`. */
+export type Lease = {
+  readonly backend: Address;
+  connected(): void;
+  /** The attempt failed, or the backend reset the connection before it had sent anything. */
+  failed(): void;
+  /** The backend sent something. Connecting proves less: a kernel also accepts connections for a hung process. */
+  answered(): void;
+  release(): void;
+};
+
+type History = { ewma: Ewma; breaker: Breaker; connections: number };
+
+/** Connection times below 5 ms count as equal, or noise would outweigh the weights and the load. */
+const COST_Q8_MIN = 5_000 * 256;
+
+export class Pool {
+  readonly #host: Host;
+  readonly #options: ProxyOptions;
+  readonly #histories: Map<string, History> = new Map();
+
+  constructor(host: Host, options: ProxyOptions) {
+    this.#host = host;
+    this.#options = options;
+  }
+
+  statusOf(backend: Address): BackendStatus {
+    const { connections, breaker } = this.#historyOf(backend);
+    return { connections, isBreakerOpen: isTripped(breaker, this.#options) };
+  }
+
+  /** Chooses among the backends that take connections and are not in `tried`; null if there is none. */
+  lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
+    this.#forgetAllBut(backends);
+    const isTried = ({ host, port }: Address): boolean => tried.some((one) => one.host === host && one.port === port);
+    const candidates = backends.filter((backend) => (backend.weight ?? 1) > 0 && !isTried(backend));
+    const nowUs = this.#host.clock.monotonicUs();
+    const choice = choose(
+      {
+        count: candidates.length,
+        classOf: (index) => {
+          if (!admits(this.#historyOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
+          return candidates[index]!.isReachable === false ? 1 : 0;
+        },
+        scoreOf: (index) => {
+          const { ewma, connections } = this.#historyOf(candidates[index]!);
+          return scoreOf(Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs)), connections);
+        },
+        weightOf: (index) => candidates[index]!.weight ?? 1,
+      },
+      (bound) => this.#host.random.below(bound),
+      BALANCER_DEFAULTS,
+    );
+    return choice === null ? null : this.#begin(candidates[choice.index]!, nowUs);
+  }
+
+  #begin({ host, port }: Address, sinceUs: number): Lease {
+    const { clock } = this.#host;
+    const backend = { host, port };
+    const history = this.#historyOf(backend);
+    this.#histories.set(addressText(backend), history);
+    history.connections += 1;
+    history.breaker = onChosen(history.breaker, sinceUs, this.#options);
+    let isConnecting = true;
+    const measure = (): void => {
+      if (!isConnecting) return;
+      isConnecting = false;
+      const nowUs = clock.monotonicUs();
+      // Time beyond the limit was a pause of this process.
+      const valueUs = Math.min(nowUs - sinceUs, this.#options.connectTimeoutUs);
+      history.ewma = observeLatency(history.ewma, { valueUs, nowUs }, this.#options.decayUs);
+    };
+    return {
+      backend,
+      connected: measure,
+      failed: () => {
+        measure();
+        history.breaker = onFailure(history.breaker, clock.monotonicUs());
+      },
+      answered: () => {
+        history.breaker = onSuccess();
+      },
+      release: () => {
+        history.connections -= 1;
+      },
+    };
+  }
+
+  #historyOf(backend: Address): History {
+    const known = this.#histories.get(addressText(backend));
+    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, connections: 0 };
+  }
+
+  #forgetAllBut(backends: readonly Address[]): void {
+    if (this.#histories.size <= 2 * backends.length) return;
+    const kept = new Set(backends.map(addressText));
+    for (const [key, { connections }] of this.#histories)
+      if (connections === 0 && !kept.has(key)) this.#histories.delete(key);
+  }
+}

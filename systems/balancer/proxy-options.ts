@@ -1,0 +1,39 @@
+/** The parameters of the TCP proxy. */
+
+export type ProxyOptions = {
+  /** Client connections at the same time. Further ones are reset. */
+  readonly connectionsMax: number;
+  /** Backends that are tried for one client before it is reset. */
+  readonly attemptsMax: number;
+  /** The time limit of one attempt to connect. */
+  readonly connectTimeoutUs: number;
+  /** A connection is reset when no bytes have moved in either direction for this long. */
+  readonly idleUs: number;
+  /** Consecutive failures that open a backend's circuit breaker, and the time between probes after that. */
+  readonly failuresMax: number;
+  readonly backoffUs: number;
+  /** The time constant of the latency average. */
+  readonly decayUs: number;
+};
+
+const SECOND = 1_000_000;
+
+export const PROXY_DEFAULTS: ProxyOptions = {
+  connectionsMax: 1_024,
+  attemptsMax: 4,
+  connectTimeoutUs: 2 * SECOND,
+  idleUs: 120 * SECOND,
+  failuresMax: 5,
+  backoffUs: 5 * SECOND,
+  decayUs: 10 * SECOND,
+};
+
+/** Fills in the defaults. Throws RangeError for a value that is not a positive integer. */
+export function proxyOptions(overrides: Partial<ProxyOptions>): ProxyOptions {
+  const options = { ...PROXY_DEFAULTS, ...overrides };
+  for (const [name, value] of Object.entries(options)) {
+    if (!Number.isSafeInteger(value) || value < 1)
+      throw new RangeError(`proxy option ${name}: expected a positive integer, found ${value}`);
+  }
+  return options;
+}

@@ -1,0 +1,63 @@
+/** A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/balancer.md. */
+import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
+import { type BackendStatus, Pool, type ProxyBackend } from "./pool.ts";
+import { type ProxyOptions, proxyOptions } from "./proxy-options.ts";
+import { Relay, type RelayParts } from "./relay.ts";
+
+export type ProxyParts = {
+  readonly port: number;
+  /** Called for each attempt to connect. A change does not affect open connections. */
+  readonly backends: () => readonly ProxyBackend[];
+  readonly options?: Partial<ProxyOptions>;
+};
+
+export type TcpProxy = {
+  readonly address: Address;
+  /** The number of client connections. */
+  connections(): number;
+  statusOf(backend: Address): BackendStatus;
+  /** Stops accepting, and resolves when the open connections have ended. Those left after `withinUs` are reset. */
+  drain(withinUs: number): Promise<void>;
+};
+
+/** Throws NetError EADDRINUSE if the port is taken, and RangeError for an invalid option. */
+export function startProxy(host: Host, { port, backends, options: overrides = {} }: ProxyParts): TcpProxy {
+  const options = proxyOptions(overrides);
+  const pool = new Pool(host, options);
+  const relays = new Set<Relay>();
+  const onEmpty: (() => void)[] = [];
+  const parts: RelayParts = {
+    host,
+    options,
+    lease: (tried) => pool.lease(backends(), tried),
+    onDone: (relay) => {
+      relays.delete(relay);
+      if (relays.size === 0) for (const done of onEmpty.splice(0)) done();
+    },
+  };
+  const accept = (client: Connection): ConnectionHandlers => {
+    if (relays.size >= options.connectionsMax) {
+      host.mark("proxy.full");
+      client.reset();
+      return { onData: () => {} };
+    }
+    const relay = new Relay(parts, client);
+    relays.add(relay);
+    return relay.start();
+  };
+  const listener = host.net.listen(port, accept);
+  return {
+    address: listener.address,
+    connections: () => relays.size,
+    statusOf: (backend) => pool.statusOf(backend),
+    drain: async (withinUs) => {
+      listener.close();
+      if (relays.size === 0) return;
+      const timer = host.timers.after(withinUs, () => {
+        for (const relay of [...relays]) relay.abort();
+      });
+      await new Promise<void>((done) => onEmpty.push(done));
+      timer.cancel();
+    },
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * One client connection of the TCP proxy: it finds a backend, then copies bytes in both directions.
+ *
+ * The relay has no buffer of its own. It stops reading from one side while the other side's send buffer is full, and
+ * from the client until a backend is connected. The end of a stream is passed on as an end, and every failure as a
+ * reset, so that a truncated stream cannot pass for a complete one.
+ */
+import {
+  type Address,
+  type Connection,
+  type ConnectionHandlers,
+  type Host,
+  NetError,
+  type Timer,
+} from "../../sim/host.ts";
+import type { Lease } from "./pool.ts";
+import type { ProxyOptions } from "./proxy-options.ts";
+
+export type RelayParts = {
+  readonly host: Host;
+  readonly options: ProxyOptions;
+  /** The next backend to try; null if none is left. */
+  readonly lease: (tried: readonly Address[]) => Lease | null;
+  /** Called once, when both connections are gone. */
+  readonly onDone: (relay: Relay) => void;
+};
+
+/** After a pause of this process, timers fire before waiting data is read. Idleness is confirmed this much later. */
+const CONFIRM_US = 10_000;
+
+export class Relay {
+  readonly #parts: RelayParts;
+  readonly #client: Connection;
+  #backend: Connection | null = null;
+  #lease: Lease | null = null;
+  readonly #tried: Address[] = [];
+  #cancelConnect: (() => void) | null = null;
+  #idleTimer: Timer | null = null;
+  #activeUs = 0;
+  #openSides = 2;
+  #hasAnswered = false;
+  #isDone = false;
+
+  constructor(parts: RelayParts, client: Connection) {
+    this.#parts = parts;
+    this.#client = client;
+  }
+
+  /** Starts connecting, and returns the handlers of the client's connection. */
+  start(): ConnectionHandlers {
+    this.#client.pause();
+    this.#connect();
+    return this.#handlers(this.#client, () => this.#backend);
+  }
+
+  /** Resets both connections. */
+  abort(): void {
+    if (this.#isDone) return;
+    this.#cancelConnect?.();
+    for (const connection of [this.#client, this.#backend]) {
+      connection?.reset();
+      // A paused connection reports no close, so it is released here.
+      connection?.close();
+    }
+    this.#finish();
+  }
+
+  #connect(): void {
+    const { host, options, lease: next } = this.#parts;
+    const lease = this.#tried.length < options.attemptsMax ? next(this.#tried) : null;
+    this.#lease = lease;
+    if (lease === null) {
+      host.mark("proxy.no-backend");
+      this.abort();
+      return;
+    }
+    this.#tried.push(lease.backend);
+    const onStart = (cancel: () => void): void => {
+      this.#cancelConnect = cancel;
+    };
+    host.net
+      .connect(lease.backend, (backend) => this.#join(backend, lease), { timeoutUs: options.connectTimeoutUs, onStart })
+      .catch((error: unknown) => {
+        if (!(error instanceof NetError)) throw error;
+        if (this.#isDone) return;
+        host.mark("proxy.connect-failed");
+        this.#cancelConnect = null;
+        lease.failed();
+        lease.release();
+        this.#connect();
+      });
+  }
+
+  #join(backend: Connection, lease: Lease): ConnectionHandlers {
+    this.#cancelConnect = null;
+    this.#backend = backend;
+    lease.connected();
+    this.#touch();
+    this.#watchIdle(this.#parts.options.idleUs, false);
+    this.#client.resume();
+    return this.#handlers(backend, () => this.#client);
+  }
+
+  /** The client is paused until it has a backend, so only its close can find the other side missing. */
+  #handlers(own: Connection, other: () => Connection | null): ConnectionHandlers {
+    return {
+      onData: (bytes) => {
+        this.#heard(own);
+        if (other()!.write(bytes)) return;
+        this.#parts.host.mark("proxy.back-pressure");
+        own.pause();
+      },
+      onDrain: () => {
+        this.#touch();
+        other()!.resume();
+      },
+      onEnd: () => {
+        this.#heard(own);
+        other()!.end();
+      },
+      onClose: (error) => {
+        if (this.#isDone) return;
+        if (error !== null && own === this.#backend && !this.#hasAnswered) this.#lease?.failed();
+        if (error !== null) this.abort();
+        else if (--this.#openSides === 0) this.#finish();
+      },
+    };
+  }
+
+  #heard(from: Connection): void {
+    this.#touch();
+    if (from !== this.#backend || this.#hasAnswered) return;
+    this.#hasAnswered = true;
+    this.#lease?.answered();
+  }
+
+  #touch(): void {
+    this.#activeUs = this.#parts.host.clock.monotonicUs();
+  }
+
+  #watchIdle(delayUs: number, isConfirming: boolean): void {
+    const { host, options } = this.#parts;
+    this.#idleTimer = host.timers.after(delayUs, () => {
+      const leftUs = this.#activeUs + options.idleUs - host.clock.monotonicUs();
+      if (leftUs > 0) this.#watchIdle(leftUs, false);
+      else if (!isConfirming) this.#watchIdle(CONFIRM_US, true);
+      else {
+        host.mark("proxy.idle");
+        this.abort();
+      }
+    });
+  }
+
+  #finish(): void {
+    this.#isDone = true;
+    this.#idleTimer?.cancel();
+    this.#lease?.release();
+    this.#parts.onDone(this);
+  }
+}
