@@ -81,6 +81,11 @@ function tell(error: unknown): void {
     process.exitCode = EXIT.usage;
     return;
   }
+  if (error instanceof Error && error.name === "StartError") {
+    printError(`seedbed: ${error.message}\n`);
+    process.exitCode = (error as NodeJS.ErrnoException).code === "options" ? EXIT.usage : EXIT.cannotStart;
+    return;
+  }
   process.exitCode = EXIT.internal;
   if (error instanceof Error && error.name === "StoreError") {
     printError(`seedbed: ${error.message}\n`);
@@ -99,16 +104,20 @@ function tell(error: unknown): void {
   );
 }
 
-watchOutput();
-watchSignals();
-watchStrays();
-watchParent();
 const words = process.argv.slice(2);
+/** The production host handles a server's signals and uncaught errors. */
+const isServing = words.find((word) => !word.startsWith("-")) === "serve";
+watchOutput();
+if (!isServing) {
+  watchSignals();
+  watchStrays();
+}
+watchParent();
 try {
   // Scripts ask for it often, and it needs no parser.
   if (words.length === 1 && words[0] === "--version") process.stdout.write(`${toolVersion()}\n`);
   else {
-    if (!words.includes("--help")) (await import("./heap-watch.ts")).watchHeap();
+    if (!isServing && !words.includes("--help")) (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");
     process.exitCode = await main(words);
   }

@@ -16,4 +16,4 @@ export function overview(): string {
 export const EPILOGUE: string = `Run seedbed <command> --help for the arguments and flags of a command.
 
 Exit codes: 0 passed, 1 failed, 2 unknown, 3 nondeterminism, 4 nothing matched,
-64 usage error, 70 internal error, 130 interrupted.`;
+64 usage error, 69 server cannot start, 70 internal error, 130 interrupted.`;

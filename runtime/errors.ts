@@ -20,6 +20,7 @@ export const EXIT = {
   nondeterminism: 3,
   nothingMatched: 4,
   usage: 64,
+  cannotStart: 69,
   internal: 70,
   interrupted: 130,
 } as const;

@@ -28,6 +28,11 @@ const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
+/** A serving process loads nothing of the simulator. */
+const SERVE_IMPORTS = [
+  ...["sim/host.ts", "systems", "runtime", "runtime/real", "cli/definitions/serve*.ts"],
+  ...["kit", "etcd", "membership", "balancer", "crdt-store"].map((system) => `systems/${system}/node`),
+];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
 /** The part of a system that needs Node or a package. It runs the system on the production host. */
@@ -48,6 +53,10 @@ export const LAYERS: readonly Layer[] = [
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
   nodeLayerOf("etcd", "cli/report/histogram/*.ts"),
+  nodeLayerOf("kit"),
+  nodeLayerOf("membership", "systems/kit/node"),
+  nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
+  nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),
@@ -65,7 +74,13 @@ export const LAYERS: readonly Layer[] = [
   { name: "bugs", path: "campaign/bugs", imports: [...CAMPAIGN_IMPORTS, "campaign"], ...TOOL, carries: false },
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // `try` probes an application in a process of its own, and imports only the type of the result.
-  { name: "cli", path: "cli", imports: [...REPORT_IMPORTS, "cli/report", "run/services/look/looked.ts"], ...TOOL },
+  {
+    name: "cli",
+    path: "cli",
+    imports: [...REPORT_IMPORTS, "cli/report", "cli/serve", "run/services/look/looked.ts"],
+    ...TOOL,
+  },
+  { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
   // It starts the command line as a child process, and reads what that has stored.
   {
     name: "vitest",
@@ -102,6 +117,8 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/host": "runtime/real",
   "seedbed/crdt": "systems/crdt",
   "seedbed/lsm": "systems/lsm/node",
+  "seedbed/membership": "systems/membership",
+  "seedbed/balancer": "systems/balancer",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",

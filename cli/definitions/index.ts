@@ -3,8 +3,9 @@ import { MORE_CAMPAIGNS, RUNNING } from "./campaigns.ts";
 import { CHECKING } from "./checks.ts";
 import type { Command, CommandGroup } from "./command.ts";
 import { DEBUGGING } from "./failures.ts";
+import { SERVING } from "./serve.ts";
 import { OTHER, STARTING } from "./setup.ts";
 
-export const GROUPS: readonly CommandGroup[] = [STARTING, RUNNING, DEBUGGING, MORE_CAMPAIGNS, CHECKING, OTHER];
+export const GROUPS: readonly CommandGroup[] = [STARTING, RUNNING, DEBUGGING, MORE_CAMPAIGNS, CHECKING, SERVING, OTHER];
 
 export const DEFINITIONS: readonly Command[] = GROUPS.flatMap(({ commands }) => commands);

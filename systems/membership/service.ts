@@ -81,7 +81,7 @@ async function answerOf(membership: Membership, message: Message): Promise<Servi
   }
 }
 
-function contextOf(plain: PlainContext | null): KvContext | null {
+export function contextOf(plain: PlainContext | null): KvContext | null {
   if (plain === null) return null;
   return Clock.of(Object.entries(plain).map(([actor, counter]) => ({ actor, counter })));
 }
@@ -92,7 +92,7 @@ function valueAnswer({ key, value, context }: KvReading): ServiceAnswer {
   return { type: "value", key, value: plainOf(value), context: Object.fromEntries(pairs) };
 }
 
-function plainOf(value: KvValue): PlainValue {
+export function plainOf(value: KvValue): PlainValue {
   return {
     sets: Object.fromEntries(value.sets),
     registers: Object.fromEntries(value.registers),

@@ -1,0 +1,34 @@
+/** The flags that the servers of `seedbed serve` share. */
+import { type Flag, type TextFlag, text, toggle } from "./flags.ts";
+
+/** TLS for client connections, under etcd's flag names. `readTls` in cli/serve/tls.ts checks them. */
+export const TLS_FLAGS: Readonly<Record<"cert-file" | "key-file" | "trusted-ca-file", TextFlag>> & {
+  readonly "client-cert-auth": Flag<boolean>;
+} = {
+  "cert-file": text("the server's TLS certificate for client connections (PEM)"),
+  "key-file": text("the private key of that certificate (PEM)"),
+  "trusted-ca-file": text("accept only clients with a certificate from this authority (PEM)"),
+  "client-cert-auth": toggle("require client certificates; needs --trusted-ca-file, which implies it"),
+};
+
+type NodeFlag = "data-dir" | "listen-http" | "listen-peer" | "advertise-peer" | "cluster-name";
+
+/** The default ports of the servers that have an HTTP interface. */
+export const SERVER_PORTS = {
+  membership: { http: 7180, peer: 7100 },
+  balancer: { http: 7280, peer: 7200 },
+  "crdt-store": { http: 7380, peer: 7300 },
+} as const;
+
+export type HttpSystem = keyof typeof SERVER_PORTS;
+
+export function nodeFlags(system: HttpSystem): Readonly<Record<NodeFlag, TextFlag>> {
+  const { http, peer } = SERVER_PORTS[system];
+  return {
+    "data-dir": text(`the directory for this node's data (default ${system}-data)`),
+    "listen-http": text(`[host:]port of the HTTP interface (default 127.0.0.1:${http})`),
+    "listen-peer": text(`[host:]port for the other nodes, over UDP (default 127.0.0.1:${peer})`),
+    "advertise-peer": text("host:port at which they reach this node, and its name (default: as --listen-peer)"),
+    "cluster-name": text("nodes with different cluster names ignore each other (default seedbed)"),
+  };
+}

@@ -1,0 +1,55 @@
+/** Reads the flags that the servers with an HTTP interface share. Every function throws UsageError. */
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import type { Address } from "../../sim/host.ts";
+import type { ServerOptions } from "../../systems/kit/node/server.ts";
+import { addressText, readAddress } from "../../systems/kit/single-port.ts";
+import { type HttpSystem, SERVER_PORTS } from "../definitions/serve-flags.ts";
+import { readTls, type TlsArguments } from "./tls.ts";
+
+export type NodeArguments = TlsArguments & {
+  readonly [flag in "dataDir" | "listenHttp" | "listenPeer" | "advertisePeer" | "clusterName"]: string | undefined;
+};
+
+const LOOPBACK = "127.0.0.1";
+const EVERY_ADDRESS = "0.0.0.0";
+
+export function serverOptions(system: HttpSystem, args: NodeArguments): ServerOptions {
+  const ports = SERVER_PORTS[system];
+  const { dataDir: directory = `${system}-data`, advertisePeer, clusterName: cluster = "seedbed" } = args;
+  const http = addressOf("listen-http", args.listenHttp ?? String(ports.http));
+  const peer = addressOf("listen-peer", args.listenPeer ?? String(ports.peer));
+  if (peer.host === EVERY_ADDRESS && advertisePeer === undefined)
+    throw new UsageError(`--listen-peer ${addressText(peer)} needs --advertise-peer, the address for the other nodes.`);
+  if (!/^[\w.-]{1,63}$/.test(cluster))
+    throw new UsageError(
+      `--cluster-name: expected up to 63 letters, digits, ".", "_" or "-", found ${quoted(cluster)}.`,
+    );
+  const name = addressText(advertisePeer === undefined ? peer : destinationOf("advertise-peer", advertisePeer));
+  return { directory, http, tls: readTls(args), peer, name, cluster };
+}
+
+/** The names of the nodes in a repeatable flag, without duplicates. */
+export function nodesOf(flag: string, values: readonly string[], { peer }: ServerOptions): string[] {
+  const nodes = values.flatMap((value) => value.split(",")).map((text) => destinationOf(flag, text.trim()));
+  const remote = nodes.find(({ host }) => /^[\d.]+$/.test(host) && !host.startsWith("127."));
+  if (remote !== undefined && peer.host.startsWith("127."))
+    throw new UsageError(`--${flag}: ${addressText(remote)} cannot reach this node on loopback. Set --listen-peer.`);
+  return [...new Set(nodes.map(addressText))];
+}
+
+/** A port alone means loopback. */
+export function addressOf(flag: string, text: string): Address {
+  const address = readAddress(/^\d+$/.test(text) ? `${LOOPBACK}:${text}` : text.toLowerCase());
+  if (address === null)
+    throw new UsageError(
+      `--${flag}: expected a port from 1 to 65535, or host:port with an IPv4 address or a DNS name, found ${quoted(text)}.`,
+    );
+  return address.host === "localhost" ? { ...address, host: LOOPBACK } : address;
+}
+
+/** An address that others connect to. */
+export function destinationOf(flag: string, text: string): Address {
+  const address = addressOf(flag, text);
+  if (address.host === EVERY_ADDRESS) throw new UsageError(`--${flag}: ${EVERY_ADDRESS} is not the address of a host.`);
+  return address;
+}

@@ -1,0 +1,106 @@
+/** The HTTP listener of a server: TLS, limits on sizes and times, and JSON in both directions. See docs/serve.md. */
+import * as http from "node:http";
+import * as https from "node:https";
+import { portError } from "../../../runtime/real/bind.ts";
+import type { Address } from "../../../sim/host.ts";
+import { dispatch, HttpError, type Route } from "./routes.ts";
+
+/** PEM texts. With `ca`, clients need a certificate from that authority. */
+export type HttpTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
+
+export type HttpListener = {
+  /** Until this is called, every request gets 503. `onError` hears of a handler's unexpected errors. */
+  serve(routes: readonly Route[], onError: (error: unknown) => void): void;
+  /** Stops accepting, and resolves when the open requests are answered, or cut off after `withinMs`. */
+  close(withinMs: number): Promise<void>;
+};
+
+const BODY_BYTES_MAX = 1 << 20;
+const CONNECTIONS_MAX = 1_024;
+/** For the TLS handshake, for a whole request to arrive, and for its handler. */
+const STEP_MS = 5_000;
+/** For a connection on which nothing moves, such as one whose client does not read. */
+const SILENCE_MS = 15_000;
+
+/** Rejects with StartError if the address cannot be bound. */
+export async function listenHttp({ host, port }: Address, tls: HttpTls | null): Promise<HttpListener> {
+  const server = createServer(tls);
+  server.maxConnections = CONNECTIONS_MAX;
+  server.setTimeout(SILENCE_MS);
+  let served: { readonly routes: readonly Route[]; readonly onError: (error: unknown) => void } | null = null;
+  server.on("request", async (request, response) => {
+    let status = 200;
+    let text: string;
+    try {
+      // Otherwise any web page could write to a server on its visitor's machine.
+      if (request.headers.origin !== undefined) throw new HttpError(403, "Requests from web pages are refused.");
+      const body = await readBody(request);
+      if (served === null) throw new HttpError(503, "The server is starting.");
+      text = JSON.stringify(await inTime(dispatch(served.routes, request.method!, request.url!, body)));
+    } catch (error) {
+      if (!(error instanceof HttpError)) served?.onError(error);
+      status = error instanceof HttpError ? error.status : 500;
+      text = JSON.stringify({ error: error instanceof HttpError ? error.message : "Internal error; see the log." });
+    }
+    if (!server.listening) response.setHeader("connection", "close");
+    response.statusCode = status;
+    response.setHeader("content-type", "application/json").end(`${text}\n`);
+  });
+  await new Promise<void>((resolve, reject) => {
+    // The listener stays: an error of one `accept` must not end the process.
+    server.on("error", (error) => reject(portError("TCP", host, port, error))).listen(port, host, resolve);
+  });
+  return {
+    serve: (routes, onError) => {
+      served = { routes, onError };
+    },
+    close: (withinMs) =>
+      new Promise((resolve) => {
+        const done = (): void => {
+          clearTimeout(timer);
+          server.closeAllConnections();
+          resolve();
+        };
+        const timer = setTimeout(done, withinMs);
+        server.close(done);
+      }),
+  };
+}
+
+function createServer(tls: HttpTls | null): http.Server {
+  const limits = { headersTimeout: STEP_MS, requestTimeout: STEP_MS, connectionsCheckingInterval: 1_000 };
+  if (tls === null) return http.createServer(limits);
+  const { cert, key, ca } = tls;
+  const clients = ca === null ? {} : { ca, requestCert: true, rejectUnauthorized: true };
+  return https.createServer({ ...limits, cert, key, ...clients, handshakeTimeout: STEP_MS });
+}
+
+/** The rest of an oversized body is discarded as it arrives, so that its sender can read the refusal. */
+async function readBody(request: http.IncomingMessage): Promise<unknown> {
+  const bytes = await new Promise<Buffer>((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let length = 0;
+    request.on("data", (chunk: Buffer) => {
+      length += chunk.length;
+      if (length <= BODY_BYTES_MAX) chunks.push(chunk);
+      else reject(new HttpError(413, `The body is larger than ${BODY_BYTES_MAX} bytes.`));
+    });
+    request.on("end", () => resolve(Buffer.concat(chunks)));
+    request.on("error", () => reject(new HttpError(400, "The request is incomplete.")));
+  });
+  try {
+    return bytes.length === 0 ? undefined : JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+  } catch {
+    throw new HttpError(400, "The body is not JSON in UTF-8.");
+  }
+}
+
+function inTime(result: unknown): unknown {
+  if (!(result instanceof Promise)) return result;
+  return new Promise((resolve, reject) => {
+    const late = (): void =>
+      reject(new HttpError(504, "The update was not confirmed in time. It may still take effect."));
+    const timer = setTimeout(late, STEP_MS);
+    result.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,0 +1,71 @@
+/** Runs a system as a server process: one UDP port for its peers, and one HTTP port for its clients. */
+import { runProgram } from "../../../runtime/real/index.ts";
+import type { Address, Host } from "../../../sim/host.ts";
+import { addressText, onSinglePort } from "../single-port.ts";
+import { type HttpTls, listenHttp } from "./http.ts";
+import type { Route } from "./routes.ts";
+
+export type ServerOptions = {
+  readonly directory: string;
+  readonly http: Address;
+  readonly tls: HttpTls | null;
+  readonly peer: Address;
+  /** The address at which the other nodes reach `peer`. It is the node's name. */
+  readonly name: string;
+  readonly cluster: string;
+};
+
+export type Server = {
+  readonly routes: readonly Route[];
+  /** Finishes the system's own work after SIGTERM, within this time. */
+  readonly drain?: (withinUs: number) => Promise<unknown>;
+};
+
+export type System = {
+  /** Names the format of the data directory, and of the datagrams. */
+  readonly name: string;
+  /** Further TCP addresses that `start` listens on. */
+  readonly listens?: readonly Address[];
+  readonly start: (host: Host) => Promise<Server>;
+};
+
+/** Below the 10 s after which Docker kills a container. */
+const DRAIN_MS = 8_000;
+
+/** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
+export async function runServer(system: System, options: ServerOptions): Promise<void> {
+  const { directory, name, peer } = options;
+  const listener = await listenHttp(options.http, options.tls);
+  const program = async (real: Host): Promise<void> => {
+    const host = onSinglePort(real, { port: peer.port, name, cluster: `${system.name}/${options.cluster}` });
+    const { routes, drain } = await system.start(host);
+    const health: Route = { method: "GET", path: "/health", handle: () => ({ status: "ok", node: name }) };
+    listener.serve([health, ...routes], (error) =>
+      host.log("request failed", () => (error instanceof Error ? (error.stack ?? error.message) : String(error))),
+    );
+    host.onStop(() => {
+      host.spawn("drain", async () => {
+        await Promise.all([listener.close(DRAIN_MS), drain?.(1_000 * DRAIN_MS)]);
+        host.exit("asked to stop");
+      });
+      return true;
+    });
+    host.log("serving", () => ({ url: `${options.tls === null ? "http" : "https"}://${addressText(options.http)}` }));
+  };
+  try {
+    await runProgram(program, {
+      directory,
+      name,
+      format: { name: system.name, version: 1 },
+      address: peer.host,
+      resolve: (host) => host,
+      ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
+      // These systems need only that the number grows. The clock keeps that true when the directory is lost.
+      incarnation: Date.now(),
+      isClusterFirst: false,
+    });
+  } catch (error) {
+    await listener.close(0);
+    throw error;
+  }
+}

@@ -1,0 +1,72 @@
+/** `seedbed serve membership`: the member list and the replicated map, over HTTP. */
+import { z } from "zod";
+import type { Host } from "../../../sim/host.ts";
+import { HttpError, parseBody, type Route } from "../../kit/node/routes.ts";
+import type { System } from "../../kit/node/server.ts";
+import { plainClock } from "../kv/entry.ts";
+import type { KvReading, Membership, MembershipKv } from "../membership.ts";
+import { startMembership } from "../node.ts";
+import { productionOptions } from "../production.ts";
+import { contextOf, plainOf } from "../service.ts";
+import { keyIn, UPDATES } from "./updates.ts";
+
+const CHANGE = z.strictObject({ updates: UPDATES, context: z.record(z.string(), z.int().min(1)).optional() });
+
+const REFUSALS = {
+  "concurrency-violation": [409, "The key has changed since that context was read."],
+  overflow: [503, "Too many updates are waiting for the disk. Try again."],
+  "too-large": [413, "The value would be larger than 1 MiB."],
+} as const;
+
+export function membershipSystem(contacts: readonly string[]): System {
+  return {
+    name: "membership",
+    start: async (host) => {
+      const membership = await joinCluster(host, contacts);
+      return { routes: [membersRoute(membership), ...keyRoutes(membership.kv)] };
+    },
+  };
+}
+
+/** Starts membership, and logs the nodes that come and go. */
+export async function joinCluster(host: Host, contacts: readonly string[]): Promise<Membership> {
+  const membership = await startMembership(host, productionOptions(contacts));
+  membership.routes.onReach((change) => host.log("reachable nodes changed", () => change));
+  return membership;
+}
+
+export function membersRoute({ self, gm, routes }: Membership): Route {
+  const members = (): unknown =>
+    gm.records().map(({ node, activeView }) => ({ node, isReachable: routes.reachable(node), neighbours: activeView }));
+  return { method: "GET", path: "/members", handle: () => ({ self, members: members() }) };
+}
+
+function keyRoutes(kv: MembershipKv): Route[] {
+  const shown = ({ key, value, context }: KvReading): unknown => ({
+    key,
+    ...plainOf(value),
+    context: plainClock({ clock: context }),
+  });
+  const read: Route["handle"] = ({ parts }) => {
+    const reading = kv.read(keyIn(parts));
+    if (reading.context.isEmpty) throw new HttpError(404, "No such key.");
+    return shown(reading);
+  };
+  const update: Route["handle"] = async ({ parts, body }) => {
+    const { updates, context = null } = parseBody(CHANGE, body);
+    const result = await kv.requestOp(keyIn(parts), contextOf(context), updates);
+    if (result.kind === "ok") return shown(result);
+    const [status, message] = REFUSALS[result.error];
+    throw new HttpError(status, message);
+  };
+  return [
+    {
+      method: "GET",
+      path: "/keys",
+      query: ["prefix"],
+      handle: ({ query }) => ({ keys: kv.keys(query.get("prefix") ?? "") }),
+    },
+    { method: "GET", path: "/keys/<key>", handle: read },
+    { method: "POST", path: "/keys/<key>", handle: update },
+  ];
+}

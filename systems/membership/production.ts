@@ -1,0 +1,25 @@
+/** Options for real clusters. With lashup's defaults, a new node detects no failure for its first minute or two. */
+import { SWIM_DEFAULTS } from "./detector/options.ts";
+import { type MembershipOptions, membershipOptions } from "./options.ts";
+
+const MS = 1_000;
+const SECOND = 1_000_000;
+
+/** A node joins within a second and detects failures with SWIM. A value of the map may have up to 1 MiB. */
+export function productionOptions(contacts: readonly string[]): MembershipOptions {
+  return membershipOptions({
+    contacts,
+    detector: { kind: "swim", swim: { ...SWIM_DEFAULTS, startUs: 500 * MS } },
+    overlay: {
+      firstJoinUs: 50 * MS,
+      joinUs: 500 * MS,
+      joinsMax: 10,
+      firstNeighbourUs: SECOND,
+      recommendUs: 2 * SECOND,
+      firstShuffleUs: SECOND,
+    },
+    gm: { updateUs: 250 * MS, resyncUs: 2 * SECOND },
+    probe: { probeUsMin: SECOND, sweepUs: 10 * SECOND },
+    kv: { rejectBytes: 1 << 20, pendingMax: 1_024, entropyStartUs: 250 * MS, entropyEveryUs: 5 * SECOND },
+  });
+}
