@@ -33,6 +33,8 @@ export type CampaignOptions = {
   readonly timeLimitMs?: number;
   /** Start no run after this many failures. */
   readonly failuresMax?: number;
+  /** If given, only runs that violate this property count towards `failuresMax`. */
+  readonly failuresOf?: string;
   /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;
   /** Execute every run twice to check determinism, instead of a sample. */
@@ -64,6 +66,7 @@ export type RunningOptions = Pick<
   | "timeLimitMs"
   | "runMsMax"
   | "failuresMax"
+  | "failuresOf"
   | "newPerRunMin"
   | "isVerifyingAll"
   | "hasMonitors"

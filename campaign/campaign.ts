@@ -209,7 +209,9 @@ export class Campaign {
 
   #count(index: number, line: RunLine): void {
     this.#done++;
-    if (line.verdict === "failed") this.#failed++;
+    const { failuresOf } = this.#options;
+    const violates = line.properties.some(({ name, verdict }) => name === failuresOf && verdict === "invalid");
+    if (line.verdict === "failed" && (failuresOf === undefined || violates)) this.#failed++;
     this.#aggregate.add(line);
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);

@@ -1,6 +1,6 @@
 /** `seedbed campaign`: maps flags and signals to `conductCampaign`, and prints its events. */
 import * as path from "node:path";
-import type { CampaignEvent } from "../../campaign/campaign-options.ts";
+import type { CampaignEvent, RunningOptions } from "../../campaign/campaign-options.ts";
 import { type CampaignResult, type CampaignStep, conductCampaign } from "../../campaign/conduct.ts";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { campaignIn } from "../../campaign/store.ts";
@@ -34,10 +34,11 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
+  more: Pick<RunningOptions, "failuresOf"> = {},
 ): Promise<CampaignResult> {
   const terminal = makeTerminal(args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
-  const running = optionsOf(args);
+  const running = { ...optionsOf(args), ...more };
   const shrinking = shrinkBudgetOf(args);
   const names = reporterNames(args);
   const reporters = ownReporters ?? makeReporters(names, terminal);

@@ -27,6 +27,8 @@ const SEEDS = "30";
 const SHRINK_BUDGET = "20s";
 /** The first failure says enough; what is found after it is for a campaign. */
 const FAILURES_MAX = "1";
+/** The check that --durable asks for. Its failure is looked for and explained before any other. */
+const DURABLE = "remembers";
 
 export async function tryCommand(args: TryArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -45,7 +47,8 @@ export async function tryCommand(args: TryArguments): Promise<number> {
     all: false,
   };
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
-  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)]);
+  const wanted = args.durable ? { failuresOf: DURABLE } : {};
+  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)], wanted);
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(shrunk, args, terminal);
@@ -78,7 +81,8 @@ function briefly(terminal: Terminal): Reporter {
 }
 
 async function explainFirst(shrunk: readonly ShrunkFailure[], args: TryArguments, terminal: Terminal): Promise<void> {
-  const [first, ...others] = shrunk;
+  const rank = ({ signature }: ShrunkFailure): number => Number(!signature.startsWith(DURABLE));
+  const [first, ...others] = shrunk.toSorted((x, y) => rank(x) - rank(y));
   if (first === undefined) return;
   const target = path.relative(process.cwd(), first.file);
   terminal.err("explaining the first failure …\n");

@@ -154,3 +154,10 @@ test("try recognizes Redis behind TLS on any port", async () => {
   expect(stdout).toContain("simulated Redis at cache.example:25061\n");
   expect(stdout).toContain("  GET /  200\n");
 });
+
+test("with --durable, another failure does not end the search for a lost write", async () => {
+  const crashing = `process.on("SIGTERM", () => { throw new TypeError("no shutdown"); });\n${notes}`;
+  const args = ["try", "server.js", "--durable", "--base", "notes", "--workers", "1"];
+  const { stdout } = await seedbed(args, { cwd: folderWith(crashing) });
+  expect(stdout).toMatch(/\nremembers fails: .*no fsync of that file follows.*\nanother failure: no-uncaught-error/s);
+}, 600_000);

@@ -6,8 +6,8 @@ import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { unsyncedAt } from "../trace/unsynced.ts";
 import { type Exchange, exchangesOf, exchangeText, isWrite } from "./exchanges.ts";
+import { lostDataLines } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -134,14 +134,11 @@ function faultLines({ trace, strikes, end }: ServiceFailure): Line[] {
   const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
   return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
     const { action, host, data = {}, timeUs } = record;
-    if (action === "disk.power-loss" && struck.has(host)) {
-      const unsynced = unsyncedAt(trace, at);
-      return unsynced === "" ? [] : [{ at, text: `${host} loses data that no fsync had covered${unsynced}`, mark: "" }];
-    }
+    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at);
     if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
     const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);
     const where = [data["hosts"], data["links"]].flat().join(", ");
-    const text = `${data["kind"]}${where === "" ? "" : ` of ${where}`}${heal === undefined ? "" : ` for ${((heal.timeUs - timeUs) / 1e6).toFixed(3)} s`}`;
+    const text = `${data["kind"]}${where === "" ? "" : ` of ${where}`}${heal === undefined || heal.timeUs - timeUs < 1000 ? "" : ` for ${((heal.timeUs - timeUs) / 1e6).toFixed(3)} s`}`;
     return [{ at, text, mark: "fault" }];
   });
 }

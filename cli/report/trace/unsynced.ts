@@ -18,13 +18,25 @@ export function unsynced(trace: readonly TraceRecord[], chain: readonly number[]
   return isFollowed ? "before it writes" : null;
 }
 
-/** " (not synced: write of /wal at 5.000 ms, …)": the last changes to a host's disk that no sync had followed by this record. */
+/** " (not synced: write of /wal at 5.000 ms, …)", or "" if `unsyncedBefore` finds nothing. */
 export function unsyncedAt(trace: readonly TraceRecord[], at: number): string {
+  const texts = unsyncedBefore(trace, at).map((change) => {
+    const { action, data, timeUs } = trace[change.at]!;
+    return `${action.slice("disk.".length)} of ${data!["path"]} at ${(timeUs / 1000).toFixed(3)} ms`;
+  });
+  return texts.length === 0 ? "" : ` (not synced: ${texts.join(", ")})`;
+}
+
+/** A change to a disk, and the file or directory whose sync would have made it durable. */
+export type Unsynced = { readonly at: number; readonly needs: string; readonly isOfName: boolean };
+
+/** The last changes to a host's disk that no sync had followed by this record, the latest first. */
+export function unsyncedBefore(trace: readonly TraceRecord[], at: number): readonly Unsynced[] {
   const { host } = trace[at]!;
   const synced = new Set<string>();
-  const found = new Map<string, string>();
+  const found = new Map<string, Unsynced>();
   for (let i = at - 1; i >= 0 && found.size < UNSYNCED_MAX; i--) {
-    const { action, data, timeUs, host: on } = trace[i]!;
+    const { action, data, host: on } = trace[i]!;
     if (on !== host || !action.startsWith("disk.")) continue;
     if (action === "disk.power-loss") break;
     const path = String(data?.["path"]);
@@ -33,7 +45,7 @@ export function unsyncedAt(trace: readonly TraceRecord[], at: number): string {
     const isOfName = action === "disk.rename" || action === "disk.unlink";
     const needs = isOfName ? path.replace(/\/[^/]*$/, "") || "/" : path;
     if ((isOfName || action === "disk.truncate" || WRITES.includes(action)) && !synced.has(needs) && !found.has(needs))
-      found.set(needs, `${action.slice("disk.".length)} of ${path} at ${(timeUs / 1000).toFixed(3)} ms`);
+      found.set(needs, { at: i, needs, isOfName });
   }
-  return found.size === 0 ? "" : ` (not synced: ${[...found.values()].join(", ")})`;
+  return [...found.values()];
 }

@@ -16,7 +16,7 @@ const LATE = { perMillion: 50_000, usMax: 5_000 };
 export function threadPoolOf({ host, options, soon }: Boot): ThreadPool {
   if (options.reordersFileCalls !== true) return (call) => call();
   const size = Number.parseInt(options.env?.["UV_THREADPOOL_SIZE"] ?? `${THREADS}`, 10);
-  let idle = size >= 1 ? size : 1;
+  let idle = Math.max(1, size || 1);
   const queue: (() => void)[] = [];
   const dispatch = (): void => {
     for (; idle > 0 && queue.length > 0; idle--)

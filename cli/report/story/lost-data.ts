@@ -1,0 +1,28 @@
+/** The steps that tell which data a power loss could take from a host. */
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { unsyncedAt, unsyncedBefore } from "../trace/unsynced.ts";
+
+/** The mark of a change to a file that no sync followed. */
+export const NOT_SYNCED = "not synced";
+
+type Line = { readonly at: number; readonly text: string; readonly mark: string };
+
+/** `at`: a `disk.power-loss`. A database server leaves files unsynced by design, so its changes are only listed. */
+export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[] {
+  const { host } = trace[at]!;
+  const changes = unsyncedBefore(trace, at);
+  if (changes.length === 0) return [];
+  const loss = `${host} loses data that no fsync had covered`;
+  const isServer = trace.some(
+    ({ action, data }) =>
+      action === "net.write" && data!["to"] === host && data!["requests"] && data!["protocol"] !== "http",
+  );
+  if (isServer) return [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }];
+  const lines = changes.map(({ at: changeAt, needs, isOfName }) => {
+    const { action, data } = trace[changeAt]!;
+    const change = `${host} ${action.slice("disk.".length)}s ${data!["path"]}`;
+    const missing = isOfName ? `the directory ${needs}` : "that file";
+    return { at: changeAt, text: `${change}, and no fsync of ${missing} follows`, mark: NOT_SYNCED };
+  });
+  return [...lines, { at, text: loss, mark: "" }];
+}
