@@ -119,6 +119,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/lsm": "systems/lsm/node",
   "seedbed/membership": "systems/membership",
   "seedbed/balancer": "systems/balancer",
+  "seedbed/blink": "systems/blink/node",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",

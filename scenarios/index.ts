@@ -1,6 +1,7 @@
 /** The built-in scenarios, in the order in which `list` shows them. */
 import type { Scenario } from "../run/scenario.ts";
 import * as balancer from "./balancer/index.ts";
+import * as blink from "./blink/index.ts";
 import * as crdt from "./crdt/index.ts";
 import * as etcd from "./etcd/index.ts";
 import * as guests from "./guests/index.ts";
@@ -10,7 +11,7 @@ import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
 import type { Listed } from "./listed.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

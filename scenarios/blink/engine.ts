@@ -1,0 +1,39 @@
+/** The B-link tree as an engine under test. */
+import { ExtrasMonitor } from "../../checkers/blink/extras.ts";
+import { StructureMonitor } from "../../checkers/blink/structure.ts";
+import type { Monitor } from "../../checkers/monitor.ts";
+import type { EngineUnderTest } from "../storage/engine.ts";
+import { drawAction, openDriver, SPACES } from "./driver.ts";
+import { type BlinkSpec, optionsOf, SETTINGS } from "./settings.ts";
+import { logBytesMax, spaceMonitor } from "./space.ts";
+import { watchTrust } from "./trust.ts";
+
+/** A page with one entry takes this much besides the value, and has its share of the index. */
+const KEY_BYTES_MAX = 200;
+
+export const BLINK: EngineUnderTest<BlinkSpec> = {
+  settings: SETTINGS,
+  spaces: SPACES,
+  changeTypes: ["put", "put", "put", "put", "delete"],
+  hasSnapshots: false,
+  open: (host, directory, settings) => openDriver(host, directory, optionsOf(settings)),
+  drawAction,
+  // The watermark tells damage from an unfinished write.
+  isLog: () => false,
+  // Removed keys take up space until their page is consolidated. space.ts has the tighter bound.
+  bytesMax: (_liveBytes, settings) => {
+    const { keys, valueBytesMax } = settings;
+    const pages = SPACES.length * keys + 16;
+    const entryBytes = KEY_BYTES_MAX + valueBytesMax;
+    return logBytesMax({ baseBytes: pages * entryBytes, pages, groupBytes: entryBytes }, optionsOf(settings));
+  },
+  marks: ["split", "split-index", "grow", "unlink", "merge", "checkpoint", "segment-deleted", "torn-tail"].map(
+    (mark) => `blink.${mark}`,
+  ),
+  monitors: (control, { nodes, settings }) => {
+    const isTrusted = watchTrust(control, nodes[0]!);
+    const structure = new StructureMonitor(isTrusted);
+    const space = spaceMonitor(control.host(nodes[0]!), structure.mirror, optionsOf(settings), isTrusted);
+    return [structure, space, new ExtrasMonitor(isTrusted)] as unknown as Monitor<never>[];
+  },
+};

@@ -1,0 +1,59 @@
+/**
+ * Checks during the whole run that the log stays proportional to the pages. Removals are blind, so their space counts
+ * as used until their page is consolidated, and the cleaner catches up gradually: the bound follows the peak.
+ */
+import type { Mirror } from "../../checkers/blink/mirror.ts";
+import type { BlinkRecords } from "../../checkers/blink/record.ts";
+import type { Monitor, Violation } from "../../checkers/monitor.ts";
+import type { Control } from "../../sim/control.ts";
+import type { BlinkOptions } from "../../systems/blink/options.ts";
+
+const STEPS_PER_CHECK = 32;
+/** Sixteen times a row of the page table. */
+const INTERVAL_BYTES_PER_PAGE = 464;
+
+type Peak = { readonly baseBytes: number; readonly pages: number; readonly groupBytes: number };
+
+/** The log, a segment that the cleaner leaves, one that is partly deleted, and the intervals between checkpoints. */
+export function logBytesMax({ baseBytes, pages, groupBytes }: Peak, options: Required<BlinkOptions>): number {
+  const { spacePercent, segmentBytes } = options;
+  const interval = Math.max(segmentBytes, INTERVAL_BYTES_PER_PAGE * (pages + 2));
+  return Math.ceil(((spacePercent + 100) * baseBytes) / 100) + 2 * segmentBytes + 4 * interval + 24 * groupBytes;
+}
+
+export function spaceMonitor(
+  { disk }: ReturnType<Control["host"]>,
+  mirror: Mirror,
+  options: Required<BlinkOptions>,
+  isTrusted: () => boolean,
+): Monitor<BlinkRecords> {
+  const violations: Violation[] = [];
+  const peak = { baseBytes: 0, pages: 0, groupBytes: 0 };
+  let steps = 0;
+  let lastEnd = 0;
+  return {
+    name: "log-is-bounded",
+    violations,
+    judged: () => Math.floor(steps / STEPS_PER_CHECK),
+    listens: {
+      "blink-open": ({ end }) => {
+        lastEnd = end;
+      },
+      "blink-step": ({ end }, { host, timeUs }) => {
+        peak.baseBytes = Math.max(peak.baseBytes, mirror.baseBytes);
+        peak.pages = Math.max(peak.pages, mirror.pages.size);
+        peak.groupBytes = Math.max(peak.groupBytes, end - lastEnd);
+        lastEnd = end;
+        if (++steps % STEPS_PER_CHECK !== 0 || !isTrusted()) return;
+        const segments = disk
+          .fileSizes()
+          .filter(({ path }) => path.startsWith(`${mirror.directory}/`) && path.endsWith(".log"));
+        const bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
+        const bytesMax = logBytesMax(peak, options);
+        if (bytes <= bytesMax) return;
+        const message = `the log takes up ${bytes} bytes for at most ${peak.baseBytes} bytes of pages; the bound is ${bytesMax}.`;
+        violations.push({ message, host, timeUs });
+      },
+    },
+  };
+}

@@ -1,0 +1,163 @@
+/**
+ * Reclaims space. The cleaner rewrites the pages with the oldest bases, which also consolidates them, so the start of
+ * the log becomes garbage. A checkpoint then stores the page table, and deletes the segments that it does not refer to.
+ */
+import { replaceFile } from "./files.ts";
+import type { Pages } from "./pages.ts";
+import { encodeSnapshot, SNAPSHOT, snapshotBytes } from "./snapshot.ts";
+import type { Traversal } from "./traversal.ts";
+
+/** Snapshots take at most this share of the bytes written. */
+const LOG_BYTES_PER_SNAPSHOT_BYTE = 16;
+/** Writers wait when the log is this many intervals ahead of the last checkpoint. */
+const INTERVALS_MAX = 3;
+/** How much faster than necessary the cleaner may advance. This bounds the work that one write waits for. */
+const PACE = 3;
+
+type Victim = { readonly id: number; readonly base: number };
+
+export class Cleaner {
+  /** The size of the stored snapshot. */
+  snapshotBytes: number;
+  readonly #pages: Pages;
+  readonly #traversal: Traversal;
+  /** No page needs a record below this address. */
+  #floor: number;
+  /** The pages with the oldest bases, the oldest last. */
+  #victims: Victim[] = [];
+  /** The end of the log at the last round, plus what that round has rewritten. */
+  #paidUpTo: number;
+  #checkpointedAt: number;
+  #cleaning: Promise<void> | null = null;
+  #checkpointing: Promise<void> | null = null;
+  #yieldedAt = 0;
+
+  constructor(pages: Pages, traversal: Traversal, snapshotAddress: number, storedBytes: number) {
+    this.#pages = pages;
+    this.#traversal = traversal;
+    this.#floor = pages.table.oldest(pages.log.end);
+    this.#paidUpTo = snapshotAddress;
+    this.#checkpointedAt = snapshotAddress;
+    this.snapshotBytes = storedBytes;
+  }
+
+  /** Whether `makeRoom` has anything to do. */
+  get isDue(): boolean {
+    const { log } = this.#pages;
+    return log.isBackedUp || this.#floor < this.#wantedFloor() || log.end - this.#checkpointedAt >= this.#interval();
+  }
+
+  /** Does the caller's share of the cleaning, and waits while the disk is behind. */
+  async makeRoom(): Promise<void> {
+    const { log, context } = this.#pages;
+    if (this.#floor < this.#wantedFloor()) await this.#share(() => this.#cleanAtPace());
+    await this.#keepUp();
+    if (this.#checkpointing === null || log.end - this.#yieldedAt < context.settings.bufferBytes) return;
+    // A caller whose awaits all resolve at once would keep the event loop, and so the checkpoint, from running.
+    this.#yieldedAt = log.end;
+    await context.host.timers.sleep(0);
+  }
+
+  /** Rewrites every page, and deletes the segments that this frees. */
+  async compact(): Promise<void> {
+    for (const goal = this.#pages.log.end; this.#floor < goal; ) await this.#share(() => this.#cleanUpTo(goal));
+    await this.checkpoint();
+  }
+
+  /** Stores a snapshot that includes every record so far. */
+  async checkpoint(): Promise<void> {
+    await this.#checkpointing;
+    await this.#startCheckpoint();
+  }
+
+  #interval(): number {
+    const { context, table } = this.#pages;
+    return Math.max(context.settings.segmentBytes, LOG_BYTES_PER_SNAPSHOT_BYTE * snapshotBytes(table));
+  }
+
+  #wantedFloor(): number {
+    const { context, table, log } = this.#pages;
+    return log.end - (table.liveBytes * context.settings.spacePercent) / 100 - context.settings.segmentBytes;
+  }
+
+  /** Runs one round at a time. A caller that finds one running waits for that instead. */
+  #share(round: () => Promise<void>): Promise<void> {
+    this.#cleaning ??= round().finally(() => {
+      this.#cleaning = null;
+    });
+    return this.#cleaning;
+  }
+
+  #cleanAtPace(): Promise<void> {
+    const { context, log } = this.#pages;
+    const { spacePercent } = context.settings;
+    const credit = ((log.end - this.#paidUpTo) * PACE * spacePercent) / (spacePercent - 100);
+    return this.#cleanUpTo(Math.min(this.#wantedFloor(), this.#floor + credit));
+  }
+
+  async #cleanUpTo(goal: number): Promise<void> {
+    const pages = this.#pages;
+    this.#paidUpTo = pages.log.end;
+    while (this.#floor < goal) {
+      const victim = this.#victims.at(-1);
+      if (victim === undefined) this.#chooseVictims();
+      else if (pages.table.base[victim.id] !== victim.base) this.#victims.pop();
+      else if (this.#floor < victim.base) this.#floor = victim.base;
+      else {
+        const page = await pages.load(victim.id, false);
+        if (page === undefined) continue;
+        this.#paidUpTo += pages.table.baseBytes[victim.id]!;
+        await this.#traversal.reshape(page, false);
+        pages.context.reached("clean");
+        await this.#keepUp();
+      }
+    }
+  }
+
+  #chooseVictims(): void {
+    const { table, log } = this.#pages;
+    this.#floor = table.oldest(log.end);
+    const limit = this.#floor + this.#interval();
+    for (let id = 1; id < table.size; id++)
+      if (table.head[id] !== 0 && table.base[id]! < limit) this.#victims.push({ id, base: table.base[id]! });
+    this.#victims.sort((a, b) => b.base - a.base);
+  }
+
+  async #keepUp(): Promise<void> {
+    const { log, context } = this.#pages;
+    if (log.isBackedUp) await log.writeUpTo(log.end);
+    const intervals = (log.end - this.#checkpointedAt) / this.#interval();
+    if (intervals < 1) return;
+    const checkpointing = this.#startCheckpoint();
+    if (intervals < INTERVALS_MAX) return;
+    context.reached("stall");
+    await checkpointing;
+  }
+
+  #startCheckpoint(): Promise<void> {
+    if (this.#checkpointing !== null) return this.#checkpointing;
+    this.#checkpointing = this.#writeCheckpoint().finally(() => {
+      this.#checkpointing = null;
+    });
+    // A failure stops the log, so the next write reports it.
+    this.#checkpointing.catch(() => undefined);
+    return this.#checkpointing;
+  }
+
+  async #writeCheckpoint(): Promise<void> {
+    const { context, table, log } = this.#pages;
+    const address = log.end;
+    const oldest = table.oldest(address);
+    const bytes = encodeSnapshot(context, { table, address });
+    try {
+      await log.sync();
+      context.reached("checkpoint");
+      await replaceFile(context, SNAPSHOT, bytes);
+      this.snapshotBytes = bytes.length;
+      await log.deleteBefore(oldest);
+    } catch (error) {
+      throw log.fail(error);
+    }
+    this.#checkpointedAt = address;
+  }
+}

@@ -1,0 +1,101 @@
+/** What all parts of an open database share. */
+import type { Host } from "../../sim/host.ts";
+import { crc32OfRange } from "../kit/checksum.ts";
+import type { Settings } from "./options.ts";
+
+/** The parts of a `Host` that the database uses. */
+export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes">;
+
+/** The same function as `crc32OfRange`. */
+export type Crc32 = (bytes: Uint8Array, start: number, end: number, before: number) => number;
+
+/** The rare paths. Each is a mark, which can trigger a fault, and a reachability property. */
+const PATHS = [
+  "split",
+  "split-index",
+  "split-many",
+  "grow",
+  "shrink",
+  "unlink",
+  "merge",
+  "merge-index",
+  "merge-abandoned",
+  "move-right",
+  "helped",
+  "restart",
+  "stale-rewrite",
+  "stale-target",
+  "page-reused",
+  "read-overtaken",
+  "read-consolidates",
+  "clean",
+  "checkpoint",
+  "segment-deleted",
+  "stall",
+  "torn-tail",
+  "torn-watermark",
+  "recovered-split",
+] as const;
+
+const SLAB_BYTES = 65_536;
+const YIELD_US_MAX = 200;
+/** Long enough for a checkpoint to pass. */
+const LONG_YIELD_US_MAX = 15_000;
+
+export class Context {
+  readonly host: BlinkHost;
+  readonly directory: string;
+  readonly settings: Settings;
+  readonly #crc32: Crc32;
+  #slab = new ArrayBuffer(0);
+  #slabFree = 0;
+
+  constructor(host: BlinkHost, directory: string, settings: Settings, crc32: Crc32 = crc32OfRange) {
+    this.host = host;
+    this.directory = directory;
+    this.settings = settings;
+    this.#crc32 = crc32;
+    for (const path of PATHS) host.sometimes(false, `blink.${path}`);
+  }
+
+  reached(path: (typeof PATHS)[number]): void {
+    this.host.mark(`blink.${path}`);
+    this.host.sometimes(true, `blink.${path}`);
+  }
+
+  pathOf(name: string): string {
+    return this.directory === "/" ? `/${name}` : `${this.directory}/${name}`;
+  }
+
+  /** The CRC-32 of everything after the first four bytes. */
+  checksum(bytes: Uint8Array, seed: number): number {
+    return this.#crc32(bytes, 4, bytes.length, seed);
+  }
+
+  /** Zeroed bytes for short-lived use. They are cut from a shared buffer, because allocating one is slow. */
+  allocate(length: number): Uint8Array {
+    if (length > SLAB_BYTES / 4) return new Uint8Array(length);
+    if (length > this.#slabFree) {
+      this.#slab = new ArrayBuffer(SLAB_BYTES);
+      this.#slabFree = SLAB_BYTES;
+    }
+    this.#slabFree -= length;
+    return new Uint8Array(this.#slab, this.#slabFree, length);
+  }
+
+  copy(bytes: Uint8Array): Uint8Array {
+    const copy = this.allocate(bytes.length);
+    copy.set(bytes);
+    return copy;
+  }
+
+  shouldYield(): boolean {
+    return this.settings.yieldPerMillion > 0 && this.host.random.chance(this.settings.yieldPerMillion);
+  }
+
+  /** Lets other operations run, as another thread could at this point. */
+  sleep(): Promise<void> {
+    const { timers, random } = this.host;
+    return timers.sleep(random.below(random.chance(15_000) ? LONG_YIELD_US_MAX : YIELD_US_MAX));
+  }
+}

@@ -1,0 +1,35 @@
+/** `seedbed/blink`: a persistent latch-free B-link tree. See docs/blink.md. */
+import { nativeCrc32, openDirectory } from "../../storage/node/directory.ts";
+import { openBlink } from "../database.ts";
+import { type BlinkOptions, settingsOf } from "../options.ts";
+import { FORMAT_VERSION } from "../snapshot.ts";
+import type { Blink } from "../types.ts";
+
+export type { Cursor, Data, Entry, KeyRange, StorageErrorCode, Write, WriteOptions } from "../../storage/store.ts";
+export { StorageError } from "../../storage/store.ts";
+export type { BlinkHost } from "../context.ts";
+export { openBlink } from "../database.ts";
+export { type BlinkOptions, LIMITS, type Limits } from "../options.ts";
+export { SubscriberOverflow } from "../subscribers.ts";
+export type {
+  Blink,
+  Statistics,
+  SubscribeOptions,
+  Subscriber,
+  SwapResult,
+  Tree,
+  TreeEvent,
+  TreeWrite,
+} from "../types.ts";
+
+/** Opens the database in a directory, or creates it. The directory is locked until `close`. */
+export async function open(directory: string, options: BlinkOptions = {}): Promise<Blink> {
+  settingsOf(options);
+  const opened = await openDirectory(directory, { name: "blink", version: FORMAT_VERSION });
+  try {
+    return await openBlink(opened.host, "/", options, { crc32: nativeCrc32, release: () => opened.close() });
+  } catch (error) {
+    await opened.close();
+    throw error;
+  }
+}

@@ -1,0 +1,79 @@
+/** The options and limits of a database. */
+import { StorageError } from "../storage/store.ts";
+
+export type BlinkOptions = {
+  /** Memory for pages and recent deltas. Default: 32 MiB. */
+  readonly cacheBytes?: number;
+  /** A page splits above this size, and merges with a neighbour below a quarter of it. Default: 4 KiB. */
+  readonly pageBytes?: number;
+  /** A page with this many deltas is consolidated before it gets another. Default: 16. */
+  readonly deltasMax?: number;
+  /** The size of a log file, and the least distance between two checkpoints. Default: 8 MiB. */
+  readonly segmentBytes?: number;
+  /** The log is written in pieces of this size. Writers wait while two of them are queued. Default: 256 KiB. */
+  readonly bufferBytes?: number;
+  /** The cleaner keeps the log at this percentage of the size of all base pages. Default: 150. */
+  readonly spacePercent?: number;
+  /** A write without `sync` is flushed after this time; 0 turns that off. Default: 500. */
+  readonly flushEveryMs?: number;
+  /** For tests: the probability that a page access or a step of a split or merge sleeps briefly. Default: 0. */
+  readonly yieldPerMillion?: number;
+};
+
+export type Settings = Required<BlinkOptions>;
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+export type Limits = {
+  /** Of a key, and of the name of a tree. */
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly batchWrites: number;
+  /** The keys and values of one batch. */
+  readonly batchBytes: number;
+  /** All writes that have been called and have not resolved. */
+  readonly waitingBytes: number;
+  readonly subscribers: number;
+};
+
+export const LIMITS: Limits = {
+  keyBytes: 4 * KIB,
+  valueBytes: 16 * MIB,
+  batchWrites: 100_000,
+  batchBytes: 64 * MIB,
+  waitingBytes: 256 * MIB,
+  subscribers: 1024,
+};
+
+const RANGES: { readonly [Name in keyof Settings]: readonly [initial: number, min: number, max: number] } = {
+  cacheBytes: [32 * MIB, 256, 2047 * MIB],
+  pageBytes: [4 * KIB, 32, MIB],
+  deltasMax: [16, 1, 1000],
+  segmentBytes: [8 * MIB, 128, 1024 * MIB],
+  bufferBytes: [256 * KIB, 32, 64 * MIB],
+  spacePercent: [150, 120, 1000],
+  flushEveryMs: [500, 0, 3_600_000],
+  yieldPerMillion: [0, 0, 900_000],
+};
+
+export function invalid(message: string): StorageError {
+  return new StorageError("INVALID_ARGUMENT", message);
+}
+
+export function checkInteger(name: string, value: number, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid(`${name} must be an integer from ${min} to ${max}, not ${String(value)}.`);
+}
+
+export function settingsOf(options: BlinkOptions): Settings {
+  if (typeof options !== "object" || options === null) throw invalid("The options must be an object.");
+  for (const name of Object.keys(options))
+    if (!Object.hasOwn(RANGES, name))
+      throw invalid(`Unknown option ${name}. Known: ${Object.keys(RANGES).join(", ")}.`);
+  const entries = Object.entries(RANGES).map(([name, [initial, min, max]]) => [
+    name,
+    checkInteger(name, options[name as keyof Settings] ?? initial, min, max),
+  ]);
+  return Object.fromEntries(entries) as Settings;
+}

@@ -1,0 +1,141 @@
+/**
+ * The page store. A page is a base record and a chain of deltas in the log. Readers get immutable versions and take no
+ * latch. A writer checks that the versions it has read are current, and commits in the same synchronous step: that is
+ * the compare-and-swap of this tree.
+ */
+import type { Step, StepRecord } from "../../checkers/blink/record.ts";
+import type { Channel } from "../../sim/host.ts";
+import { Cache } from "./cache.ts";
+import type { Context } from "./context.ts";
+import { corruption, storageErrorOf } from "./files.ts";
+import type { Log } from "./log.ts";
+import { describeRecord } from "./observation.ts";
+import { applyDeltas } from "./page-builder.ts";
+import { LEVEL_AT, Page } from "./page.ts";
+import { BASE, FREE, isDelta, kindOf, pageOf, previousAddressOf, previousLengthOf, setPrevious } from "./record.ts";
+import type { Table } from "./table.ts";
+
+export class Pages {
+  readonly context: Context;
+  readonly log: Log;
+  readonly table: Table;
+  /** The number of commits since the database was opened. */
+  changes = 0;
+  readonly #cache: Cache;
+  readonly #free: number[] = [];
+  readonly #steps: Channel<StepRecord>;
+
+  constructor(context: Context, log: Log, table: Table) {
+    this.context = context;
+    this.log = log;
+    this.table = table;
+    this.#cache = new Cache(context.settings.cacheBytes);
+    this.#steps = context.host.channel("blink-step");
+    for (let id = table.size - 1; id > 0; id--) if (table.head[id] === 0) this.#free.push(id);
+    if (table.isUnlinked.includes(1)) context.reached("recovered-split");
+  }
+
+  isCurrent(page: Page): boolean {
+    return this.table.head[page.id] === page.stamp;
+  }
+
+  /** Whether the page still covers the keys that it covered at this stamp. */
+  hasSameRange(id: number, stamp: number): boolean {
+    return this.table.reshaped[id]! <= stamp;
+  }
+
+  isUnlinked(id: number): boolean {
+    return this.table.isUnlinked[id] === 1;
+  }
+
+  /** An id for a page that is committed in the same step. Whoever still holds it from earlier finds another page. */
+  allocate(): number {
+    const id = this.#free.pop();
+    if (id !== undefined) this.context.reached("page-reused");
+    else this.table.extend(this.table.size + 1);
+    return id ?? this.table.size - 1;
+  }
+
+  /** The current version, if the cache has all of it. It is valid only until the next call on the page store. */
+  peek(id: number): Page | undefined {
+    const cache = this.#cache;
+    const { head, cached } = this.table;
+    const position = cached[id] ?? 0;
+    if (!cache.has(position) || this.context.shouldYield()) return undefined;
+    const newest = cache.get(position);
+    if (!isDelta(newest)) {
+      if (!cache.isOld(position)) return new Page(id, head[id]!, newest);
+      cached[id] = cache.add(newest, 0);
+      return new Page(id, head[id]!, cache.get(cached[id]));
+    }
+    const chain = this.#cachedChain(id);
+    return isDelta(chain.at(-1)!) ? undefined : this.#assemble(id, head[id]!, chain, 0, true);
+  }
+
+  /** A version that was current during the call, and stays valid; undefined if the page is free. */
+  async load(id: number, shouldCache: boolean = true): Promise<Page | undefined> {
+    const { context, table } = this;
+    for (;;) {
+      if (context.shouldYield()) await context.sleep();
+      const stamp = table.head[id] ?? 0;
+      if (stamp === 0) return undefined;
+      const base = table.base[id];
+      const chain = this.#cachedChain(id).map((record) => context.copy(record));
+      const cachedCount = chain.length;
+      try {
+        if (cachedCount === 0) chain.push(await this.log.read(stamp, table.headBytes[id]!));
+        for (let last = chain.at(-1)!; isDelta(last); chain.push(last))
+          last = await this.log.read(previousAddressOf(last), previousLengthOf(last));
+      } catch (error) {
+        if (table.base[id] === base) throw storageErrorOf(error);
+        // The page has been rewritten meanwhile, so its old segments may have been deleted.
+        context.reached("read-overtaken");
+        continue;
+      }
+      if (kindOf(chain.at(-1)!) !== BASE || chain.some((record) => pageOf(record) !== id))
+        throw corruption(`The log in ${context.directory} has a foreign record in the chain of page ${id}.`);
+      const isNew = chain.length > 1 || cachedCount === 0;
+      const page = this.#assemble(id, stamp, chain, chain.length - cachedCount, shouldCache && isNew);
+      if (context.shouldYield()) await context.sleep();
+      return page;
+    }
+  }
+
+  /** Appends an atomic group and makes it visible. Only consolidation keeps the range of a base page. */
+  commit(step: Step, records: readonly Uint8Array[], shouldCache: boolean = true): void {
+    const { log, table } = this;
+    const keepsRanges = step === "consolidate";
+    log.beginGroup();
+    this.changes++;
+    for (let i = 0; i < records.length; i++) {
+      const record = records[i]!;
+      const id = pageOf(record);
+      const kind = kindOf(record);
+      if (isDelta(record)) setPrevious(record, table.head[id]!, table.headBytes[id]!);
+      const address = log.append(record, i === records.length - 1);
+      table.apply(record, address);
+      if (isDelta(record)) table.cached[id] = this.#cache.add(record, table.cached[id]!);
+      if (kind !== BASE && kind !== FREE) continue;
+      table.cached[id] = kind === BASE && (shouldCache || record[LEVEL_AT]! > 0) ? this.#cache.add(record, 0) : 0;
+      if (!keepsRanges) table.reshaped[id] = address;
+      if (kind === FREE) this.#free.push(id);
+    }
+    if (this.#steps.hasSubscribers) this.#steps.publish({ step, end: log.end, changes: records.map(describeRecord) });
+  }
+
+  /** Views of the page's records in the cache, from the newest back to a whole page or to the first that is missing. */
+  #cachedChain(id: number): Uint8Array[] {
+    const cache = this.#cache;
+    const chain: Uint8Array[] = [];
+    for (let position = this.table.cached[id]!; cache.has(position); position = cache.previous(position))
+      chain.push(cache.get(position));
+    return chain;
+  }
+
+  #assemble(id: number, stamp: number, chain: Uint8Array[], reads: number, shouldCache: boolean): Page {
+    let page = new Page(id, stamp, chain.pop()!, reads);
+    if (chain.length > 0) page = new Page(id, stamp, applyDeltas(this.context, page, chain), reads);
+    if (shouldCache && this.isCurrent(page)) this.table.cached[id] = this.#cache.add(page.bytes, 0);
+    return page;
+  }
+}

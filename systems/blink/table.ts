@@ -1,0 +1,141 @@
+/** The page table: for each page id, where its records are in the log. It is a function of the log. */
+import { getU32, setU32 } from "../kit/bytes.ts";
+import {
+  BASE,
+  FREE,
+  getU48,
+  HEADER_BYTES,
+  IDS,
+  kindOf,
+  LINKED,
+  PUT,
+  pageOf,
+  REMOVE,
+  setU48,
+  UNLINKED,
+} from "./record.ts";
+
+export const ROW_BYTES = 29;
+
+function grown<Column extends Float64Array | Uint32Array | Uint8Array>(column: Column, length: number): Column {
+  const larger = new (column.constructor as new (length: number) => Column)(length);
+  larger.set(column);
+  return larger;
+}
+
+export class Table {
+  /** The address and length of the newest record. The address is 0 for a free page. */
+  head: Float64Array = new Float64Array(0);
+  headBytes: Uint32Array = new Uint32Array(0);
+  /** The address and length of the oldest record, the base. */
+  base: Float64Array = new Float64Array(0);
+  baseBytes: Uint32Array = new Uint32Array(0);
+  deltas: Uint32Array = new Uint32Array(0);
+  deltaBytes: Uint32Array = new Uint32Array(0);
+  /** 1 if the right sibling has no entry in the level above: the page covers less than its parent says. */
+  isUnlinked: Uint8Array = new Uint8Array(0);
+  /** Not stored: the position of the newest record in the cache. */
+  cached: Float64Array = new Float64Array(0);
+  /** Not stored: the address at which the page last got another range of keys, or was freed. */
+  reshaped: Float64Array = new Float64Array(0);
+  /** All ids are below this. Id 0 means no page. */
+  size = 0;
+  /** The sum of `baseBytes`. */
+  liveBytes = 0;
+  idLimit = 0;
+
+  constructor() {
+    this.extend(1);
+  }
+
+  extend(size: number): void {
+    this.size = Math.max(this.size, size);
+    if (size <= this.head.length) return;
+    const length = Math.ceil(1.5 * size);
+    this.head = grown(this.head, length);
+    this.headBytes = grown(this.headBytes, length);
+    this.base = grown(this.base, length);
+    this.baseBytes = grown(this.baseBytes, length);
+    this.deltas = grown(this.deltas, length);
+    this.deltaBytes = grown(this.deltaBytes, length);
+    this.isUnlinked = grown(this.isUnlinked, length);
+    this.cached = grown(this.cached, length);
+    this.reshaped = grown(this.reshaped, length);
+  }
+
+  /** Applies a record of the log, when it is written and again in recovery. */
+  apply(record: Uint8Array, address: number): void {
+    const id = pageOf(record);
+    this.extend(id + 1);
+    switch (kindOf(record)) {
+      case PUT:
+      case REMOVE:
+        this.head[id] = address;
+        this.headBytes[id] = record.length;
+        this.deltas[id]! += 1;
+        this.deltaBytes[id]! += record.length;
+        break;
+      case BASE:
+        this.#replace(id, address, record.length);
+        break;
+      case FREE:
+        this.#replace(id, 0, 0);
+        this.isUnlinked[id] = 0;
+        break;
+      case LINKED:
+        this.isUnlinked[id] = 0;
+        break;
+      case UNLINKED:
+        this.isUnlinked[id] = 1;
+        break;
+      case IDS:
+        this.idLimit = getU48(record, HEADER_BYTES);
+        break;
+    }
+  }
+
+  /** The address of the oldest record that a page needs, or `end`. */
+  oldest(end: number): number {
+    let oldest = end;
+    for (let id = 1; id < this.size; id++) if (this.head[id] !== 0) oldest = Math.min(oldest, this.base[id]!);
+    return oldest;
+  }
+
+  /** Writes `size` rows. */
+  encode(bytes: Uint8Array, start: number): void {
+    for (let id = 0, at = start; id < this.size; id++, at += ROW_BYTES) {
+      setU48(bytes, at, this.head[id]!);
+      setU32(bytes, at + 6, this.headBytes[id]!);
+      setU48(bytes, at + 10, this.base[id]!);
+      setU32(bytes, at + 16, this.baseBytes[id]!);
+      setU32(bytes, at + 20, this.deltas[id]!);
+      setU32(bytes, at + 24, this.deltaBytes[id]!);
+      bytes[at + 28] = this.isUnlinked[id]!;
+    }
+  }
+
+  /** Reads the rows from `start` to the end into an empty table. */
+  decode(bytes: Uint8Array, start: number): void {
+    this.extend((bytes.length - start) / ROW_BYTES);
+    for (let id = 0, at = start; id < this.size; id++, at += ROW_BYTES) {
+      this.head[id] = getU48(bytes, at);
+      this.headBytes[id] = getU32(bytes, at + 6);
+      this.base[id] = getU48(bytes, at + 10);
+      this.baseBytes[id] = getU32(bytes, at + 16);
+      this.deltas[id] = getU32(bytes, at + 20);
+      this.deltaBytes[id] = getU32(bytes, at + 24);
+      this.isUnlinked[id] = bytes[at + 28]!;
+      this.liveBytes += this.baseBytes[id]!;
+    }
+  }
+
+  #replace(id: number, address: number, length: number): void {
+    this.liveBytes += length - this.baseBytes[id]!;
+    this.head[id] = address;
+    this.headBytes[id] = length;
+    this.base[id] = address;
+    this.baseBytes[id] = length;
+    this.deltas[id] = 0;
+    this.deltaBytes[id] = 0;
+  }
+}

@@ -1,0 +1,109 @@
+/** One named tree: checks and copies the arguments of its callers. */
+import type { Cursor, Data, KeyRange, WriteOptions } from "../storage/store.ts";
+import { bytesOf } from "./arguments.ts";
+import { TreeCursor } from "./cursor.ts";
+import type { Engine, Space, Update } from "./engine.ts";
+import type { Gate } from "./gate.ts";
+import { invalid, LIMITS } from "./options.ts";
+import { KEY_AT, newDelta } from "./record.ts";
+import type { SubscribeOptions, Subscriber, SwapResult, Tree, TreeWrite } from "./types.ts";
+
+/** What a waiting call counts, besides its deltas. */
+const CALL_BYTES = 512;
+
+export class TreeHandle implements Tree {
+  readonly name: string;
+  readonly #engine: Engine;
+  readonly #gate: Gate;
+  readonly #space: Space;
+
+  constructor(engine: Engine, gate: Gate, space: Space) {
+    this.name = space.name;
+    this.#engine = engine;
+    this.#gate = gate;
+    this.#space = space;
+  }
+
+  async get(key: Data): Promise<Uint8Array | undefined> {
+    this.#gate.enter();
+    try {
+      const result = this.#engine.get(
+        this.#space.root,
+        this.#engine.context.copy(bytesOf(key, "A key", LIMITS.keyBytes)),
+      );
+      return result instanceof Uint8Array || result === undefined ? result : await result;
+    } finally {
+      this.#gate.leave();
+    }
+  }
+
+  async insert(key: Data, value: Data, options?: WriteOptions): Promise<void> {
+    await this.write([{ key, value: bytesOf(value, "A value") }], options);
+  }
+
+  remove(key: Data, options?: WriteOptions): Promise<void> {
+    return this.write([{ key, value: null }], options);
+  }
+
+  async compareAndSwap(
+    key: Data,
+    expected: Data | null | undefined,
+    value: Data | null | undefined,
+    options?: WriteOptions,
+  ): Promise<SwapResult> {
+    const engine = this.#engine;
+    const update = this.#updateOf({ key, value: value ?? null });
+    const isAbsent = expected === null || expected === undefined;
+    const old = isAbsent ? undefined : engine.context.copy(bytesOf(expected, "A value", LIMITS.valueBytes));
+    const isSync = options?.sync === true;
+    const swap = async (): Promise<SwapResult> => {
+      const result = await engine.swap(update, old);
+      if (isSync) await engine.pages.log.sync();
+      return result;
+    };
+    return await this.#gate.pass(swap, CALL_BYTES + update.delta.length + (old?.length ?? 0));
+  }
+
+  async write(batch: readonly TreeWrite[], options?: WriteOptions): Promise<void> {
+    if (!Array.isArray(batch) || batch.length > LIMITS.batchWrites)
+      throw invalid(`A batch must be an array of at most ${LIMITS.batchWrites} writes.`);
+    const updates: Update[] = [];
+    let bytes = 0;
+    for (const write of batch) {
+      const update = this.#updateOf(write);
+      updates.push(update);
+      bytes += update.delta.length - KEY_AT;
+      if (bytes > LIMITS.batchBytes) throw invalid(`A batch holds at most ${LIMITS.batchBytes} bytes.`);
+    }
+    const isSync = options?.sync === true;
+    const held = CALL_BYTES + bytes + KEY_AT * updates.length;
+    this.#gate.enter(held);
+    try {
+      await this.#engine.write(updates);
+      if (isSync) await this.#engine.pages.log.sync();
+    } finally {
+      this.#gate.leave(held);
+    }
+  }
+
+  iterator(range: KeyRange = {}): Cursor {
+    this.#gate.check();
+    return new TreeCursor(this.#engine, this.#gate, this.#space.root, range);
+  }
+
+  subscribe(prefix: Data = "", options: SubscribeOptions = {}): Subscriber {
+    this.#gate.check();
+    const bytes = new Uint8Array(bytesOf(prefix, "A prefix", LIMITS.keyBytes));
+    return this.#engine.subscribers.add(this.#space.root, bytes, options);
+  }
+
+  #updateOf(write: TreeWrite): Update {
+    if (typeof write !== "object" || write === null) throw invalid("A write must be an object with a key and a value.");
+    const { key, value, tree = this } = write;
+    if (!(tree instanceof TreeHandle) || tree.#engine !== this.#engine)
+      throw invalid("A write names a tree that is not of this database.");
+    const bytes = value === null ? null : bytesOf(value, "A value", LIMITS.valueBytes);
+    const delta = newDelta(this.#engine.context, 0, bytesOf(key, "A key", LIMITS.keyBytes), bytes);
+    return { space: tree.#space, delta, stamp: 0 };
+  }
+}
