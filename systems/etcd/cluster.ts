@@ -1,9 +1,8 @@
 /**
- * etcd's Cluster service: lists, adds, promotes and removes members.
+ * etcd's Cluster service: lists, adds, updates, promotes and removes members.
  *
- * The hosts that may have a member are known from the start, and an id says on which of them its member runs
- * (systems/raft/identities.ts). Every member begins as a learner; one that was added as a voter is promoted once it has caught up.
- * So an addition never costs the quorum.
+ * Every member begins as a learner; one that was added as a voter is promoted once it has caught up. So an addition never
+ * costs the quorum.
  */
 import { hostOf, newIdAt } from "../raft/identities.ts";
 import type { ChangeRefusal } from "../raft/changes.ts";
@@ -43,15 +42,29 @@ export function peerUrlOf({ host, raftPort }: EtcdMember): string {
   return `http://${host}:${raftPort}`;
 }
 
+/** What depends on how members are located: by a list of hosts, or by their records (open/roster.ts). */
+export type Roster = {
+  /** Throws EtcdError for URLs that no member can have. */
+  check(peerURLs: readonly string[]): void;
+  /** The present member that has one of these URLs. */
+  ownerOf(peerURLs: readonly string[]): NodeId | undefined;
+  /** The present member that a host with an empty disk asks for. */
+  wantedBy(request: Message<"MemberStartRequest">): NodeId | undefined;
+  newRecord(peerURLs: readonly string[]): Work<Partial<Message<"MemberRecord">> & { readonly ID: Id }>;
+  /** Gives a member URLs that no other has. */
+  move(id: NodeId, peerURLs: readonly string[]): Promise<void>;
+  describe(id: NodeId): Work<Partial<Message<"Member">>>;
+};
+
 /** All methods reject with EtcdError. */
 export class Cluster {
   readonly #group: Group;
-  readonly #hosts: readonly EtcdMember[];
-  #isAdding = false;
+  readonly #roster: Roster;
+  #isBusy = false;
 
-  constructor(group: Group, hosts: readonly EtcdMember[]) {
+  constructor(group: Group, roster: Roster) {
     this.#group = group;
-    this.#hosts = hosts;
+    this.#roster = roster;
   }
 
   /** Linearizable. */
@@ -60,27 +73,42 @@ export class Cluster {
     return await this.#group.read(this.#members());
   }
 
-  /** One at a time: two would be given the same id, and the one that is refused would overwrite the other's record. */
-  async add(request: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
-    if (this.#isAdding) throw new EtcdError("too-many-requests");
-    this.#isAdding = true;
-    try {
-      return await this.#add(request);
-    } finally {
-      this.#isAdding = false;
-    }
+  add({ peerURLs, isLearner }: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
+    return this.#alone(async () => {
+      this.#roster.check(peerURLs);
+      await this.#group.confirmLead();
+      this.#requireRoom(peerURLs);
+      const record = await this.#group.read(this.#roster.newRecord(peerURLs));
+      const { ID } = record;
+      await this.#group.propose("member", make("Command", { member: make("MemberRecord", { ...record, isLearner }) }));
+      this.#requireRoom(peerURLs);
+      await this.#group.changeMembers({ add: [Number(ID)] });
+      const member = make("Member", { ID, peerURLs, isLearner: true });
+      return { ...(await this.#group.read(this.#members())), member };
+    });
   }
 
-  async #add({ peerURLs, isLearner }: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
-    const host = this.#hosts.find((each) => peerURLs.length === 1 && peerUrlOf(each) === peerURLs[0]);
-    if (host === undefined) throw new EtcdError("bad-urls");
-    await this.#group.confirmLead();
-    this.#requireRoom(host);
-    const ID = await this.#group.read(this.#unusedId(host));
-    await this.#group.propose("member", make("Command", { member: { ID, isLearner, boot: 0 } }));
-    this.#requireRoom(host);
-    await this.#group.changeMembers({ add: [Number(ID)] });
-    return { ...(await this.#group.read(this.#members())), member: make("Member", { ID, peerURLs, isLearner: true }) };
+  update({ ID, peerURLs }: Message<"MemberUpdateRequest">): Promise<Members> {
+    return this.#alone(async () => {
+      const id = Number(ID);
+      this.#roster.check(peerURLs);
+      await this.#group.confirmLead();
+      if (!membersOf(this.#group.configuration()).includes(id)) throw new EtcdError("member-not-found");
+      if (peerURLs.some((url) => (this.#roster.ownerOf([url]) ?? id) !== id)) throw new EtcdError("urls-exist");
+      await this.#roster.move(id, peerURLs);
+      return await this.#group.read(this.#members());
+    });
+  }
+
+  /** Two at a time could take the same id or URL, and the one that is refused would overwrite the other's record. */
+  async #alone<T>(change: () => Promise<T>): Promise<T> {
+    if (this.#isBusy) throw new EtcdError("too-many-requests");
+    this.#isBusy = true;
+    try {
+      return await change();
+    } finally {
+      this.#isBusy = false;
+    }
   }
 
   async remove(id: Id): Promise<Members> {
@@ -97,15 +125,17 @@ export class Cluster {
   }
 
   /** Gives a host the id that was added for it, unless an earlier boot has had it. */
-  async start({ name, boot }: Message<"MemberStartRequest">): Promise<Message<"MemberStartResponse">> {
+  async start(request: Message<"MemberStartRequest">): Promise<Message<"MemberStartResponse">> {
+    const { boot } = request;
     await this.#group.confirm();
-    const id = this.#memberOn(name);
+    const id = this.#roster.wantedBy(request);
     if (id === undefined) throw new EtcdError("member-not-found");
     const record = await this.#group.read(findMember(String(id)));
     // A founder has no record, and has started.
     if (record === null) throw new EtcdError("member-exists");
     requireUnclaimed(record, boot);
-    return await this.#group.submit("member", make("Command", { member: { ...record, boot } }));
+    const member = make("MemberRecord", { ID: record.ID, isLearner: record.isLearner, boot });
+    return await this.#group.submit("member", make("Command", { member }));
   }
 
   /** Resolves once that member leads. */
@@ -124,33 +154,50 @@ export class Cluster {
     }
   }
 
-  #requireRoom({ host }: EtcdMember): void {
-    if (this.#memberOn(host) !== undefined) throw new EtcdError("urls-exist");
+  #requireRoom(peerURLs: readonly string[]): void {
+    if (this.#roster.ownerOf(peerURLs) !== undefined) throw new EtcdError("urls-exist");
     if (this.#group.configuration().learners.length >= LEARNERS_MAX) throw new EtcdError("too-many-learners");
-  }
-
-  #memberOn(name: string): NodeId | undefined {
-    return membersOf(this.#group.configuration()).find((id) => hostOf(this.#hosts, id)?.host === name);
-  }
-
-  /** One that never started has promised nothing, and may be used again. */
-  *#unusedId({ id: place }: EtcdMember): Work<Id> {
-    for (let generation = 2; ; generation++) {
-      const id = String(newIdAt(place, this.#hosts.length, generation));
-      if (((yield* findMember(id))?.boot ?? 0) === 0) return id;
-    }
   }
 
   *#members(): Work<Members> {
     const configuration = this.#group.configuration();
     const members: Message<"Member">[] = [];
     for (const id of membersOf(configuration)) {
-      const host = hostOf(this.#hosts, id)!; // no member has the id 0
-      const hasStarted = (yield* findMember(String(id)))?.boot !== 0;
-      const published = hasStarted ? { name: host.host, clientURLs: [`http://${host.host}:${host.clientPort}`] } : {};
       const isLearner = !isVoter(configuration, id);
-      members.push(make("Member", { ID: String(id), peerURLs: [peerUrlOf(host)], isLearner, ...published }));
+      members.push(make("Member", { ID: String(id), isLearner, ...(yield* this.#roster.describe(id)) }));
     }
     return { header: null, members };
   }
+}
+
+/** The hosts that may have a member are known from the start, and an id says on which its member runs. */
+export function listedHosts(group: Group, hosts: readonly EtcdMember[]): Roster {
+  const hostAt = (peerURLs: readonly string[]): EtcdMember => {
+    const host = hosts.find((each) => peerURLs.length === 1 && peerUrlOf(each) === peerURLs[0]);
+    if (host === undefined) throw new EtcdError("bad-urls");
+    return host;
+  };
+  const memberOn = (name: string): NodeId | undefined =>
+    membersOf(group.configuration()).find((id) => hostOf(hosts, id)?.host === name);
+  return {
+    check: hostAt,
+    ownerOf: (peerURLs) => memberOn(hostAt(peerURLs).host),
+    wantedBy: ({ name }) => memberOn(name),
+    // The id of one that never started may be used again: it has promised nothing.
+    *newRecord(peerURLs) {
+      for (let generation = 2; ; generation++) {
+        const ID = String(newIdAt(hostAt(peerURLs).id, hosts.length, generation));
+        if (((yield* findMember(ID))?.boot ?? 0) === 0) return { ID };
+      }
+    },
+    move: async (id, peerURLs) => {
+      if (hostAt(peerURLs) !== hostOf(hosts, id)) throw new EtcdError("bad-urls");
+    },
+    *describe(id) {
+      const host = hostOf(hosts, id)!; // no member has the id 0
+      const hasStarted = (yield* findMember(String(id)))?.boot !== 0;
+      const published = hasStarted ? { name: host.host, clientURLs: [`http://${host.host}:${host.clientPort}`] } : {};
+      return { peerURLs: [peerUrlOf(host)], ...published };
+    },
+  };
 }

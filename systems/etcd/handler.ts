@@ -9,7 +9,7 @@ import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";
 import { needsSpace } from "./alarms.ts";
 import { checkKey, checkPut, checkTxn } from "./check-request.ts";
-import { Cluster, type EtcdMember } from "./cluster.ts";
+import { Cluster, type EtcdMember, listedHosts, type Roster } from "./cluster.ts";
 import { campaign, leaderOf, lock, proclaim, resign, unlock } from "./concurrency.ts";
 import { ask, look, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
@@ -44,6 +44,7 @@ export const METHODS = {
   "cluster/member/list": ["MemberListRequest", "MemberListResponse"],
   "cluster/member/add": ["MemberAddRequest", "MemberAddResponse"],
   "cluster/member/remove": ["MemberRemoveRequest", "MemberRemoveResponse"],
+  "cluster/member/update": ["MemberUpdateRequest", "MemberUpdateResponse"],
   "cluster/member/promote": ["MemberPromoteRequest", "MemberPromoteResponse"],
   /** Between our own servers. */
   "cluster/member/start": ["MemberStartRequest", "MemberStartResponse"],
@@ -104,10 +105,15 @@ export type HandlerOptions = {
   readonly quotaBytes: number;
   /** All that may have a member. */
   readonly hosts: readonly EtcdMember[];
+  /** Default: members run on `hosts`. */
+  readonly roster?: Roster;
   readonly nowUs: () => number;
   /** For leases that ask for none, and as the nonce of each: never one that was there before. */
   readonly newLeaseId: () => Id;
 };
+
+/** What a port needs to answer its clients. */
+export type Answerer = Pick<Handler, "handle" | "stream" | "headerOf">;
 
 /** What etcd adds to a command on its way into the log: the number of the request. */
 const COMMAND_HEADER_BYTES = 14;
@@ -126,7 +132,7 @@ export class Handler {
     this.#store = store;
     this.#group = group;
     this.#options = options;
-    this.cluster = new Cluster(group, options.hosts);
+    this.cluster = new Cluster(group, options.roster ?? listedHosts(group, options.hosts));
   }
 
   /**
@@ -219,6 +225,7 @@ export class Handler {
     "cluster/member/list": () => this.cluster.list(),
     "cluster/member/add": (request) => this.cluster.add(request),
     "cluster/member/remove": ({ ID }) => this.cluster.remove(ID),
+    "cluster/member/update": (request) => this.cluster.update(request),
     "cluster/member/promote": ({ ID }) => this.cluster.promote(ID),
     "cluster/member/start": (request) => this.cluster.start(request),
     "lock/lock": (request, _session, isWanted) => lock(this, request, isWanted),

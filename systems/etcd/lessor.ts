@@ -195,9 +195,7 @@ export class Lessor {
   /** To be revoked, in the order of their ends. None on a member that does not lead. */
   expired(nowUs: number): readonly Id[] {
     if (!this.#isPrimary) return [];
-    return this.#byEnd()
-      .filter(({ expiresUs }) => expiresUs <= nowUs)
-      .map(({ id }) => id);
+    return this.#byEnd(nowUs).map(({ id }) => id);
   }
 
   /** All, the one that ends first before the others. */
@@ -205,7 +203,8 @@ export class Lessor {
     return this.#byEnd().map(({ id }) => id);
   }
 
-  #byEnd(): readonly KnownLease[] {
-    return [...this.#leases.values()].sort((a, b) => a.expiresUs - b.expiresUs || compareBytes(a.id, b.id));
+  #byEnd(untilUs: number = Infinity): readonly KnownLease[] {
+    const leases = [...this.#leases.values()].filter(({ expiresUs }) => expiresUs <= untilUs);
+    return leases.sort((a, b) => a.expiresUs - b.expiresUs || compareBytes(a.id, b.id));
   }
 }

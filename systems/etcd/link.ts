@@ -6,19 +6,21 @@ import { decode, encode } from "./protobuf.ts";
 
 export type WireResponse = Message<"WireResponse">;
 
+type LinkHost = Pick<Host, "timers"> & { readonly net: Pick<Host["net"], "connect"> };
+
 export class Link {
-  readonly #host: Host;
+  readonly #host: LinkHost;
   #connection: Connection | null = null;
   #waiting: { readonly id: number; readonly answer: (response: WireResponse | null) => void } | null = null;
   isClosed = false;
   onPush: (response: WireResponse) => void = () => undefined;
   onClose: () => void = () => undefined;
 
-  private constructor(host: Host) {
+  private constructor(host: LinkHost) {
     this.#host = host;
   }
 
-  static async open(host: Host, to: Address, timeoutUs: number): Promise<Link | null> {
+  static async open(host: LinkHost, to: Address, timeoutUs: number): Promise<Link | null> {
     const link = new Link(host);
     // A range may be as long as the store.
     const frames = new StreamFrames(Number.POSITIVE_INFINITY);

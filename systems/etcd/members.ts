@@ -9,17 +9,21 @@ import { decode, encode } from "./protobuf.ts";
 
 type MemberRecord = Message<"MemberRecord">;
 
-const MEMBERS = "m";
+export const MEMBERS = "m";
 
 export function* findMember(id: Id): Work<MemberRecord | null> {
   const bytes = yield* ask("get", MEMBERS + id);
   return bytes === null ? null : decode("MemberRecord", bytes);
 }
 
-/** Throws EtcdError for a member that has started in another boot. */
+/** Throws EtcdError for a member that has started in another boot. An empty name or list keeps its known value. */
 export function* writeMember(record: MemberRecord): Work<void> {
-  requireUnclaimed(yield* findMember(record.ID), record.boot);
-  yield* ask("write", [{ key: MEMBERS + record.ID, value: encode("MemberRecord", record) }]);
+  const known = yield* findMember(record.ID);
+  requireUnclaimed(known, record.boot);
+  const { peerURLs } = record.peerURLs.length === 0 ? (known ?? record) : record;
+  const { name, clientURLs } = record.name === "" ? (known ?? record) : record;
+  const value = encode("MemberRecord", { ...record, peerURLs, name, clientURLs });
+  yield* ask("write", [{ key: MEMBERS + record.ID, value }]);
 }
 
 export function requireUnclaimed(known: MemberRecord | null, boot: number): void {

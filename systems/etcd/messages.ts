@@ -191,8 +191,10 @@ export const MESSAGES = {
   MemberRemoveResponse: { header: [1, "ResponseHeader"], members: [2, "Member[]"] },
   MemberPromoteRequest: { ID: [1, "id"] },
   MemberPromoteResponse: { header: [1, "ResponseHeader"], members: [2, "Member[]"] },
+  MemberUpdateRequest: { ID: [1, "id"], peerURLs: [2, "string[]"] },
+  MemberUpdateResponse: { header: [1, "ResponseHeader"], members: [2, "Member[]"] },
   /** Not etcd's: a host with an empty disk claims the member that was added for it. `boot` counts its boots from 1. */
-  MemberStartRequest: { name: [1, "string"], boot: [2, "int64"] },
+  MemberStartRequest: { name: [1, "string"], boot: [2, "int64"], peerURLs: [3, "string[]"] },
   MemberStartResponse: { header: [1, "ResponseHeader"], ID: [2, "id"] },
 
   LockRequest: { name: [1, "bytes"], lease: [2, "id"] },
@@ -233,11 +235,26 @@ export const MESSAGES = {
   /** Names a request in all its attempts (sessions.ts). */
   Session: { lease: [1, "id"], sequence: [2, "int64"] },
   SessionRecord: { sequence: [1, "int64"], answer: [2, "bytes"], kind: [3, "string"] },
-  /** Of a member that was added. `boot`: of its host, in which it started; 0: it has not. */
-  MemberRecord: { ID: [1, "id"], isLearner: [2, "bool"], boot: [3, "int64"] },
+  /**
+   * Of a member that was added. `boot`: of its host, in which it started; 0: it has not. In an open cluster every member
+   * has a record with its name and URLs, and `boot` is a random number that names its disk.
+   */
+  MemberRecord: {
+    ID: [1, "id"],
+    isLearner: [2, "bool"],
+    boot: [3, "int64"],
+    name: [4, "string"],
+    peerURLs: [5, "string[]"],
+    clientURLs: [6, "string[]"],
+  },
   HashCheckResponse: { header: [1, "ResponseHeader"], isDifferent: [2, "bool"] },
   /** What the store keeps of a lease. */
   Lease: { ID: [1, "id"], TTL: [2, "int64"], RemainingTTL: [3, "int64"], nonce: [212, "id"] },
+
+  /** What the disk of a member of an open cluster says of its owner (open/identity.ts). */
+  Identity: { cluster: [1, "int64"], id: [2, "int64"], boot: [3, "int64"], hasLog: [4, "bool"] },
+  /** The first frame on a connection between such members (open/peer-port.ts). */
+  Greeting: { from: [1, "Identity"], to: [2, "int64"], isRaft: [3, "bool"], peerURLs: [4, "string[]"] },
 
   /** Between our own clients and servers. `id` is the same in a request and all that answers it. */
   WireRequest: { id: [1, "int64"], method: [2, "string"], body: [3, "bytes"], session: [4, "Session"] },

@@ -7,22 +7,17 @@ import type { EtcdAskedRecord, EtcdRecords } from "../../checkers/etcd/record.ts
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
-import type { Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
-import { type Handler, isMethod, METHODS } from "./handler.ts";
+import { type Answerer, isMethod, METHODS } from "./handler.ts";
 import type { Message, MessageName } from "./messages.ts";
-import type { Mvcc } from "./mvcc.ts";
 import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { isStreamMethod, STREAMS } from "./streams.ts";
-import { type WatchOptions, WatchStream } from "./watch.ts";
-import type { WorkQueue } from "./work-queue.ts";
+import type { OpenWatches, WatchStreams } from "./watch-streams.ts";
 
 export type PortInit = {
   readonly host: Host;
-  readonly handler: Handler;
-  readonly mvcc: Mvcc;
-  readonly queue: WorkQueue;
-  readonly watching: WatchOptions;
+  readonly handler: Answerer;
+  readonly streams: WatchStreams;
   /** The place of the host that leads; 0: not known. */
   readonly leader: () => number;
 };
@@ -40,7 +35,7 @@ type Caller = {
   /** For observations. */
   readonly name: { readonly connection: number; readonly client: string };
   readonly connection: Connection;
-  readonly watches: Map<number, WatchStream>;
+  readonly watches: Map<number, OpenWatches>;
   /** Streams that wait until the connection takes more. */
   readonly stalled: (() => void)[];
   isOpen: boolean;
@@ -48,29 +43,11 @@ type Caller = {
 
 export class ClientPort {
   readonly #init: PortInit;
-  readonly #streams: Set<WatchStream> = new Set();
-  #isSettleQueued = false;
   #connections = 0;
   #calls = 0;
 
   constructor(init: PortInit) {
     this.#init = init;
-  }
-
-  /** Sends watchers what they have not seen. To be called after each change, and now and then. */
-  settle(): void {
-    if (this.#isSettleQueued || this.#streams.size === 0) return;
-    this.#isSettleQueued = true;
-    void this.#init.queue.run(this.#settle());
-  }
-
-  *#settle(): Work<void> {
-    this.#isSettleQueued = false;
-    for (const stream of this.#streams) yield* stream.settle();
-  }
-
-  notifyProgress(): void {
-    for (const stream of this.#streams) void this.#init.queue.run(stream.notifyProgress());
   }
 
   accept(connection: Connection): ConnectionHandlers {
@@ -90,14 +67,14 @@ export class ClientPort {
       },
       onDrain: () => {
         this.#tell(caller, "drained");
-        for (const stream of caller.watches.values()) void this.#init.queue.run(stream.resume());
+        for (const stream of caller.watches.values()) stream.resume();
         for (const resume of caller.stalled.splice(0)) resume();
       },
       onEnd: () => connection.end(),
       onClose: () => {
         this.#tell(caller, "closed");
         caller.isOpen = false;
-        for (const stream of caller.watches.values()) this.#streams.delete(stream);
+        for (const stream of caller.watches.values()) stream.close();
         for (const resume of caller.stalled.splice(0)) resume();
       },
     };
@@ -150,19 +127,18 @@ export class ClientPort {
   #watch(caller: Caller, id: number, request: Message<"WatchRequest">): void {
     this.#init.host.observe("etcd.watching", () => ({ connection: caller.name.connection, stream: id, request }));
     const stream = caller.watches.get(id) ?? this.#openWatches(caller, id);
-    void this.#init.queue.run(stream.request(request));
+    stream.request(request);
   }
 
-  #openWatches(caller: Caller, id: number): WatchStream {
-    const { host, mvcc, watching, handler } = this.#init;
-    const stream = new WatchStream(mvcc, watching, (fields) => {
+  #openWatches(caller: Caller, id: number): OpenWatches {
+    const { host, streams, handler } = this.#init;
+    const stream = streams.open((fields) => {
       const response = { ...fields, header: handler.headerOf(fields.header) };
       const takesMore = reply(caller, { id, body: encodeBytes("WatchResponse", response) });
       host.observe("etcd.watching", () => ({ connection: caller.name.connection, stream: id, response, takesMore }));
       return takesMore;
     });
     caller.watches.set(id, stream);
-    this.#streams.add(stream);
     return stream;
   }
 

@@ -13,10 +13,10 @@ import type { Entry } from "../raft/message.ts";
 import { startRaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";
 import { imageOfBackup } from "./backup.ts";
-import type { EtcdMember } from "./cluster.ts";
+import type { EtcdMember, Roster } from "./cluster.ts";
 import { ask } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
-import { Handler } from "./handler.ts";
+import { type Answerer, Handler } from "./handler.ts";
 import { observingImages } from "./images.ts";
 import { awaitAdmission, makeWayForSuccessor } from "./joining.ts";
 import { NO_NONCE } from "./lessor.ts";
@@ -25,6 +25,7 @@ import type { Command } from "./messages.ts";
 import { ClientPort } from "./port.ts";
 import { Replica, type ReplicaOptions } from "./replica.ts";
 import { kindOf, Store } from "./store.ts";
+import { WatchStreams } from "./watch-streams.ts";
 import { instantQueue, type WorkQueue } from "./work-queue.ts";
 
 export type EtcdServerSettings = Omit<ReplicaOptions, "clusterId" | "queue"> & {
@@ -101,54 +102,62 @@ export function etcdServer(options: EtcdServerOptions): Program {
   };
 }
 
-class EtcdServer {
+/** What a member of an open cluster replaces (open/member.ts). */
+type ServerParts = { readonly Replica?: typeof Replica; readonly rosterOf?: (replica: Replica) => Roster };
+
+export class EtcdServer {
   readonly replica: Replica;
   readonly store: Store;
+  readonly handler: Handler;
+  readonly streams: WatchStreams;
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
-  readonly #handler: Handler;
-  readonly #port: ClientPort;
+  readonly #hosts: readonly EtcdMember[];
   /** The last check of the hashes has failed here, and no alarm was raised for it yet. */
   #isDifferent = false;
 
-  constructor(host: Host, { members: hosts, settings, engine }: EtcdServerOptions) {
+  constructor(host: Host, { members: hosts, settings, engine }: EtcdServerOptions, parts: ServerParts = {}) {
     const nowUs = (): number => host.clock.monotonicUs();
     const queue = engine?.(host) ?? instantQueue(new MemoryEngine());
     this.#host = host;
+    this.#hosts = hosts;
     this.#settings = settings;
     this.#queue = queue;
     this.store = new Store({ ttlMin: settings.ttlMin, nowUs });
     const options = { ...settings, queue, clusterId: String(settings.raft.cluster) };
-    this.replica = new Replica(host, this.store, options, (entry, command, outcome) => {
+    this.replica = new (parts.Replica ?? Replica)(host, this.store, options, (entry, command, outcome) => {
       if ("isDifferent" in outcome) this.#isDifferent = outcome.isDifferent === true;
       this.#observe(entry, command, outcome);
-      this.#port.settle();
+      this.streams.settle();
     });
     const newLeaseId = (): string => {
       const high = BigInt(1 + host.random.below(0x7fffffff));
       return String((high << 32n) | BigInt(host.random.uint32()));
     };
-    this.#handler = new Handler(this.store, this.replica, { ...settings, hosts, nowUs, newLeaseId });
-    const leader = (): number => hostOf(hosts, Number(this.replica.status().leaderId))?.id ?? 0;
-    this.#port = new ClientPort({
-      host,
-      handler: this.#handler,
-      mvcc: this.store.mvcc,
-      queue,
-      watching: settings,
-      leader,
-    });
+    const roster = parts.rosterOf === undefined ? {} : { roster: parts.rosterOf(this.replica) };
+    this.handler = new Handler(this.store, this.replica, { ...settings, hosts, nowUs, newLeaseId, ...roster });
+    this.streams = new WatchStreams(this.store.mvcc, queue, settings);
+  }
+
+  portOf(handler: Answerer): ClientPort {
+    const leader = (): number => hostOf(this.#hosts, Number(this.replica.status().leaderId))?.id ?? 0;
+    return new ClientPort({ host: this.#host, handler, streams: this.streams, leader });
   }
 
   serve(port: number): void {
+    const clients = this.portOf(this.handler);
+    this.#host.net.listen(port, (connection) => clients.accept(connection));
+    this.startChores();
+  }
+
+  startChores(): void {
     const { tickUs, progressEveryUs, hashCheckEveryUs } = this.#settings;
-    this.#host.net.listen(port, (connection) => this.#port.accept(connection));
-    this.#every("progress", progressEveryUs, () => this.#port.notifyProgress());
+    this.#every("progress", progressEveryUs, () => this.streams.notifyProgress());
     this.#every("tick", tickUs, () => this.#tick());
     if (hashCheckEveryUs === 0) return;
     this.#every("hashes", hashCheckEveryUs, () => {
-      if (this.store.lessor.isPrimary) this.#try(this.#handler.checkHashes());
+      if (this.store.lessor.isPrimary) this.#try(this.handler.checkHashes());
     });
   }
 
@@ -165,14 +174,14 @@ class EtcdServer {
     const { checkpointEveryUs } = this.#settings;
     this.replica.dropOverdue();
     this.replica.followForwarded();
-    this.#port.settle();
-    if (this.#isDifferent) this.#try(this.#handler.raise("CORRUPT"));
+    this.streams.settle();
+    if (this.#isDifferent) this.#try(this.handler.raise("CORRUPT"));
     this.#isDifferent = false;
     this.#try(this.replica.followLead());
     if (!this.store.lessor.isPrimary) return;
-    this.#try(this.#handler.revokeExpired());
-    this.#try(this.#handler.cluster.promoteDue());
-    if (checkpointEveryUs > 0) this.#try(this.#handler.checkpointLeases(checkpointEveryUs));
+    this.#try(this.handler.revokeExpired());
+    this.#try(this.handler.cluster.promoteDue());
+    if (checkpointEveryUs > 0) this.#try(this.handler.checkpointLeases(checkpointEveryUs));
   }
 
   /** Not waited for: the group may need long, or refuse it, and the chore comes again. */

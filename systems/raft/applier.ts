@@ -11,6 +11,8 @@ export class Applier {
   #index = 0;
   #term = 0;
   #hash = 0;
+  /** Of all entries that were applied in this boot. */
+  #bytes = 0;
   readonly #stateMachine: StateMachine;
   #inFlight: Promise<void> | null = null;
   #isHeld = false;
@@ -27,6 +29,9 @@ export class Applier {
   }
   get hash(): number {
     return this.#hash;
+  }
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Applies what can be applied now. `onLate` is called when an entry that took time is done. */
@@ -48,6 +53,7 @@ export class Applier {
 
   #count(entry: Entry, resultHash: number): void {
     this.#hash = nextAppliedHash(this.#hash, entry, resultHash);
+    this.#bytes += entry.data.length;
     this.#index = entry.index;
     this.#term = entry.term;
   }

@@ -23,6 +23,12 @@ export type RaftNodeInit = {
   readonly firstState?: readonly Uint8Array[];
   /** Where the node keeps its files: an absolute path right below "/". */
   readonly directory: string;
+  /** Whether an empty disk is expected, for a caller that keeps its own record. Default: `host.boot.isClusterFirst`. */
+  readonly isNew?: boolean;
+  /** Replaces the transport that the options name, and with it all addresses. */
+  readonly transport?: (onMessage: (message: Message) => void) => Transport;
+  /** Called with the reason if the node stays out of the group because it cannot trust its disk. */
+  readonly onRefused?: (reason: string) => void;
 };
 
 export type Admission = {
@@ -41,7 +47,7 @@ export type Admission = {
 /** Rejects with UntrustedDiskError where there is no admission, and with DiskError. */
 export async function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
   const { id, directory, options, admission, members, firstState } = init;
-  const { isClusterFirst } = host.boot;
+  const isClusterFirst = init.isNew ?? host.boot.isClusterFirst;
   const onDamage = (reason: string): void => host.observe("raft.distrusted", () => ({ reason }));
   const common = { host, directory, segmentBytes: options.segmentBytes, onDamage, ...repairOf(host, init) };
   const own = {
@@ -68,7 +74,8 @@ export async function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedSt
 
 /** Opens the node's port. Throws RangeError for a node without an address. */
 export function openTransport(host: Host, init: RaftNodeInit, onMessage: (message: Message) => void): Transport {
-  const { id, members, options, admission } = init;
+  const { id, members, options, admission, transport } = init;
+  if (transport !== undefined) return transport(onMessage);
   const addresses = new Map(members.map((member) => [member.id, member.address]));
   const addressOf = admission?.addressOf ?? ((member: NodeId) => addresses.get(member));
   const port = addressOf(id)?.port;

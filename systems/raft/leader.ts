@@ -183,6 +183,7 @@ export class Leadership {
     this.#heartbeatDueUs = nowUs + options.heartbeatUs;
     const commit = this.#context.commit();
     for (const follower of this.#followers) {
+      follower.toldCommit = Math.min(follower.match, commit);
       this.#context.send({
         kind: "heartbeat",
         from: id,
@@ -191,6 +192,18 @@ export class Leadership {
         commit: Math.min(follower.match, commit),
         round: this.#round,
       });
+    }
+  }
+
+  /** Repeats the present round, which proves no more than its first heartbeat would. */
+  #announceCommit(): void {
+    const { id: from, term, options } = this.#context;
+    if (options.hasCommitNotices !== true) return;
+    for (const follower of this.#followers) {
+      const commit = Math.min(follower.match, this.#context.commit());
+      if (commit <= follower.toldCommit) continue;
+      follower.toldCommit = commit;
+      this.#context.send({ kind: "heartbeat", from, to: follower.id, term, commit, round: this.#round });
     }
   }
 
@@ -223,6 +236,7 @@ export class Leadership {
     const commit = this.#context.commit();
     this.#context.send({ kind: "append", from: id, to: follower.id, term, prevIndex, prevTerm, commit, entries });
     follower.sent(prevIndex + entries.length, nowUs);
+    if (follower.state === "replicate") follower.toldCommit = Math.min(commit, prevIndex + entries.length);
   }
 
   /** At most batchEntriesMax entries and batchBytesMax bytes, but at least one entry where there is one. */
@@ -274,6 +288,7 @@ export class Leadership {
       this.#sendAppends(follower, nowUs);
       this.#continueTransfer();
       if (follower.isCatchingUp) follower.isCatchingUp = follower.match < (this.#context.snapshot()?.index ?? 0);
+      this.#announceCommit();
       return;
     }
     this.#onRejection(follower, reply, nowUs);
@@ -322,6 +337,7 @@ export class Leadership {
   ownLogIsDurable(index: number, nowUs: number): void {
     this.#ownDurable = index;
     this.#advanceCommit(nowUs);
+    this.#announceCommit();
   }
 
   #advanceCommit(nowUs: number): void {

@@ -48,6 +48,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
       host.mark("raft.refused-to-vote");
       host.log(`Stays out of the cluster: ${error.message}`);
       host.observe("raft.refused", () => ({ host: host.name, reason: error.message }));
+      init.onRefused?.(error.message);
       return null;
     }
     if (!(error instanceof DiskError)) throw error;
@@ -82,6 +83,8 @@ export class RaftNode {
   /** Messages in the core that a turn has reported: the state machine may make a request before they are sent. */
   #reportedCount = 0;
   #snapshotIndex: number;
+  /** The applier's count at the latest snapshot. */
+  #snapshotBytes = 0;
   /** A received snapshot on its way to the disk. */
   #install: Snapshot | null = null;
   /** The configuration that the transport knows of. */
@@ -142,6 +145,10 @@ export class RaftNode {
   }
   get isLeader(): boolean {
     return this.#core.role === "leader";
+  }
+  /** It leads, and takes no commands because it is handing the leadership over. */
+  get isTransferring(): boolean {
+    return this.#core.isTransferring;
   }
   /** 0 when unknown. */
   get leader(): NodeId {
@@ -377,13 +384,18 @@ export class RaftNode {
   #isSnapshotDue(): boolean {
     const { wantedIndex } = this.#donor;
     const isWanted = this.#snapshotIndex < wantedIndex && wantedIndex <= this.#applier.index;
+    const isDue = isWanted || this.#isLogLarge();
     return (
-      (isWanted || this.#applier.index - this.#snapshotIndex >= this.#options.snapshotThresholdEntries) &&
+      (isDue || this.#applier.index - this.#snapshotIndex >= this.#options.snapshotThresholdEntries) &&
       this.#applier.index <= this.#core.durableIndex &&
       this.#install === null &&
       // A member that was added reads who belongs to the group in the log; before that its snapshot would say: nobody.
       membersOf(this.#core.configurationAt(this.#applier.index)).length > 0
     );
+  }
+
+  #isLogLarge(): boolean {
+    return this.#applier.bytes - this.#snapshotBytes >= (this.#options.snapshotThresholdBytes ?? Infinity);
   }
 
   readonly #onFlushFailed = (error: unknown): void => {
@@ -435,10 +447,12 @@ export class RaftNode {
     if (index > this.#core.durableIndex) return;
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
+    const keptMax = this.#isLogLarge() ? Math.floor((index - this.#snapshotIndex) / 2) : Infinity;
+    this.#snapshotBytes = this.#applier.bytes;
     await this.#storage.saveSnapshot(snapshot);
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
-    const compactTo = Math.max(0, index - this.#options.snapshotKeepEntries);
+    const compactTo = Math.max(0, index - Math.min(keptMax, this.#options.snapshotKeepEntries));
     this.#guard(() => {
       this.#core.snapshotTaken(snapshot, compactTo);
       return { kind: "snapshot-taken" };
@@ -451,6 +465,7 @@ export class RaftNode {
     const configuration = await this.#applier.restore(snapshot);
     this.#install = null;
     this.#snapshotIndex = snapshot.index;
+    this.#snapshotBytes = this.#applier.bytes;
     this.#core.snapshotInstalled(snapshot, configuration, this.#host.clock.monotonicUs());
     this.#guard(() => ({ kind: "snapshot-installed" }), wholeChange(this.#core, "install"));
   }

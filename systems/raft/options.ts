@@ -41,6 +41,10 @@ export type RaftOptions = {
   readonly snapshotThresholdEntries: number;
   /** Entries kept in memory behind a snapshot, for followers that lag a little. */
   readonly snapshotKeepEntries: number;
+  /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. Absent: no limit. */
+  readonly snapshotThresholdBytes?: number;
+  /** A leader tells followers of a commit at once, instead of with its next append or heartbeat. Default false. */
+  readonly hasCommitNotices?: boolean;
   /** A segment of the write-ahead log is closed once it is this long. */
   readonly segmentBytes: number;
   /** Bytes of a snapshot in one message. */

@@ -21,6 +21,8 @@ export class Progress {
   heardUs: number | null = null;
   /** The highest confirmation round that this follower answered. */
   ackedRound = 0;
+  /** The highest commit index that it was sent and could use. */
+  toldCommit = 0;
   /** The snapshot under way, its chunk in question, and whether that chunk was sent and not yet answered. */
   snapshot: Snapshot | null = null;
   snapshotOffset = 0;

@@ -75,7 +75,12 @@ describe("the recorded requests", () => {
     for (const { method, request } of calls) note(seen, METHODS[method][0], request);
     for (const step of steps)
       if (step.do === "watch") for (const each of step.requests) note(seen, "WatchRequest", each);
-    const { "cluster/member/start": _internal, ...methods } = { ...METHODS, ...STREAMS };
+    // etcdctl.long.test.ts compares MemberUpdate with a running etcd.
+    const {
+      "cluster/member/start": _internal,
+      "cluster/member/update": _live,
+      ...methods
+    } = { ...METHODS, ...STREAMS };
     expect(new Set(steps.flatMap((step) => ("method" in step ? [step.method] : [])))).toEqual(
       new Set(Object.keys(methods)),
     );

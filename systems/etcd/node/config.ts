@@ -1,0 +1,179 @@
+/** Checks the flags of a member, and fills in the defaults. */
+import { StartError } from "../../../runtime/real/errors.ts";
+import type { NamedPeer } from "../open/founding.ts";
+import type { MemberOptions } from "../open/member.ts";
+import { DEFAULT_TUNING, productionSettings } from "../open/settings.ts";
+import { type MemberUrl, parseUrl, URLS_MAX } from "../open/urls.ts";
+import type { EtcdServerSettings } from "../server.ts";
+import type { Retention } from "./auto-compaction.ts";
+import type { EtcdFlags } from "./flags.ts";
+
+/** PEM texts. With `ca`, clients need a certificate from that authority. */
+export type ClientTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
+
+export type EtcdConfig = {
+  readonly directory: string;
+  readonly member: MemberOptions & { readonly settings: EtcdServerSettings };
+  readonly peerAddress: string;
+  readonly clientUrls: readonly MemberUrl[];
+  readonly metricsUrls: readonly MemberUrl[];
+  readonly tls: ClientTls | null;
+  readonly backupFile: string | null;
+  readonly retention: Retention | null;
+  readonly stallMsMax: number;
+};
+
+type Flag = keyof EtcdFlags;
+
+const MIB = 1_048_576;
+const UNITS_MS: { readonly [unit: string]: number } = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const DURATION_MS_MAX = 2 ** 31 - 1;
+
+/** Throws StartError with the code "options". */
+export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdConfig {
+  const { name = "default", "initial-cluster-state": state = "new", "restore-from": backupFile = null } = flags;
+  if (!/^[^\s,=]{1,255}$/.test(name)) refuse("name", `${quoted(name)} must be one word without "," or "=".`);
+  if (state !== "new" && state !== "existing")
+    refuse("initial-cluster-state", `expected new or existing, found ${quoted(state)}.`);
+  if (state === "existing" && backupFile !== null)
+    refuse("restore-from", "it starts a new cluster, not an existing one.");
+  const listened = urlsOf(flags, "listen-client-urls") ?? [`http${tls === null ? "" : "s"}://localhost:2379`];
+  const clientURLs = urlsOf(flags, "advertise-client-urls") ?? listened;
+  requireReachable("advertise-client-urls", clientURLs);
+  const clientUrls = listened.map(parsed);
+  const metricsUrls = (urlsOf(flags, "listen-metrics-urls") ?? []).map(parsed);
+  if (tls === null && [...clientUrls, ...metricsUrls].some(({ isSecure }) => isSecure))
+    throw new StartError("options", "An https URL needs --cert-file and --key-file.");
+  if (tls !== null && !clientUrls.some(({ isSecure }) => isSecure))
+    refuse("listen-client-urls", "--cert-file is given, but no URL begins with https.");
+  const { initialCluster, listen } = peersOf(flags, name);
+  const token = flags["initial-cluster-token"] ?? "etcd-cluster";
+  const own = { name, peerPort: listen.port, clientURLs, settings: settingsOf(flags) };
+  return {
+    directory: flags["data-dir"] ?? `${name}.etcd`,
+    member: { ...own, initialCluster, isJoining: state === "existing", token },
+    peerAddress: listen.host,
+    clientUrls,
+    metricsUrls,
+    tls,
+    backupFile,
+    retention: retentionOf(flags),
+    stallMsMax: durationMs("grpc-keepalive-timeout", flags["grpc-keepalive-timeout"] ?? "20s"),
+  };
+}
+
+function peersOf(flags: EtcdFlags, name: string): { initialCluster: readonly NamedPeer[]; listen: MemberUrl } {
+  const listened = urlsOf(flags, "listen-peer-urls");
+  if (listened !== undefined && listened.length > 1) refuse("listen-peer-urls", "give one URL.");
+  const advertised = urlsOf(flags, "initial-advertise-peer-urls");
+  const listed = flags["initial-cluster"];
+  const alone = { name, peerURLs: advertised ?? listened ?? ["http://localhost:2380"] };
+  const initialCluster = listed === undefined ? [alone] : clusterOf(listed);
+  const own = initialCluster.find((peer) => peer.name === name)?.peerURLs;
+  if (own === undefined) {
+    const names = initialCluster.map((peer) => peer.name).join(", ");
+    refuse("initial-cluster", `it lists ${names}, but this member is ${quoted(name)}. Set --name to one of them.`);
+  }
+  if (advertised !== undefined && advertised.toSorted().join() !== own.toSorted().join())
+    refuse("initial-advertise-peer-urls", `it is ${advertised.join()}, but --initial-cluster has ${own.join()}.`);
+  requireReachable("initial-advertise-peer-urls", own);
+  const listen = parsed(listened?.[0] ?? own[0]!); // a list of URLs is not empty
+  if (listened === undefined && !/^(localhost|::1|127(\.\d+){3})$/.test(listen.host))
+    throw new StartError(
+      "options",
+      `The peer URL ${own[0]} is not on loopback. Set --listen-peer-urls to listen there.`,
+    );
+  return { initialCluster, listen };
+}
+
+/** A name may come several times, each with one of its URLs. */
+function clusterOf(text: string): readonly NamedPeer[] {
+  const urlsByName = new Map<string, string[]>();
+  const seen = new Set<string>();
+  for (const entry of text.split(",")) {
+    const [, name, url] = /^\s*([^\s=]+)=(\S+)\s*$/.exec(entry) ?? [];
+    if (name === undefined || url === undefined)
+      refuse("initial-cluster", `expected name=URL, found ${quoted(entry)}.`);
+    checkUrl("initial-cluster", url);
+    requireReachable("initial-cluster", [url]);
+    if (seen.has(url)) refuse("initial-cluster", `${url} is listed twice.`);
+    seen.add(url);
+    const urls = [...(urlsByName.get(name) ?? []), url];
+    if (urls.length > URLS_MAX) refuse("initial-cluster", `${name} has more than ${URLS_MAX} URLs.`);
+    urlsByName.set(name, urls);
+  }
+  return [...urlsByName].map(([name, peerURLs]) => ({ name, peerURLs }));
+}
+
+function urlsOf(flags: EtcdFlags, flag: Flag): readonly string[] | undefined {
+  const urls = flags[flag]?.split(",").map((url) => url.trim());
+  for (const url of urls ?? []) checkUrl(flag, url);
+  if (urls !== undefined && urls.length > URLS_MAX) refuse(flag, `give at most ${URLS_MAX} URLs.`);
+  return urls;
+}
+
+function checkUrl(flag: Flag, text: string): void {
+  const url = parseUrl(text);
+  if (url === null)
+    refuse(flag, `expected a URL such as http://127.0.0.1:2380, with a port and no path, found ${quoted(text)}.`);
+  if (url.isSecure && /peer|cluster/.test(flag)) refuse(flag, `${text}: members do not use TLS with each other.`);
+}
+
+function requireReachable(flag: Flag, urls: readonly string[]): void {
+  const wild = urls.find((url) => ["0.0.0.0", "::"].includes(parsed(url).host));
+  if (wild !== undefined) refuse(flag, `others cannot connect to ${wild}. Give an address of this machine.`);
+}
+
+function parsed(url: string): MemberUrl {
+  return parseUrl(url)!; // it was checked
+}
+
+function settingsOf(flags: EtcdFlags): EtcdServerSettings {
+  const count = (flag: Flag, otherwise: number, min: number, max: number): number =>
+    flags[flag] === undefined ? otherwise : integer(flag, flags[flag], min, max);
+  const heartbeatUs = 1_000 * count("heartbeat-interval", DEFAULT_TUNING.heartbeatUs / 1_000, 1, 10_000);
+  const electionTimeoutUs = 1_000 * count("election-timeout", DEFAULT_TUNING.electionTimeoutUs / 1_000, 5, 50_000);
+  if (electionTimeoutUs < 5 * heartbeatUs)
+    refuse("election-timeout", "it must be at least 5 times --heartbeat-interval.");
+  return productionSettings({
+    heartbeatUs,
+    electionTimeoutUs,
+    snapshotCount: count("snapshot-count", DEFAULT_TUNING.snapshotCount, 1, 1_000_000),
+    quotaBytes: count("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 1_024 * MIB),
+    requestBytesMax: count("max-request-bytes", DEFAULT_TUNING.requestBytesMax, 1_024, 10 * MIB),
+    operationsMax: count("max-txn-ops", DEFAULT_TUNING.operationsMax, 1, 10_000),
+  });
+}
+
+function retentionOf(flags: EtcdFlags): Retention | null {
+  const { "auto-compaction-mode": mode, "auto-compaction-retention": kept } = flags;
+  const flag = "auto-compaction-retention";
+  if (mode !== undefined && mode !== "periodic" && mode !== "revision")
+    refuse("auto-compaction-mode", `expected periodic or revision, found ${quoted(mode)}.`);
+  if (mode !== undefined && kept === undefined) refuse("auto-compaction-mode", `it needs --${flag}.`);
+  if (kept === undefined || kept === "0") return null;
+  if (mode === "revision") return { revisions: integer(flag, kept, 1, Number.MAX_SAFE_INTEGER) };
+  // As in etcd, a bare number counts hours.
+  return { durationUs: 1_000 * durationMs(flag, /^\d+$/.test(kept) ? `${kept}h` : kept) };
+}
+
+function integer(flag: Flag, text: string, min: number, max: number): number {
+  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  refuse(flag, `expected an integer from ${min} to ${max}, found ${quoted(text)}.`);
+}
+
+/** In Go's notation: 90s, 1h30m. */
+function durationMs(flag: Flag, text: string): number {
+  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/gy)];
+  const ms = Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0));
+  if (parts.map(([part]) => part).join("") === text && ms >= 100 && ms <= DURATION_MS_MAX) return ms;
+  refuse(flag, `expected a duration from 100ms to 596h, such as 20s or 1h30m, found ${quoted(text)}.`);
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(text);
+}
+
+function refuse(flag: Flag, problem: string): never {
+  throw new StartError("options", `--${flag}: ${problem}`);
+}

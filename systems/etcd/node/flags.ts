@@ -1,0 +1,25 @@
+/** The flags of `seedbed serve etcd`. Names, formats and defaults are etcd's, unless docs/serve-etcd.md says otherwise. */
+export const ETCD_FLAGS = {
+  name: 'the name of this member (default: "default")',
+  "data-dir": "the data directory (default: <name>.etcd)",
+  "listen-client-urls": "where to listen for clients (default: http://localhost:2379)",
+  "advertise-client-urls": "the client URLs in the list of members (default: --listen-client-urls)",
+  "listen-peer-urls": "where to listen for other members: one URL (default: http://localhost:2380)",
+  "initial-advertise-peer-urls": "where other members reach this one (default: its entry in --initial-cluster)",
+  "initial-cluster": "all members, for the first start: name=URL,name=URL,…",
+  "initial-cluster-state": "new (default), or existing to join after `etcdctl member add`",
+  "initial-cluster-token": "tells apart clusters that start with the same members",
+  "restore-from": "start a new cluster with the keys of this file, saved by `etcdctl snapshot save`",
+  "listen-metrics-urls": "further URLs that serve only /health, /metrics and /version",
+  "heartbeat-interval": "milliseconds between heartbeats (default: 100)",
+  "election-timeout": "milliseconds without a leader before an election (default: 1000)",
+  "snapshot-count": "log entries between snapshots (default: 100000)",
+  "quota-backend-bytes": "the size of the store at which writes are refused (default: 64 MiB; at most 1 GiB)",
+  "max-request-bytes": "the largest request (default: 1.5 MiB; at most 10 MiB)",
+  "max-txn-ops": "the most operations in a transaction (default: 128)",
+  "auto-compaction-mode": "periodic (default) or revision",
+  "auto-compaction-retention": "the history to keep: a duration such as 10m, or a number of revisions (default: all)",
+  "grpc-keepalive-timeout": "how long a client may stall before it is disconnected (default: 20s)",
+} as const;
+
+export type EtcdFlags = { readonly [name in keyof typeof ETCD_FLAGS]?: string | undefined };

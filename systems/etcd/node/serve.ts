@@ -1,0 +1,138 @@
+/** Runs a member of an open cluster as this process, with etcd's gRPC API in front. See docs/serve-etcd.md. */
+import type * as Grpc from "@grpc/grpc-js";
+import { StartError } from "../../../runtime/real/errors.ts";
+import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
+import { type Disk, DiskError, type Host } from "../../../sim/host.ts";
+import { MemberError, verifyDisk } from "../open/identity.ts";
+import { type MemberOptions, type RunningMember, startMember } from "../open/member.ts";
+import { compactRegularly } from "./auto-compaction.ts";
+import { readBackup } from "./backup-file.ts";
+import type { EtcdConfig } from "./config.ts";
+import { Listeners } from "./listeners.ts";
+import { Metrics } from "./metrics.ts";
+import { pageServer } from "./pages.ts";
+import { Services } from "./services.ts";
+import { stallInterceptor } from "./stalls.ts";
+
+type Front = { readonly grpc: typeof Grpc; readonly config: EtcdConfig; readonly listeners: Listeners };
+
+const FORMAT = { name: "etcd", version: 1 };
+/** As in etcd: a request that is a little too large gets the store's own refusal. */
+const OVERHEAD_BYTES = 524_288;
+/** On one connection. */
+const STREAMS_MAX = 1_024;
+/** As in etcd. */
+const LEADERLESS_ELECTIONS_MAX = 3;
+/** For calls in flight at a graceful stop. Locks and campaigns may wait forever. */
+const DRAIN_US_MAX = 2_000_000;
+const DRAIN_STEP_US = 20_000;
+
+/** Resolves once the member is starting. Rejects with StartError, and has changed nothing on disk then. */
+export async function serveEtcd(
+  grpc: typeof Grpc,
+  config: EtcdConfig,
+  overrides: Partial<ProgramOptions> = {},
+): Promise<RunningProgram> {
+  const { member, directory, peerAddress, backupFile } = config;
+  const options = backupFile === null ? member : { ...member, backup: readBackup(backupFile) };
+  const listeners = new Listeners(config);
+  try {
+    await listeners.bind();
+    return await runProgram((host) => run(host, options, { grpc, config, listeners }), {
+      directory,
+      name: member.name,
+      format: FORMAT,
+      address: peerAddress,
+      ports: { tcp: [member.peerPort] },
+      resolve: (name) => name,
+      // The cluster refuses a disk that has lost its data, and no id serves two disks.
+      isClusterFirst: true,
+      verify: (disk) => verify(disk, config),
+      ...overrides,
+    });
+  } catch (error) {
+    listeners.close();
+    throw error;
+  }
+}
+
+async function verify(disk: Disk, { directory, backupFile }: EtcdConfig): Promise<void> {
+  try {
+    const identity = await verifyDisk(disk);
+    if (identity?.hasLog === true && backupFile !== null)
+      throw new StartError("options", `--restore-from needs an empty data directory, and ${directory} holds a member.`);
+  } catch (error) {
+    if (error instanceof DiskError) throw new StartError("disk", `${directory} cannot be read: ${error.message}`);
+    throw error instanceof MemberError ? new StartError("damaged", `${directory}: ${error.message}`) : error;
+  }
+}
+
+async function run(host: Host, options: MemberOptions, front: Front): Promise<void> {
+  try {
+    const member = await startMember(host, options);
+    serveClients(host, member, front);
+    const { retention } = front.config;
+    if (retention !== null) host.spawn("compaction", () => compactRegularly(host, member, retention));
+    host.spawn("ready", async () => {
+      await member.published;
+      host.log("ready to serve client requests", () => ({ id: member.node.id, clientURLs: options.clientURLs }));
+    });
+    throw await member.dismissed;
+  } catch (error) {
+    if (!(error instanceof MemberError)) throw error;
+    host.exit(error.message);
+  }
+}
+
+function serveClients(host: Host, member: RunningMember, { grpc, config, listeners }: Front): void {
+  const { stallMsMax } = config;
+  const { settings } = config.member;
+  const metrics = new Metrics();
+  const disconnect = (peer: string, reason: string): void => {
+    if (!listeners.disconnect(peer)) return;
+    metrics.clientsCutOff += 1;
+    host.log("disconnected a client", () => ({ peer, reason }));
+  };
+  const server = new grpc.Server({
+    "grpc.enable_channelz": 0,
+    "grpc.max_receive_message_length": settings.requestBytesMax + OVERHEAD_BYTES,
+    "grpc.max_concurrent_streams": STREAMS_MAX,
+    "grpc.keepalive_time_ms": stallMsMax,
+    "grpc.keepalive_timeout_ms": stallMsMax,
+    interceptors: [stallInterceptor(grpc, { stallMsMax, disconnect })],
+  });
+  const onBug = (error: unknown): void => host.log("a request failed", () => ({ stack: (error as Error).stack }));
+  const services = new Services(member, metrics, onBug);
+  services.registerAt(server);
+  const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
+  const pages = pageServer(member, metrics, settings.quotaBytes);
+  listeners.open({ grpc: injector.injectConnection, http: (socket) => pages.emit("connection", socket) });
+
+  host.spawn("leader", async () => {
+    const { node } = member;
+    for (let known = 0, leaderlessUs = 0; ; ) {
+      await host.timers.sleep(settings.tickUs);
+      leaderlessUs = node.leader === 0 ? leaderlessUs + settings.tickUs : 0;
+      if (leaderlessUs >= LEADERLESS_ELECTIONS_MAX * settings.raft.electionTimeoutUsMin)
+        services.endLeaderlessStreams();
+      if (node.leader === 0 || node.leader === known) continue;
+      known = node.leader;
+      metrics.leaderChanges += 1;
+      host.log("leader elected", () => ({ leader: node.leader, term: node.term, isSelf: node.isLeader }));
+    }
+  });
+
+  host.onStop(() => {
+    host.spawn("stop", async () => {
+      listeners.close();
+      injector.drain(DRAIN_US_MAX / 1_000);
+      await member.handOver();
+      for (let waitedUs = 0; metrics.running > 0 && waitedUs < DRAIN_US_MAX; waitedUs += DRAIN_STEP_US)
+        await host.timers.sleep(DRAIN_STEP_US);
+      // The last responses are still being written.
+      await host.timers.sleep(DRAIN_STEP_US);
+      host.exit("asked to stop");
+    });
+    return true;
+  });
+}

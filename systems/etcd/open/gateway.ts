@@ -1,0 +1,86 @@
+/** Answers every request at any member: what only the leader can answer is sent there, and its response passed on. */
+import type { Host } from "../../../sim/host.ts";
+import type { NodeId } from "../../raft/message.ts";
+import { type ErrorName, EtcdError, refusalOf } from "../errors.ts";
+import { type Answerer, METHODS, type Method, type RequestOf, type ResponseOf } from "../handler.ts";
+import type { Link, WireResponse } from "../link.ts";
+import { decodeBytes, encodeBytes } from "../protobuf.ts";
+import type { EtcdServer, EtcdServerSettings } from "../server.ts";
+import { OF_ELECTIONS, repeat } from "./patient-replica.ts";
+
+/** Asking twice does no harm. */
+const REPEATABLE: readonly Method[] = ["lease/keepalive", "lease/timetolive"];
+const CHANGES: readonly Method[] = [
+  "cluster/member/add",
+  "cluster/member/remove",
+  "cluster/member/update",
+  "cluster/member/promote",
+];
+/** The last one: another change of the members is under way. */
+const PASSING: readonly ErrorName[] = [...OF_ELECTIONS, "too-many-requests"];
+
+type Line = { readonly link: Link; readonly waiting: Map<number, (response: WireResponse | null) => void> };
+
+export function gatewayOf(
+  host: Host,
+  { handler, replica }: EtcdServer,
+  { requestTimeoutUs, raft }: EtcdServerSettings,
+  linkTo: (id: NodeId) => Promise<Link | null>,
+): Answerer {
+  const lines = new Map<NodeId, Promise<Line | null>>();
+  let calls = 0;
+
+  const open = async (id: NodeId): Promise<Line | null> => {
+    const link = await linkTo(id);
+    if (link === null || link.isClosed) {
+      lines.delete(id);
+      return null;
+    }
+    const waiting: Line["waiting"] = new Map();
+    link.onPush = (response) => waiting.get(response.id)?.(response);
+    link.onClose = () => {
+      lines.delete(id);
+      for (const answer of waiting.values()) answer(null);
+    };
+    return { link, waiting };
+  };
+
+  /** Null: the request was sent, and no response came. */
+  const ask = async (leader: NodeId, method: Method, body: string): Promise<WireResponse | null> => {
+    if (!lines.has(leader)) lines.set(leader, open(leader));
+    const line = await lines.get(leader);
+    if (line == null || line.link.isClosed) throw new EtcdError("leader-changed");
+    return await new Promise((resolve) => {
+      const id = ++calls;
+      const answer = (response: WireResponse | null): void => {
+        timer.cancel();
+        line.waiting.delete(id);
+        resolve(response);
+      };
+      const timeoutUs = REPEATABLE.includes(method) ? raft.electionTimeoutUsMin : requestTimeoutUs;
+      const timer = host.timers.after(timeoutUs, () => answer(null));
+      line.waiting.set(id, answer);
+      line.link.send({ id, method, body, session: null });
+    });
+  };
+
+  const atLeader = async <M extends Method>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>> => {
+    const { leaderId, memberId } = replica.status();
+    if (leaderId === memberId || leaderId === "0") return await handler.handle(method, request);
+    const [asked, answered] = METHODS[method];
+    const response = await ask(Number(leaderId), method, encodeBytes(asked, request as RequestOf<Method>));
+    if (response === null) throw new EtcdError(REPEATABLE.includes(method) ? "leader-changed" : "timeout");
+    if (response.error !== "") throw refusalOf(response.error) ?? new EtcdError("timeout");
+    host.mark("etcd.asked-leader");
+    return { ...(decodeBytes(answered, response.body) as ResponseOf<M>), header: handler.headerOf(null) };
+  };
+
+  return {
+    handle: (method, request, session, isWanted) =>
+      REPEATABLE.includes(method) || CHANGES.includes(method)
+        ? repeat(host, requestTimeoutUs, PASSING, () => atLeader(method, request))
+        : handler.handle(method, request, session, isWanted),
+    stream: (method, request, sink) => handler.stream(method, request, sink),
+    headerOf: (header) => handler.headerOf(header),
+  };
+}

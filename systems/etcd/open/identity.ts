@@ -1,0 +1,70 @@
+/**
+ * The file that says whose disk this is: CRC-32 (4) | format (1) | an Identity message. Later formats keep the first five
+ * bytes. `id` is 0 until a cluster has given this disk one, and `hasLog` is false until Raft's files are complete.
+ */
+import type { Disk } from "../../../sim/host.ts";
+import { ByteWriter } from "../../kit/bytes.ts";
+import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
+import { DecodeError } from "../../kit/decode-error.ts";
+import { type DiskHost, listFolder, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
+import { UntrustedDiskError } from "../../raft/recovery.ts";
+import { verifyStorage } from "../../raft/storage.ts";
+import type { Message } from "../messages.ts";
+import { decode, encode } from "../protobuf.ts";
+
+export type Identity = Message<"Identity">;
+
+/** A member cannot start with the data or options that it has. The message is for its operator. */
+export class MemberError extends Error {
+  override readonly name: string = "MemberError";
+}
+
+export const RAFT_DIRECTORY = "/raft" as const;
+const PLACE = { folder: "/etcd", name: "identity" };
+/** Of all files of a member. */
+const FORMAT = 1;
+
+export function damaged(reason: string): MemberError {
+  const advice = "Remove this member from the cluster, and add a new one with an empty directory.";
+  return new MemberError(`The data directory is damaged: ${reason} ${advice}`);
+}
+
+/** Null for an empty disk. Rejects with MemberError or DiskError. */
+export async function readIdentity(host: DiskHost): Promise<Identity | null> {
+  const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
+  if (bytes === null) {
+    if ((await listFolder(host.disk, RAFT_DIRECTORY)) === null) return null;
+    throw damaged("It has a log, but no identity of a member.");
+  }
+  try {
+    const reader = openChecksum(bytes);
+    const format = reader.byte();
+    if (format === FORMAT) return decode("Identity", reader.raw(reader.remaining));
+    const formats = `format ${format}; this version reads format ${FORMAT}`;
+    throw new MemberError(`The data directory was written by a newer version of Seedbed (${formats}).`);
+  } catch (error) {
+    throw error instanceof DecodeError ? damaged("The identity of the member does not match its checksum.") : error;
+  }
+}
+
+export async function writeIdentity(host: DiskHost, identity: Identity): Promise<void> {
+  const writer = new ByteWriter();
+  writer.skip(CHECKSUM_BYTES);
+  writer.byte(FORMAT);
+  writer.raw(encode("Identity", identity));
+  await makeFolder(host, PLACE.folder);
+  await replaceFile(host, PLACE, sealChecksum(writer.finish()));
+}
+
+/** Reads all that a boot would rely on, and writes nothing. Rejects with MemberError or DiskError. */
+export async function verifyDisk(disk: Disk): Promise<Identity | null> {
+  // Only a write waits for a timer.
+  const host = { disk, mark: () => undefined, timers: {} as DiskHost["timers"] };
+  const identity = await readIdentity(host);
+  try {
+    if (identity?.hasLog === true) await verifyStorage(host, RAFT_DIRECTORY, identity.id);
+    return identity;
+  } catch (error) {
+    throw error instanceof UntrustedDiskError ? damaged(error.message) : error;
+  }
+}

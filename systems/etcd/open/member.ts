@@ -1,0 +1,205 @@
+/**
+ * A member of an open cluster, which is configured as etcd's is: members are known by URLs that the store holds, any host
+ * can be added, and every member answers every request. `seedbed serve etcd` runs this.
+ */
+import type { Host, Program } from "../../../sim/host.ts";
+import { orExit } from "../../kit/files.ts";
+import { membersOf } from "../../raft/configuration.ts";
+import { type RaftNode, startRaftNode } from "../../raft/node.ts";
+import { discardStorage } from "../../raft/storage.ts";
+import { imageOfBackup } from "../backup.ts";
+import { runNow } from "../engine.ts";
+import { EtcdError } from "../errors.ts";
+import type { Answerer } from "../handler.ts";
+import { observingImages } from "../images.ts";
+import { findMember } from "../members.ts";
+import { MemoryEngine } from "../memory-engine.ts";
+import { make } from "../messages.ts";
+import { EtcdServer, type EtcdServerSettings } from "../server.ts";
+import { instantQueue } from "../work-queue.ts";
+import { claimMember } from "./admission.ts";
+import { type Founding, foundingOf, type NamedPeer } from "./founding.ts";
+import { gatewayOf } from "./gateway.ts";
+import { damaged, type Identity, MemberError, RAFT_DIRECTORY, readIdentity, writeIdentity } from "./identity.ts";
+import { PatientReplica } from "./patient-replica.ts";
+import { type Dismissal, PeerPort } from "./peer-port.ts";
+import { type RecordOf, recordedMembers } from "./roster.ts";
+import { productionSettings } from "./settings.ts";
+
+export type MemberOptions = {
+  readonly name: string;
+  /** Where it listens for other members. */
+  readonly peerPort: number;
+  /** What the list of members tells clients. */
+  readonly clientURLs: readonly string[];
+  /** The founders, or the members of the cluster to join; this member is among them. Read only for an empty disk. */
+  readonly initialCluster: readonly NamedPeer[];
+  /** An empty disk joins a running cluster, to which this member was added. Default: it founds one. */
+  readonly isJoining?: boolean;
+  /** Tells apart clusters that are founded with the same list. */
+  readonly token?: string;
+  /** What the Snapshot stream of another cluster has sent: the founders begin with its keys and leases. */
+  readonly backup?: readonly Uint8Array[];
+  /** Default: `productionSettings()`. The id of the cluster replaces `raft.cluster`. */
+  readonly settings?: EtcdServerSettings;
+};
+
+export type RunningMember = {
+  readonly server: EtcdServer;
+  readonly node: RaftNode;
+  /** Answers clients. */
+  readonly gateway: Answerer;
+  /** Resolves once the cluster lists this member's name and client URLs. */
+  readonly published: Promise<void>;
+  /** Resolves if the cluster has no place for this disk. The member has stopped taking part then. */
+  readonly dismissed: Promise<MemberError>;
+  /** A leader tries to pass its office on, so that its stop costs no election timeout. */
+  handOver(): Promise<void>;
+};
+
+const DISMISSED: { readonly [reason in Dismissal]: string } = {
+  removed: "This member was removed from the cluster. To add it again, start it with an empty data directory.",
+  replaced: "This member has run with another data directory, whose data it needs. Remove it and add a new member.",
+};
+/** A member that was removed may still be passing on the response to that request. */
+const FAREWELL_US = 1_000_000;
+const LOOK_US = 10_000;
+const PUBLISH_EVERY_US = 500_000;
+
+/** The program of a member that serves `EtcdClient` on `clientPort`. It exits if it has no place in the cluster. */
+export function etcdMember(options: MemberOptions & { readonly clientPort: number }): Program {
+  return async (host) => {
+    try {
+      const { server, gateway, dismissed } = await startMember(host, options);
+      const clients = server.portOf(gateway);
+      host.net.listen(options.clientPort, (connection) => clients.accept(connection));
+      throw await dismissed;
+    } catch (error) {
+      if (!(error instanceof MemberError)) throw error;
+      host.observe("etcd.gave-up", () => ({ host: host.name, reason: error.message }));
+      host.exit(error.message);
+    }
+  };
+}
+
+/** Rejects with MemberError. Ends the boot if the disk fails. */
+export async function startMember(host: Host, options: MemberOptions): Promise<RunningMember> {
+  const { identity, founding } = await orExit(host, () => identify(host, options));
+  const given = options.settings ?? productionSettings();
+  const settings = { ...given, raft: { ...given.raft, cluster: identity.cluster } };
+  const engine = new MemoryEngine();
+  const recordOf: RecordOf = (id) => runNow(engine, findMember(String(id)));
+  const server = new EtcdServer(
+    host,
+    { members: [], settings, engine: () => instantQueue(engine) },
+    { Replica: PatientReplica, rosterOf: (replica) => recordedMembers(replica, recordOf) },
+  );
+  let dismiss: (reason: Dismissal) => void = () => undefined;
+  const dismissal = new Promise<Dismissal>((resolve) => {
+    dismiss = resolve;
+  });
+  const objectionTo = ({ id, boot }: Identity): Dismissal | null => {
+    // A disk claims its id after the member was added, so one that has a claim and is not listed was removed.
+    const claimed = recordOf(id)?.boot ?? 0;
+    if (claimed === 0) return null;
+    if (claimed !== boot) return "replaced";
+    return membersOf(server.replica.configuration()).includes(id) ? null : "removed";
+  };
+  const urlsOf = (id: number): readonly string[] => recordOf(id)?.peerURLs ?? [];
+  const peers = new PeerPort(host, { identity, urlsOf, objectionTo, onDismissed: dismiss });
+  const node = await startRaftNode(host, {
+    id: identity.id,
+    members: (founding?.founders ?? []).map(({ id }) => ({ id, address: { host: "", port: id } })),
+    ...(founding === null ? {} : { firstState: founding.firstState }),
+    isNew: !identity.hasLog,
+    transport: (onMessage) => peers.transport(onMessage),
+    onRefused: (reason) => {
+      throw damaged(reason);
+    },
+    options: settings.raft,
+    stateMachine: observingImages(host, server.replica, server.store),
+    directory: RAFT_DIRECTORY,
+  });
+  // The disk has failed, and the boot has ended.
+  if (node === null) return new Promise(() => undefined);
+  server.replica.join(node);
+  // The port opens afterwards, so no promise is made while an empty log would pass for a new one.
+  if (!identity.hasLog) await orExit(host, () => writeIdentity(host, { ...identity, hasLog: true }));
+  const calls = server.portOf(server.handler);
+  peers.listen(options.peerPort, (connection) => calls.accept(connection));
+  server.startChores();
+  host.spawn("review", async () => {
+    for (;;) {
+      await host.timers.sleep(settings.tickUs);
+      peers.review();
+      const objection = objectionTo(identity);
+      if (objection !== null) dismiss(objection);
+    }
+  });
+  const dismissed = dismissal.then(async (reason) => {
+    if (reason === "removed") await host.timers.sleep(FAREWELL_US);
+    node.stop();
+    return new MemberError(DISMISSED[reason]);
+  });
+  const gateway = gatewayOf(host, server, settings, (id) => peers.link(id));
+  const published = publish(host, server, { ...options, identity, recordOf });
+  const handOver = async (): Promise<void> => {
+    const heir = node.configuration.voters.find((id) => peers.isConnected(id));
+    if (heir === undefined || !node.transferLeadership(heir)) return;
+    const deadlineUs = host.clock.monotonicUs() + settings.raft.electionTimeoutUsMax;
+    while (node.leader !== heir && host.clock.monotonicUs() < deadlineUs) await host.timers.sleep(LOOK_US);
+  };
+  return { server, node, gateway, dismissed, published, handOver };
+}
+
+/** Who this disk is, and what it begins with if it has no log yet and founds the cluster. */
+async function identify(
+  host: Host,
+  { name, initialCluster, isJoining = false, token = "", backup }: MemberOptions,
+): Promise<{ identity: Identity; founding: Founding | null }> {
+  const known = await readIdentity(host);
+  if (known?.hasLog === true) return { identity: known, founding: null };
+  const self = initialCluster.find((peer) => peer.name === name);
+  if (self === undefined) throw new MemberError(`The initial cluster has no member named ${JSON.stringify(name)}.`);
+  const boot = known?.boot ?? 1 + host.random.uint32() * 0x1_0000 + host.random.below(0x1_0000);
+  const fresh = make("Identity", { boot });
+  if (isJoining) {
+    const others = initialCluster.flatMap((peer) => (peer === self ? [] : peer.peerURLs));
+    if (others.length === 0) throw new MemberError("To join a cluster, the initial cluster must list its members.");
+    // Stored first, so that a claim whose response is lost can be repeated.
+    if (known === null) await writeIdentity(host, fresh);
+    const identity = { ...fresh, ...(await claimMember(host, others, { name, boot, peerURLs: self.peerURLs })) };
+    await prepare(host, identity);
+    return { identity, founding: null };
+  }
+  const founding = foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup));
+  const { id } = founding.founders.find((founder) => founder.name === name)!; // it is in the list
+  const identity = { ...fresh, cluster: founding.cluster, id };
+  await prepare(host, identity);
+  return { identity, founding };
+}
+
+/** A boot that ended early may have begun a log with other options. */
+async function prepare(host: Host, identity: Identity): Promise<void> {
+  await writeIdentity(host, identity);
+  await discardStorage(host, RAFT_DIRECTORY);
+}
+
+async function publish(
+  host: Host,
+  { replica }: EtcdServer,
+  { name, clientURLs, identity, recordOf }: MemberOptions & { identity: Identity; recordOf: RecordOf },
+): Promise<void> {
+  for (;;) {
+    try {
+      await replica.confirm();
+      const { ID, isLearner } = recordOf(identity.id)!; // the store is current, and every member has a record
+      const member = make("MemberRecord", { ID, isLearner, boot: identity.boot, name, clientURLs });
+      await replica.submit("member", make("Command", { member }));
+      return;
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      await host.timers.sleep(PUBLISH_EVERY_US);
+    }
+  }
+}

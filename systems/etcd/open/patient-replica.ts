@@ -1,0 +1,67 @@
+/**
+ * A replica for etcd's own clients, which expect a member to wait out an election: it repeats what was refused without
+ * effect, until the request timeout. Reads that arrive in the same turn share one confirmation.
+ */
+import type { Host } from "../../../sim/host.ts";
+import type { RaftNode } from "../../raft/node.ts";
+import { type ErrorName, EtcdError } from "../errors.ts";
+import type { Command, Message } from "../messages.ts";
+import { type AppliedListener, Replica, type ReplicaOptions } from "../replica.ts";
+import type { Answers, CommandKind, Store } from "../store.ts";
+
+const PAUSE_US = 50_000;
+export const OF_ELECTIONS: readonly ErrorName[] = ["not-the-leader", "leader-changed"];
+
+/** Repeats an attempt while it is refused for one of these reasons. Rejects with "timeout" after `timeoutUs`. */
+export async function repeat<T>(
+  host: Pick<Host, "clock" | "timers">,
+  timeoutUs: number,
+  reasons: readonly ErrorName[],
+  attempt: () => Promise<T>,
+): Promise<T> {
+  const deadlineUs = host.clock.monotonicUs() + timeoutUs;
+  do {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof EtcdError && reasons.includes(error.reason))) throw error;
+    }
+    await host.timers.sleep(PAUSE_US);
+  } while (host.clock.monotonicUs() < deadlineUs);
+  throw new EtcdError("timeout");
+}
+
+export class PatientReplica extends Replica {
+  readonly #host: Host;
+  readonly #timeoutUs: number;
+  #node: RaftNode | null = null;
+  /** Has not asked the group yet, so it counts for every read that has arrived so far. */
+  #nextConfirmation: Promise<void> | null = null;
+
+  constructor(host: Host, store: Store, options: ReplicaOptions, onApplied: AppliedListener) {
+    super(host, store, options, onApplied);
+    this.#host = host;
+    this.#timeoutUs = options.requestTimeoutUs;
+  }
+
+  override join(node: RaftNode): void {
+    super.join(node);
+    this.#node = node;
+  }
+
+  override submit<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>> {
+    return repeat(this.#host, this.#timeoutUs, OF_ELECTIONS, () =>
+      this.#node?.isTransferring === true
+        ? Promise.reject(new EtcdError("leader-changed"))
+        : super.submit(kind, command),
+    );
+  }
+
+  override confirm(): Promise<void> {
+    this.#nextConfirmation ??= this.#host.timers.sleep(0).then(() => {
+      this.#nextConfirmation = null;
+      return repeat(this.#host, this.#timeoutUs, OF_ELECTIONS, () => super.confirm());
+    });
+    return this.#nextConfirmation;
+  }
+}

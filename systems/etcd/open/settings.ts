@@ -1,0 +1,64 @@
+/** The settings of a member in production. */
+import { RAFT_DEFAULTS } from "../../raft/options.ts";
+import type { EtcdServerSettings } from "../server.ts";
+
+const MIB = 1_048_576;
+const SECOND_US = 1_000_000;
+
+export type Tuning = {
+  readonly heartbeatUs: number;
+  /** Followers wait between one and two times as long for a leader. */
+  readonly electionTimeoutUs: number;
+  /** Entries between two snapshots. */
+  readonly snapshotCount: number;
+  /** A snapshot stops the thread for a time that grows with the store, and must stay below the election timeout. */
+  readonly quotaBytes: number;
+  readonly requestBytesMax: number;
+  readonly operationsMax: number;
+};
+
+/** etcd's defaults, apart from the quota. */
+export const DEFAULT_TUNING: Tuning = {
+  heartbeatUs: 100_000,
+  electionTimeoutUs: SECOND_US,
+  snapshotCount: 100_000,
+  quotaBytes: 64 * MIB,
+  requestBytesMax: 1.5 * MIB,
+  operationsMax: 128,
+};
+
+/** Timeouts follow the election timeout as they do in etcd. */
+export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSettings {
+  const { heartbeatUs, electionTimeoutUs, snapshotCount, ...limits } = { ...DEFAULT_TUNING, ...tuning };
+  return {
+    ...limits,
+    hasForwarding: true,
+    requestTimeoutUs: 5 * SECOND_US + 2 * electionTimeoutUs,
+    pendingMax: 4_096,
+    leaseExtraUs: electionTimeoutUs,
+    ttlMin: Math.ceil((1.5 * electionTimeoutUs) / SECOND_US),
+    tickUs: heartbeatUs,
+    hashCheckEveryUs: 0,
+    checkpointEveryUs: 0,
+    eventsPerTurn: 1_000,
+    responseBytesMax: limits.requestBytesMax,
+    progressEveryUs: 600 * SECOND_US,
+    raft: {
+      ...RAFT_DEFAULTS,
+      heartbeatUs,
+      electionTimeoutUsMin: electionTimeoutUs,
+      electionTimeoutUsMax: 2 * electionTimeoutUs,
+      hasCommitNotices: true,
+      inflightMax: 8,
+      batchEntriesMax: 1_024,
+      batchBytesMax: MIB,
+      uncommittedBytesMax: 256 * MIB,
+      snapshotThresholdEntries: snapshotCount,
+      snapshotThresholdBytes: Math.max(64 * MIB, limits.quotaBytes),
+      snapshotKeepEntries: Math.min(5_000, snapshotCount),
+      segmentBytes: 16 * MIB,
+      chunkBytes: MIB,
+      transport: "connections",
+    },
+  };
+}
