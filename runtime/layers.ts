@@ -77,7 +77,13 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "cli",
     path: "cli",
-    imports: [...REPORT_IMPORTS, "cli/report", "cli/serve", "run/services/look/looked.ts"],
+    imports: [
+      ...REPORT_IMPORTS,
+      "cli/report",
+      "cli/serve",
+      "systems/etcd/node/flags.ts",
+      "run/services/look/looked.ts",
+    ],
     ...TOOL,
   },
   { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
@@ -120,6 +126,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/membership": "systems/membership",
   "seedbed/balancer": "systems/balancer",
   "seedbed/blink": "systems/blink/node",
+  "seedbed/etcd": "systems/etcd",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",

@@ -27,6 +27,7 @@ function ofPrograms(version: string): OptionalPackage {
 
 export type PackageName =
   | "@electric-sql/pglite"
+  | "@grpc/grpc-js"
   | "@stryker-mutator/instrumenter"
   | "@swc/core"
   | "bullmq"
@@ -59,6 +60,7 @@ export type PackageName =
 
 export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
   "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "runtime/emulators/postgres" },
+  "@grpc/grpc-js": { from: "1.14.0", below: "2.0.0", install: "1" },
   "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
   "@swc/core": { from: "1.13.0", below: "2.0.0", install: "1", folder: "tests/guests" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },

@@ -1,0 +1,14 @@
+/** `seedbed serve etcd`, whose flags are etcd's. */
+import { ETCD_FLAGS } from "../../systems/etcd/node/flags.ts";
+import { type Command, command } from "./command.ts";
+import { type TextFlag, text } from "./flags.ts";
+import { TLS_FLAGS } from "./serve-flags.ts";
+
+const flags = Object.fromEntries(Object.entries(ETCD_FLAGS).map(([name, about]) => [name, text(about)]));
+
+export const SERVE_ETCD: Command = command({
+  name: "etcd",
+  summary: "run a member of the etcd store, with etcd's gRPC API",
+  flags: { ...(flags as Record<keyof typeof ETCD_FLAGS, TextFlag>), ...TLS_FLAGS },
+  run: async (args) => (await import("../serve/etcd.ts")).serveEtcdCommand(args),
+});
