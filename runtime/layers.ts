@@ -73,6 +73,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "tla-runner", path: "tla/runner", imports: ["tla", "runtime"], ...TOOL },
   { name: "bugs", path: "campaign/bugs", imports: [...CAMPAIGN_IMPORTS, "campaign"], ...TOOL, carries: false },
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
+  // The process in which `crash-check` runs its scripts.
+  { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },
   // `try` probes an application in a process of its own, and imports only the type of the result.
   {
     name: "cli",
@@ -82,7 +84,7 @@ export const LAYERS: readonly Layer[] = [
       "cli/report",
       "cli/serve",
       "systems/etcd/node/flags.ts",
-      "run/services/look/looked.ts",
+      "run/services/look/looked.ts", "cli/crash/messages.ts",
     ],
     ...TOOL,
   },

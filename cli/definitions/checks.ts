@@ -1,6 +1,18 @@
-/** The commands that check recorded histories and TLA+ specifications. */
+/** The commands that check recorded histories, crash states and TLA+ specifications. */
 import { type CommandGroup, command } from "./command.ts";
-import { list, OUTPUT, oneOrMore, RUN_INPUT, required, TARGET, text, toggle } from "./flags.ts";
+import {
+  enabled,
+  JSON_OUTPUT,
+  list,
+  OUTPUT,
+  oneOrMore,
+  QUIET,
+  RUN_INPUT,
+  required,
+  TARGET,
+  text,
+  toggle,
+} from "./flags.ts";
 
 const SPEC = { spec: required("a .tla file") };
 
@@ -55,7 +67,7 @@ const TLA_COMMANDS = [
 ];
 
 export const CHECKING: CommandGroup = {
-  title: "Check histories and specifications",
+  title: "Check histories, crash safety and specifications",
   commands: [
     command({
       name: "check",
@@ -68,6 +80,25 @@ export const CHECKING: CommandGroup = {
         ...OUTPUT,
       },
       run: async (args) => (await import("../commands/check.ts")).supervisedCheckCommand(args),
+    }),
+    command({
+      name: "crash-check",
+      summary: "verify every state in which a crash can leave a script's files",
+      positionals: { script: required("a Node script that writes files, and prints a line for each completed step") },
+      flags: {
+        verify: text("a script that reads those lines from stdin after a crash, and exits non-zero if data is lost"),
+        checks: text("check at most this many crashes of the script (default 2000)"),
+        "recovery-checks": text("check at most this many crashes of the verifier (default: as --checks)"),
+        "power-loss": enabled("check power losses as well as kills (--no-power-loss: only kills)"),
+        "sector-bytes": text("the sector size: a power of two from 16 to 4096 (default 512)"),
+        seed: text("determines timing, random numbers and any selection of states (default 1)"),
+        env: list("an environment variable of both scripts: NAME=value"),
+        files: list("a project file or directory that the scripts may read"),
+        "run-timeout": text("the processor time that one run of a script may take (default 30s)"),
+        json: JSON_OUTPUT,
+        quiet: QUIET,
+      },
+      run: async (args) => (await import("../commands/crash-check.ts")).crashCheckCommand(args),
     }),
     { name: "tla", summary: "check TLA+ specifications, and runs against them", subcommands: TLA_COMMANDS },
   ],

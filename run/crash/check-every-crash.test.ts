@@ -60,6 +60,11 @@ test("a missing directory sync loses only the rename", async () => {
   expect(fates(failure.crashes[0]).slice(2)).toEqual(["synced sync /new", "lost rename /new to /value", "note 1"]);
 });
 
+test("without power losses no sync is needed", async () => {
+  const { text } = await checkEveryCrash(register("sync"), { hasPowerLoss: false });
+  expect(text).toMatch(/^held: 7 distinct disk states, exhaustive, kills only/);
+});
+
 test("beyond the bound it checks a deterministic selection, and says so", async () => {
   const check = (seed: string, checksMax = 150) =>
     checkEveryCrash(register(undefined, 400), { sectorBytes: 16, checksMax, seed });
@@ -88,6 +93,18 @@ describe("crashes during recovery", () => {
     expect(fates(failure.crashes[1])).toEqual(["lost truncate /new to 0", "kept rename /new to /value"]);
     const unchecked = await checkEveryCrash(rewriting("sync"), { recoveryChecksMax: 0 });
     expect(unchecked).toMatchObject({ verdict: "held", isExhaustive: false, workload: { isExhaustive: true } });
+  });
+
+  test("are not reported where one crash is enough", async () => {
+    const { verify, ...rest } = register("syncDir");
+    const { failure } = await checkEveryCrash<Host, number>({
+      ...rest,
+      verify: async (host, ...others) => {
+        await verify(host, ...others);
+        await host.disk.open("/lock", { create: true });
+      },
+    });
+    expect(failure.crashes.map(({ kind }) => kind)).toEqual(["power-loss"]);
   });
 
   test("find a recovery that trusts what a kill left in the cache", async () => {

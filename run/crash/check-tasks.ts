@@ -16,6 +16,8 @@ export type CrashCheckOptions = {
   readonly checksMax?: number | undefined;
   /** The same for second crashes, over all recoveries together. Default: `checksMax`. */
   readonly recoveryChecksMax?: number | undefined;
+  /** If false, only kills are checked. Default: true. */
+  readonly hasPowerLoss?: boolean | undefined;
   /** A power of two from 16 to 4,096. Small sectors let small writes tear. Default: 512. */
   readonly sectorBytes?: number | undefined;
 };
@@ -34,7 +36,7 @@ export const SECTOR_SIZES: readonly number[] = [16, 32, 64, 128, 256, 512, 1024,
 
 export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Promise<CrashReport> {
   const { seed = "1", checksMax = CHECKS_DEFAULT, sectorBytes = DEFAULT_DISK_OPTIONS.sectorBytes, ...rest } = options;
-  const { recoveryChecksMax = checksMax, ...unknown } = rest;
+  const { recoveryChecksMax = checksMax, hasPowerLoss = true, ...unknown } = rest;
   for (const name of Object.keys(unknown)) throw new UsageError(`checkEveryCrash has no option ${quoted(name)}.`);
   if (typeof seed !== "string") throw new UsageError(`seed must be a string, found ${quoted(seed)}.`);
   if (!SECTOR_SIZES.includes(sectorBytes))
@@ -45,7 +47,12 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
   return withNodeEngine({ isTracingContents: true }, async (engine) => {
     const environment = { engine, seed, sectorBytes };
     const recording = await recordWorkload(environment, tasks);
-    const searchOptions: SearchOptions = { seed, sectorBytes, recover: (at) => boot(environment, tasks.recovery, at) };
+    const searchOptions: SearchOptions = {
+      seed,
+      sectorBytes,
+      hasPowerLoss,
+      recover: (at) => boot(environment, tasks.recovery, at),
+    };
     const search = new Search(searchOptions);
     const found = await search.visitWorkload(recording, checksMax, recoveryChecksMax);
     const finding = found && (await shrink(searchOptions, found));
@@ -54,6 +61,7 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
     const recovery = { ...search.recovery, isExhaustive: workload.isExhaustive && search.recovery.isExhaustive };
     const report: Omit<CrashReport, "text"> = {
       verdict: finding === null ? "held" : finding.problem.kind === "limit" ? "unknown" : "failed",
+      hasPowerLoss,
       states: search.states.size,
       isExhaustive: recovery.isExhaustive,
       workload,

@@ -37,6 +37,8 @@ export type CrashFailure = {
 export type CrashReport = {
   /** "unknown": a recovery exceeded a limit of the checker, which `failure` describes. */
   readonly verdict: "held" | "failed" | "unknown";
+  /** False if only kills were checked. */
+  readonly hasPowerLoss: boolean;
   /** The number of distinct disk states that were checked. States differ in a name or a byte. */
   readonly states: number;
   /** True if both `workload` and `recovery` are exhaustive. A failure ends the search, so it makes all three false. */
@@ -60,7 +62,7 @@ export function reportText(report: Omit<CrashReport, "text">): string {
   const counted = count(states, "distinct disk state");
   if (failure === null)
     return [
-      `held: ${counted}, ${report.isExhaustive ? "exhaustive" : "not exhaustive"}`,
+      `held: ${counted}, ${report.isExhaustive ? "exhaustive" : "not exhaustive"}${report.hasPowerLoss ? "" : ", kills only"}`,
       `  workload: ${coverageText(report.workload)}`,
       `  recovery: ${report.recovery.crashPoints === 0 ? "changes nothing" : coverageText(report.recovery)}`,
     ].join("\n");

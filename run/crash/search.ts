@@ -13,6 +13,7 @@ export type Finding = { readonly crashes: readonly CrashChoice[]; readonly probl
 export type SearchOptions = {
   readonly seed: string;
   readonly sectorBytes: number;
+  readonly hasPowerLoss: boolean;
   readonly recover: (start: Start) => Promise<Recording>;
 };
 
@@ -66,20 +67,30 @@ export class Search {
         const { lo, hi } = hashText(notesKey + JSON.stringify(point.notes[noteCount]));
         notesKey = `${lo}:${hi}`;
       }
-      const isComplete = total <= budget || (quota > 0 && countCrashes(point.states, quota) <= quota);
+      const isComplete = total <= budget || (quota > 0 && countCrashes(this.#all(point), quota) <= quota);
       if (!isComplete) tally.isExhaustive = false;
       if (quota === 0) continue;
       tally.crashPointsVisited++;
       const pointEnd = tally.checks + quota;
       let tries = 0;
-      for (const fates of isComplete ? allCrashes(point.states) : selectCrashes(point.states, quota, this.#random)) {
+      let twoCrashes: Finding | null = null;
+      for (const fates of isComplete ? this.#all(point) : selectCrashes(point.states, quota, this.#random)) {
         if (!isComplete && (tally.checks >= pointEnd || tries++ >= quota * TRIES_PER_CHECK)) break;
         remaining = total <= budget ? remaining - 1 : end - tally.checks - 1;
         const finding = await this.#check(point, fates, { tally, notesKey, remaining });
-        if (finding !== null) return finding;
+        if (finding?.crashes.length === 1) return finding;
+        if (finding === null) continue;
+        // One crash at this point may be enough, which is simpler.
+        twoCrashes = finding;
+        this.#recoveryChecksMax = 0;
       }
+      if (twoCrashes !== null) return twoCrashes;
     }
     return null;
+  }
+
+  #all(point: CrashPoint): Iterable<Fates | null> {
+    return allCrashes(point.states, this.#options.hasPowerLoss);
   }
 
   /** The number of crashes at all points; stops counting once it exceeds `max`. */
@@ -88,7 +99,7 @@ export class Search {
     const point = new CrashPoint(recording, this.#options.sectorBytes);
     let total = 0;
     for (const position of positions) {
-      total += countCrashes(point.moveTo(position).states, max - total);
+      total += countCrashes(this.#all(point.moveTo(position)), max - total);
       if (total > max) break;
     }
     return total;
@@ -103,7 +114,8 @@ export class Search {
     const isFirstCrash = tally === this.workload;
     const state = point.state(fates);
     // After a kill, a second crash also depends on what is unsynced, which the key does not cover.
-    const hasUnsynced = isFirstCrash && fates === null && point.states.unsynced.length > 0;
+    const hasUnsynced =
+      isFirstCrash && this.#options.hasPowerLoss && fates === null && point.states.unsynced.length > 0;
     if (!hasUnsynced) {
       const key = `${state.key}/${notesKey}`;
       const earlier = this.#checked.get(key);

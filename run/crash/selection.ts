@@ -8,15 +8,15 @@ const KEEP_PERCENTS = [0, 25, 50, 75, 90, 100];
 const TEAR_PERCENT = 10;
 
 /** If nothing is unsynced, a power loss equals a kill. */
-export function* allCrashes(states: CrashStates): Generator<Fates | null> {
+export function* allCrashes(states: CrashStates, hasPowerLoss: boolean): Generator<Fates | null> {
   yield null;
-  if (states.unsynced.length > 0) yield* states.all();
+  if (hasPowerLoss && states.unsynced.length > 0) yield* states.all();
 }
 
-/** The length of `allCrashes`, or `max + 1` if it is greater than `max`. */
-export function countCrashes(states: CrashStates, max: number): number {
+/** The number of crashes, or `max + 1` if it is greater than `max`. */
+export function countCrashes(crashes: Iterable<unknown>, max: number): number {
   let count = 0;
-  for (const _ of allCrashes(states)) if (++count > max) break;
+  for (const _ of crashes) if (++count > max) break;
   return count;
 }
 

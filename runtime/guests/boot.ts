@@ -11,6 +11,8 @@ export type GuestOptions = {
   readonly env?: { readonly [name: string]: string };
   /** Command-line arguments, which follow the program's name in `process.argv`. */
   readonly argv?: readonly string[];
+  /** The text of standard input, which is also readable as descriptor 0 and as /dev/stdin. */
+  readonly stdin?: string;
   /** The working directory. Default: "/app". */
   readonly cwd?: string;
   /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names always resolve. */
@@ -50,6 +52,8 @@ export type Boot = {
   isStopping: boolean;
   /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
   hasExited: boolean;
+  /** A top-level `await` of the program has not settled. */
+  isAwaiting: boolean;
   /** Called before the program hears of a connection to one of its servers. */
   beforeAccept: (() => void) | null;
   /** Output of the program, up to a limit that it is told of. */
@@ -64,7 +68,7 @@ export type Boot = {
 export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 
 /** More than a person reads, and far less than fills the memory. */
-const PRINTED_MAX = 1_000_000;
+export const PRINTED_MAX = 1_000_000;
 
 export function makeBoot(host: Host, options: GuestOptions, internals: Internals, bundle: Bundle): Boot {
   const { getErrorMap } = internals.internalBinding("uv");
@@ -82,6 +86,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
     ownLines,
     isStopping: false,
     hasExited: false,
+    isAwaiting: false,
     beforeAccept: null,
     host,
     options,

@@ -2,7 +2,7 @@
 import { quoted, UsageError } from "../errors.ts";
 import type { GuestOptions } from "./boot.ts";
 
-const OPTIONS = ["env", "argv", "cwd", "dns", "files", "mustRun", "isScript", "reordersFileCalls", "machine"];
+const OPTIONS = ["env", "argv", "stdin", "cwd", "dns", "files", "mustRun", "isScript", "reordersFileCalls", "machine"];
 const RANGES = [
   ["cpus", 1, 1024],
   // More than the program is told that it uses.

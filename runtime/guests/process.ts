@@ -10,6 +10,9 @@ import { processFigures } from "./machine.ts";
 /** How often a program that stops is asked whether it still waits for something. */
 const IDLE_US = 10_000;
 
+/** As in Node. */
+const EXIT_UNSETTLED_AWAIT = 13;
+
 const REFUSED_FINALIZATION = Object.fromEntries(
   ["register", "registerBeforeExit", "unregister"].map((name) => [
     name,
@@ -47,7 +50,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     execPath: "/usr/bin/node",
     title: "node",
     exitCode: undefined as number | undefined,
-    stdin: Object.assign(Readable.from([]), { fd: 0, isTTY: false }),
+    stdin: Object.assign(input(options.stdin), { fd: 0, isTTY: false }),
     stdout: output(boot, "stdout", 1),
     stderr: output(boot, "stderr", 2),
     cwd: () => cwd,
@@ -122,7 +125,7 @@ function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: 
 export function endWhenIdle(boot: Boot, process: GuestProcess): void {
   boot.host.timers.after(IDLE_US, () => {
     if ([...boot.waiting].some((each) => each.hasRef())) endWhenIdle(boot, process);
-    else process.exit();
+    else process.exit(process.exitCode ?? (boot.isAwaiting ? EXIT_UNSETTLED_AWAIT : 0));
   });
 }
 
@@ -143,6 +146,10 @@ function hearOfError(events: EventEmitter, error: unknown, rejected?: Promise<un
   const origin = rejected === undefined ? "uncaughtException" : "unhandledRejection";
   events.emit("uncaughtExceptionMonitor", error, origin);
   return events.emit("uncaughtException", error, origin);
+}
+
+function input(text = ""): Readable {
+  return text === "" ? Readable.from([]) : Readable.from([Buffer.from(text)], { objectMode: false });
 }
 
 /** Lines go where those of every program go: into the trace, and into what `run` shows. */

@@ -104,7 +104,11 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   if (role === "service" && options.isScript === true) endWhenIdle(boot, process);
   else if (role === "service") watchStart(boot, process);
   try {
-    codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
+    const result = codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
+    if (options.isScript === true && result instanceof Promise) {
+      boot.isAwaiting = true;
+      void result.finally(() => (boot.isAwaiting = false));
+    }
   } catch (error) {
     if (!(error instanceof GuestExit)) throw error;
   }

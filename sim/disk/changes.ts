@@ -1,6 +1,5 @@
 /** A record of the operations that change a file system, from which replay.ts rebuilds it at any point. */
 import type { Node } from "./names.ts";
-import type { Effect } from "./service-queue.ts";
 import type { FileTimes } from "./system-calls.ts";
 
 /** `Ref` identifies a file or directory regardless of renames. `path` is the name under which it was opened. */
@@ -41,12 +40,12 @@ export class ChangeRecorder {
   }
 
   /** Attributes the changes of a queued operation to the code that is running, which submits it. */
-  located<T>(effect: Effect<T>): Effect<T> {
+  located<A, T>(effect: (argument: A) => T): (argument: A) => T {
     if (this.#callSite === null) return effect;
     const site = this.#callSite();
-    return (operation) => {
+    return (argument) => {
       this.#site = site;
-      return effect(operation);
+      return effect(argument);
     };
   }
 }

@@ -8,7 +8,7 @@ import { GuestExit, refusing } from "../errors.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { Assets } from "./assets.ts";
-import { Descriptors } from "./descriptors.ts";
+import { Descriptors, STDIN_PATH } from "./descriptors.ts";
 import { fileJobs } from "./jobs.ts";
 import { checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
@@ -36,10 +36,11 @@ const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { readonly [name: string]: Internal } {
   const real = boot.internals.internalBinding("fs");
   const { host } = boot;
-  const descriptors = new Descriptors();
+  const stdin = boot.options.stdin === undefined ? undefined : Buffer.from(boot.options.stdin);
+  const descriptors = new Descriptors(stdin);
   const files: FilesOfBoot = {
     descriptors,
-    assets,
+    assets: { ...assets, read: (file) => (file === STDIN_PATH ? stdin : assets.read(file)) },
     nowMs: () => host.clock.wallUs() / 1000,
     soon: boot.soon,
     statfsFieldCount: real["statFsValues"].length,
@@ -119,6 +120,8 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const submit = (): Promise<unknown> => {
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
+      // The caller is not on the stack when a thread of the pool submits the call.
+      call.work = calls.fileSystem.recorder?.located(call.work) ?? call.work;
       const synced = pool(() => {
         const done = calls.submit(call);
         return sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));

@@ -17,8 +17,16 @@ export type Descriptor = {
 /** The first three are the standard streams. */
 const FIRST = 3;
 
+export const STDIN_PATH = "/dev/stdin";
+
 export class Descriptors {
   readonly #open: Map<number, Descriptor> = new Map();
+
+  constructor(stdin?: Uint8Array) {
+    if (stdin === undefined) return;
+    const mode = { isAppending: false, isReadable: true, isWritable: false, isSynchronous: false };
+    this.#open.set(0, { path: STDIN_PATH, is: { bytes: stdin }, ...mode, position: 0 });
+  }
 
   add(descriptor: Omit<Descriptor, "position">): number {
     let number = FIRST;

@@ -1,0 +1,105 @@
+/** `seedbed crash-check` and the examples of its page, with the installed package. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+/** Checks every package of the table, not only two. */
+const IS_FULL = process.env["SEEDBED_CRASH_PACKAGES"] === "all";
+const PACKAGES =
+  "write-file-atomic@7.0.1 atomically@2.1.1 fast-write-atomic@0.4.0 lowdb@7.0.1 steno@4.0.2 conf@15.1.0 @seald-io/nedb@4.1.2";
+
+const project = Project.create();
+const blocks = blocksOf(readPage("docs/crash-check.md"));
+
+beforeAll(async () => {
+  await project.expect(`${NPM_INSTALL} ${tarball()} ${PACKAGES}`);
+  for (const { info, text } of blocks) if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
+  fs.cpSync(path.join(import.meta.dirname, "crash-packages"), project.at("packages").folder, { recursive: true });
+  const synced = project.read("save.js").replace("  console.log", '  fs.fsyncSync(fs.openSync(".", "r"));\n$&');
+  project.write({ "synced.js": synced, "unflushed.js": synced.replace("flush: true", "flush: false") });
+}, 600_000);
+
+afterAll(() => project.remove(), 120_000);
+
+const check = (words: string, exitCode = 0) => project.expect(`seedbed crash-check ${words}`, exitCode);
+
+describe("write, sync, rename, sync the directory", () => {
+  test("holds, with a verifier that streams its input", async () => {
+    const streamed = 'await require("node:stream/consumers").text(process.stdin)';
+    const verifier = project.read("verify.js").replace('fs.readFileSync(0, "utf8")', `(${streamed})`);
+    const strict = 'if (version > saved + 1) throw new Error("a line is missing");';
+    project.write({ "streams.js": `(async () => { ${verifier} ${strict} })();` });
+    expect(await check("synced.js --verify streams.js")).toMatch(/^held: 15 distinct disk states, exhaustive\n/);
+  });
+
+  test("fails without the directory sync, as the page shows", async () => {
+    expect(await check("save.js --verify verify.js", 1)).toBe(blocks.find(({ info }) => info === "text output")!.text);
+  });
+
+  test("fails without the file sync", async () => {
+    const { verdict, failure } = JSON.parse(await check("unflushed.js --verify verify.js --json", 1));
+    expect(verdict).toBe("failed");
+    expect(failure.crashes[0].operations.filter(({ fate }) => fate === "lost")).toEqual([
+      { boot: 1, text: "write /app/state.new, 13 bytes at 0", fate: "lost", site: "unflushed.js:4" },
+    ]);
+  });
+});
+
+test("the example of checkEveryCrash holds, and names the line of a write that is not synced", async () => {
+  expect(await project.expect("node log.mjs")).toMatch(/^held: \d+ distinct disk states, exhaustive/);
+  project.write({ "unsynced.mjs": project.read("log.mjs").replace("await file.sync();", "") });
+  expect(await project.expect("node unsynced.mjs", 1)).toMatch(/LOST +write \/log, 1 byte at 0 +\(unsynced\.mjs:11\)/);
+});
+
+test("a verifier that loops in one crash state fails the check, which shows that state", async () => {
+  project.write({ "loops.js": 'if (require("node:fs").existsSync("state.new")) for (;;);' });
+  const output = await check("synced.js --verify loops.js --run-timeout 2s", 1);
+  expect(output).toMatch(
+    /does not finish within 2s.*A kill after these operations:\n +kept +create \/app\/state\.new/s,
+  );
+});
+
+test.each([
+  ["absent.js --verify verify.js", "", "absent.js cannot be read: ENOENT"],
+  ["save.js", "", "--verify is missing"],
+  ["given.mjs --verify verify.js", 'console.log("done")', "the script writes nothing"],
+  ["save.js --verify given.mjs", 'console.error("why"); process.exitCode = 3', "verifier fails: exit code 3\nwhy"],
+  ["save.js --verify given.mjs", "await new Promise(() => {})", "Without a crash, the verifier fails: exit code 13"],
+  ["save.js --verify given.mjs", "setInterval(() => {}, 1000)", "Without a crash, the verifier does not finish"],
+  ["save.js --verify given.mjs", 'import fs from "fs"; fs.readFileSync("/dev/stdin")', "never reads the disk"],
+])("%s is refused: %s", async (words, given, message) => {
+  project.write({ "given.mjs": given });
+  expect(await check(words, 64)).toContain(message);
+});
+
+// The table in docs/findings.md. Each package holds up to one level, and fails the next.
+const ROWS = [
+  ["write-file-atomic", {}, "atomic", /LOST +rename/],
+  ["atomically", {}, "atomic", /LOST +rename/],
+  ["fast-write-atomic", {}, "atomic", /LOST +rename/],
+  ["conf", {}, "atomic", /LOST +rename/],
+  ["lowdb", {}, "kills", /SyntaxError.*write \/app\/\.data\.json\.tmp.*kept +rename/s],
+  ["@seald-io/nedb", {}, "kills", /refusing to start.*PARTIAL write \/app\/data\.db,/s],
+  ["@seald-io/nedb", { corruptAlertThreshold: 1 }, "durable", null],
+].filter(([name]) => IS_FULL || name === "write-file-atomic" || name === "lowdb");
+
+describe.each(ROWS)("%s %o", (name, options, strongest, failure) => {
+  const levels = {
+    kills: "--env PROMISE=durable --no-power-loss",
+    atomic: "--env PROMISE=atomic",
+    durable: "--env PROMISE=durable",
+  };
+  const names = Object.keys(levels);
+  const run = (level: string, exitCode: number) =>
+    check(
+      `packages/save.mjs --verify packages/verify.mjs --env PACKAGE=${name} --env 'OPTIONS=${JSON.stringify(options)}' ${levels[level]} --recovery-checks 20000`,
+      exitCode,
+    );
+
+  test(`holds up to "${strongest}"`, async () => {
+    expect(await run(strongest, 0)).toMatch(/^held: \d+ distinct disk states, exhaustive/);
+    if (failure !== null) expect(await run(names[names.indexOf(strongest) + 1], 1)).toMatch(failure);
+  });
+});
