@@ -4,7 +4,7 @@
  */
 import { avalanche, type Hash64, hashText32 } from "../hash.ts";
 import { partialLengths } from "./durability.ts";
-import { dirtySectors, type FileData, isClean, readCache, stableBytes } from "./file-data.ts";
+import { dirtySectors, type FileData, isClean, isSynced, readCache, stableBytes } from "./file-data.ts";
 import type { FileSystem } from "./file-system.ts";
 import type { DirectoryNode, NameOperation, Node } from "./names.ts";
 import type { DiskImage } from "./replay.ts";
@@ -192,7 +192,8 @@ export class CrashStates {
     for (let i = file.from + 1; i < file.to; i += 1) {
       const { span } = this.unsynced[i] as Unsynced & { kind: "sector" };
       if (fates[i] === KEPT) bytes.set(file.cache.subarray(...span), span[0]);
-      else if (fates[i] !== LOST) applyTear(bytes, file.cache, span, tearOf(fates[i]!, span));
+      else if (fates[i] !== LOST)
+        applyTear(bytes, file.cache, span, tearOf(fates[i]!, span), (at) => isSynced(data, at));
     }
     return hashed(bytes.subarray(0, this.#length(file.from, fates)));
   }

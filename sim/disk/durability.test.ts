@@ -382,3 +382,24 @@ describe("a power loss", () => {
     expect(rig.disk.usedBytes).toBe(survived ? 3 * 4_096 : 0);
   });
 });
+
+it("a tear spares the synced bytes between two writes to one sector", async () => {
+  const ends = new Set<string>();
+  for (let seed = 0; seed < 20; seed += 1) {
+    const rig = new DiskRig({ seed: `${seed}`, tearPerMillion: 1_000_000 });
+    await rig.run(async (disk) => {
+      const file = await disk.open("/a", { create: true });
+      await disk.syncDir("/");
+      await file.writeAndSync(0, bytesOf("aa------bb"));
+      await file.writeAndSync(2, bytesOf("synced"));
+      await file.write(0, bytesOf("AA"));
+      await file.write(8, bytesOf("BB"));
+    });
+    rig.powerLoss();
+    const bytes = rig.disk.durableFile("/a")!;
+    expect(text(bytes.subarray(2, 8))).toBe("synced");
+    ends.add(`${bytes[0]} ${bytes[9]}`);
+  }
+  // More than the four combinations of old and new: the writes themselves can turn to garbage.
+  expect(ends.size).toBeGreaterThan(4);
+});

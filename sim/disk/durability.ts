@@ -12,7 +12,7 @@
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
-import { copySector, dropPagesBeyond, type FileData, isClean, type Page, stableOf } from "./file-data.ts";
+import { copySector, dropPagesBeyond, type FileData, isClean, isSynced, type Page, stableOf } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
 import { settleHarm } from "./sector-harm.ts";
@@ -60,6 +60,8 @@ type TornSector = {
   readonly pageIndex: number;
   /** The part of the page that may be torn. */
   readonly span: Span;
+  /** A fault lets the tear reach synced bytes. */
+  readonly isWhole: boolean;
 };
 
 const MOODS = [0, 250_000, 500_000, 750_000, 1_000_000] as const;
@@ -123,10 +125,12 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
       report.sectorsTorn += 1;
       kernel.note(ordinal ^ 2);
       const isByFault = tear.fault !== null && tearBits >= tear.basePerMillion;
+      const isWhole = isByFault && tear.reach === "sector";
       const hit = {
         page,
         pageIndex: index,
-        span: isByFault && tear.reach === "sector" ? ([s * sectorBytes, (s + 1) * sectorBytes] as const) : span,
+        span: isWhole ? ([s * sectorBytes, (s + 1) * sectorBytes] as const) : span,
+        isWhole,
       };
       const isMixed = tearSector(file, hit, ordinal);
       if (isByFault && isMixed && tear.fault !== null) kernel.effect(tear.fault);
@@ -147,7 +151,7 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
  * Leaves a mix in the span: new then old, old then new, garbage between the two, or garbage throughout. False when the
  * mix is one of the two whole, as without a tear.
  */
-function tearSector(file: FileJudgement, { page, pageIndex, span }: TornSector, ordinal: number): boolean {
+function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: TornSector, ordinal: number): boolean {
   const { data, judgement } = file;
   const { kernel, consumer } = judgement;
   const stable = page.stable!; // The caller made it.
@@ -163,14 +167,15 @@ function tearSector(file: FileJudgement, { page, pageIndex, span }: TornSector, 
   if (form >= 2 && first < last) kernel.mark("disk.garbage-sector");
   const old = stable.slice(from, to);
   const garbage = kernel.outcome(consumer, ordinal, PURPOSE.diskGarbage);
-  applyTear(stable, page.cache, span, { isNewFirst: form !== 1, first, last: form >= 2 ? last : first, bits: garbage });
+  const shape = { isNewFirst: form !== 1, first, last: form >= 2 ? last : first, bits: garbage };
+  applyTear(stable, page.cache, span, shape, (i) => !isWhole && isSynced(data, pageStart + i));
   let isDurableHurt = false;
   let [isOld, isNew] = [true, true];
   for (let i = from; i < to; i += 1) {
-    const isSynced = pageStart + i < data.stableSize && old[i - from] === page.cache[i];
+    const isDurable = pageStart + i < data.stableSize && old[i - from] === page.cache[i];
     if (stable[i] !== old[i - from]) {
       isOld = false;
-      if (isSynced) isDurableHurt = true;
+      if (isDurable) isDurableHurt = true;
     }
     if (stable[i] !== page.cache[i]) isNew = false;
   }
@@ -225,6 +230,7 @@ function forgetCache(data: FileData, length: number): void {
   data.size = length;
   data.stableSize = length;
   for (const [index, page] of data.pages) {
+    page.overwritten?.fill(0);
     const end = length - index * pageBytes;
     if (end < pageBytes) page.stable?.fill(0, Math.max(0, end));
     if (page.stable === null) page.cache.fill(0);

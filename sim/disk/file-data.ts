@@ -18,6 +18,8 @@ export type Page = {
   shared: number;
   /** Bit s: sector s of the page was changed since it was last made stable. */
   dirty: number;
+  /** 1 for each durable byte that was overwritten or truncated since the last sync; null until the first one. */
+  overwritten: Uint8Array | null;
 };
 
 /** What all files of a disk share: sizes, memory, and the count of pages in use. */
@@ -84,7 +86,13 @@ export function missingPages(data: FileData, offset: number, end: number): numbe
 function pageAt(data: FileData, index: number): Page {
   const found = data.pages.get(index);
   if (found !== undefined) return found;
-  const page: Page = { cache: data.space.slab.take(data.space.pageBytes), stable: null, shared: 0, dirty: 0 };
+  const page: Page = {
+    cache: data.space.slab.take(data.space.pageBytes),
+    stable: null,
+    shared: 0,
+    dirty: 0,
+    overwritten: null,
+  };
   data.pages.set(index, page);
   data.space.usedPages += 1;
   return page;
@@ -111,12 +119,23 @@ function markDirty(data: FileData, index: number, page: Page, fromByte: number, 
   const last = Math.floor((toByte - 1) / sectorBytes);
   if (page.dirty === 0) data.dirtyPages.push(index);
   page.dirty |= (2 << last) - (1 << first);
+  if (index * data.space.pageBytes + fromByte < data.stableSize) {
+    page.overwritten ??= data.space.slab.take(data.space.pageBytes);
+    page.overwritten.fill(1, fromByte, toByte);
+  }
   if ((page.shared & page.dirty) !== 0) stableOf(data, page);
   if (data.orphans !== null) {
     // Written again: the kernel marks the whole page dirty, so the next sync writes what the failed one dropped.
     for (let s = first; s <= last; s += 1) data.orphans.delete(index * SECTORS_PER_PAGE + s);
     if (data.orphans.size === 0) data.orphans = null;
   }
+}
+
+/** Whether the byte at this position is durable, and untouched since the sync. */
+export function isSynced(data: FileData, position: number): boolean {
+  const { pageBytes } = data.space;
+  const page = data.pages.get(Math.floor(position / pageBytes));
+  return position < data.stableSize && page?.overwritten?.[position % pageBytes] !== 1;
 }
 
 /** Writes into the cache and grows the file; the caller has checked that there is room. */
@@ -208,6 +227,7 @@ export function makeStable(data: FileData): void {
     page.shared |= page.dirty;
     if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, page.dirty);
     page.dirty = 0;
+    page.overwritten?.fill(0);
   }
   // Emptied in place: a new list would grow again at the next write.
   while (data.dirtyPages.length > 0) data.dirtyPages.pop();

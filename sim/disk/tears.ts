@@ -22,8 +22,14 @@ export function changedSpan(stable: Uint8Array, cache: Uint8Array, sector: numbe
   return [from, to];
 }
 
-/** Tears a span of `stable`, which holds the old bytes. */
-export function applyTear(stable: Uint8Array, cache: Uint8Array, [from, to]: Span, tear: Tear): void {
+/** Tears a span of `stable`, which holds the old bytes. Garbage spares synced bytes, which can lie between two writes. */
+export function applyTear(
+  stable: Uint8Array,
+  cache: Uint8Array,
+  [from, to]: Span,
+  tear: Tear,
+  isSynced: (position: number) => boolean,
+): void {
   const { isNewFirst, first, last } = tear;
   if (isNewFirst) stable.set(cache.subarray(from, first), from);
   else stable.set(cache.subarray(last, to), last);
@@ -32,6 +38,6 @@ export function applyTear(stable: Uint8Array, cache: Uint8Array, [from, to]: Spa
     garbage ^= garbage << 13;
     garbage ^= garbage >>> 17;
     garbage ^= garbage << 5;
-    stable[i] = garbage & 0xff;
+    if (stable[i] !== cache[i] || !isSynced(i)) stable[i] = garbage & 0xff;
   }
 }
