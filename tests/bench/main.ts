@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrdt } from "./crdt.ts";
+import { benchEngines } from "./engines.ts";
 import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
@@ -26,6 +27,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt", benchCrdt],
+  ["engines", benchEngines],
   ["guests", benchGuests],
 ];
 
