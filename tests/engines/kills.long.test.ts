@@ -1,0 +1,38 @@
+/** Real processes are killed while they fill a store. SEEDBED_KILLS sets the number of kills. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import * as path from "node:path";
+import { createInterface } from "node:readline";
+import { pathToFileURL } from "node:url";
+import { expect, inject, test } from "vitest";
+import "../cli/compiled.ts";
+import { ENGINES, freshDirectory, SMALL } from "./engines.fixture.ts";
+
+const KILLS = Number(process.env["SEEDBED_KILLS"] ?? 12);
+const FILLER = path.join(import.meta.dirname, "filler.fixture.mjs");
+
+test.each(ENGINES)(
+  "%s loses nothing that was synced when its process is killed",
+  async (name) => {
+    const module = pathToFileURL(path.resolve(inject("compiledMain"), `../../systems/${name}/node/index.js`)).href;
+    const directory = freshDirectory();
+    let synced = 0;
+    for (let round = 0; round <= KILLS; round++) {
+      const child = spawn(process.execPath, [FILLER, module, directory, JSON.stringify(SMALL[name])], {
+        stdio: ["ignore", "pipe", "inherit"],
+      });
+      const exited = once(child, "exit");
+      let lines = 0;
+      for await (const line of createInterface({ input: child.stdout })) {
+        const [what, count] = line.split(" ");
+        if (what === "recovered" && Number(count) < synced) child.kill("SIGKILL");
+        expect(Number(count), line).toBeGreaterThanOrEqual(synced);
+        if (what === "synced") synced = Number(count);
+        if (lines++ === 1 + ((round * 7) % 11)) setTimeout(() => child.kill("SIGKILL"), (round * 3) % 20);
+      }
+      expect((await exited)[1]).toBe("SIGKILL");
+    }
+    expect(synced).toBeGreaterThan(16 * KILLS);
+  },
+  900_000,
+);
