@@ -19,6 +19,7 @@ const text = z.string().min(1);
 const texts = z.array(text);
 const count = z.int().min(1);
 const about = { about: z.string() };
+const choices = z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false"));
 
 const setting = z.discriminatedUnion("kind", [
   z.strictObject({
@@ -35,7 +36,8 @@ const setting = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("choice"),
-    of: z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false")).min(1),
+    of: choices.min(1),
+    others: choices.optional(),
     ...about,
   }),
 ]);

@@ -15,7 +15,13 @@ export type Setting =
       readonly about: string;
     }
   | { readonly kind: "boolean"; readonly truePerMillion?: number; readonly about: string }
-  | { readonly kind: "choice"; readonly of: readonly SettingValue[]; readonly about: string };
+  | {
+      readonly kind: "choice";
+      readonly of: readonly SettingValue[];
+      /** Values that are never drawn, but that `--set` accepts. */
+      readonly others?: readonly SettingValue[];
+      readonly about: string;
+    };
 
 export type SettingsSpec = { readonly [name: string]: Setting };
 
@@ -77,7 +83,7 @@ export const COMMON_SETTINGS = {
 type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly of: readonly (infer V)[] }
   ? V extends number
     ? number
-    : V
+    : V | (S extends { readonly others: readonly (infer Other)[] } ? Other : never)
   : S extends { readonly kind: "boolean" }
     ? boolean
     : number;
@@ -180,12 +186,13 @@ function checkSetting(name: string, setting: Setting, value: unknown): SettingVa
       if (value === "true" || value === "false") return value === "true";
       throw new SettingError(`setting ${name}: expected true or false, found ${shown}.`);
     case "choice": {
-      const match = setting.of.find((option) => option === value || String(option) === value);
+      const options = [...new Set([...setting.of, ...(setting.others ?? [])])];
+      const match = options.find((option) => option === value || String(option) === value);
       if (match !== undefined) return match;
       const number = typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
       const areNumbers = setting.of.every((option) => typeof option === "number");
       if (areNumbers && typeof number === "number" && Number.isSafeInteger(number) && number > 0) return number;
-      throw new SettingError(`setting ${name}: expected one of ${setting.of.join(", ")}, found ${shown}.`);
+      throw new SettingError(`setting ${name}: expected one of ${options.join(", ")}, found ${shown}.`);
     }
   }
 }

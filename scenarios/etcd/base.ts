@@ -4,12 +4,11 @@ import { linkOf } from "../../run/phases.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
-import { MemoryEngine, pausing } from "../../systems/etcd/memory-engine.ts";
 import { etcdServer } from "../../systems/etcd/server.ts";
-import { instantQueue, type WorkQueue, waitingQueue } from "../../systems/etcd/work-queue.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { etcdLeases, etcdLinearizable, etcdMembersAgree, etcdWatches } from "./checks.ts";
 import { EtcdProcess, isRequest } from "./client.ts";
+import { engineOf } from "./engines.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import { ObservedClient } from "./observed-client.ts";
 import { clientOptions, membersOf, serverSettings } from "./options-of.ts";
@@ -62,7 +61,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
         members: membersOf(context),
         settings: serverSettings(context.settings),
         founders: variant.founders ?? context.nodes.length,
-        engine: (host) => engineOf(host, context.settings.engineUsMax),
+        engine: (host) => engineOf(host, context.settings),
       }),
     client: (host, context) => {
       const onInvoke = variant.operate?.(host, context);
@@ -119,12 +118,6 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(40),
   });
-}
-
-function engineOf(host: Host, pauseUsMax: number): WorkQueue {
-  if (pauseUsMax === 0) return instantQueue(new MemoryEngine());
-  const pause = (): Promise<void> => host.timers.sleep(host.random.between(1, pauseUsMax));
-  return waitingQueue(host, pausing(new MemoryEngine(), pause));
 }
 
 function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {

@@ -49,15 +49,18 @@ export function serverSettings(settings: EtcdContext["settings"]): EtcdServerSet
   };
 }
 
+/** A call to an engine on a healthy disk. It is mostly a cached read, and seldom a few reads of the disk. */
+const DISK_ENGINE_US_MAX = 400;
+
 export function limitsOf(context: EtcdContext): EtcdLimits {
-  const { engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
+  const { engine, engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
   const { raft, ...server } = serverSettings(context.settings);
   return {
     ...server,
     hosts: membersOf(context),
     clusterId: String(raft.cluster),
     confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
-    engineUsMax,
+    engineUsMax: engine === "memory" ? engineUsMax : DISK_ENGINE_US_MAX,
     hasSessions: sessionTtl > 0,
     isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,
   };

@@ -52,10 +52,16 @@ const OWN_SETTINGS = {
     of: [1_073_741_824, 1_073_741_824, 150],
     about: "maximum bytes of uncommitted commands at the leader",
   },
+  engine: {
+    kind: "choice",
+    of: ["memory"],
+    others: ["lsm", "blink"],
+    about: "storage engine of each member: memory unless set to lsm or blink",
+  },
   engineUsMax: {
     kind: "choice",
     of: [0, 0, 0, 0, 20, 400],
-    about: "maximum latency of a storage engine call; with 0 it is synchronous",
+    about: "maximum latency of a call to the memory engine; with 0 it is synchronous",
   },
   sessionTtl: {
     kind: "choice",

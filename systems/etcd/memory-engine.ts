@@ -1,11 +1,8 @@
 /** An engine in memory: a map, and its keys in order. */
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { type Bytes, bytesOfArray } from "./bytes.ts";
+import type { Bytes } from "./bytes.ts";
+import { chunksOf, entriesOf } from "./checkpoint.ts";
 import type { Engine, EngineEntry, EngineRange, EngineWrite, InstantEngine } from "../storage/engine.ts";
 import { SortedKeys } from "./sorted-keys.ts";
-
-/** Of a checkpoint, about. */
-const CHUNK_BYTES = 65_536;
 
 export class MemoryEngine implements InstantEngine {
   readonly #values: Map<Bytes, Uint8Array> = new Map();
@@ -39,31 +36,16 @@ export class MemoryEngine implements InstantEngine {
   }
 
   checkpoint(): readonly Uint8Array[] {
-    const chunks: Uint8Array[] = [];
+    const entries = this.#keys.all.map((key) => ({ key, value: this.#values.get(key)! })); // #keys has no others
     // A short key and value take a byte each for their lengths.
-    let writer = new ByteWriter(Math.min(CHUNK_BYTES, this.#bytes + 2 * this.#values.size));
-    for (const key of this.#keys.all) {
-      writer.uint(key.length);
-      for (let i = 0; i < key.length; i++) writer.byte(key.charCodeAt(i));
-      writer.blob(this.#values.get(key)!); // #keys has no others
-      if (writer.length < CHUNK_BYTES) continue;
-      chunks.push(writer.finish());
-      writer = new ByteWriter();
-    }
-    return writer.length === 0 ? chunks : [...chunks, writer.finish()];
+    return chunksOf(entries, this.#bytes + 2 * this.#values.size);
   }
 
   restore(chunks: readonly Uint8Array[]): void {
     this.#values.clear();
     this.#keys.clear();
     this.#bytes = 0;
-    for (const chunk of chunks) {
-      const reader = new ByteReader(chunk);
-      while (reader.remaining > 0) {
-        const key = bytesOfArray(reader.blob("a key"));
-        this.write([{ key, value: reader.blob("a value") }]);
-      }
-    }
+    for (const chunk of chunks) this.write(entriesOf(chunk));
   }
 }
 

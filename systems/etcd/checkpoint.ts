@@ -1,0 +1,29 @@
+/** The format of an engine's checkpoint: its entries in order, in chunks. It is the same for every engine. */
+import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import type { EngineEntry } from "../storage/engine.ts";
+import { bytesOfArray } from "./bytes.ts";
+
+/** A chunk ends with the entry that takes it past this size. */
+const CHUNK_BYTES = 65_536;
+
+export function chunksOf(entries: Iterable<EngineEntry>, expectedBytes: number): readonly Uint8Array[] {
+  const chunks: Uint8Array[] = [];
+  let writer = new ByteWriter(Math.min(CHUNK_BYTES, expectedBytes));
+  for (const { key, value } of entries) {
+    writer.uint(key.length);
+    for (let i = 0; i < key.length; i++) writer.byte(key.charCodeAt(i));
+    writer.blob(value);
+    if (writer.length < CHUNK_BYTES) continue;
+    chunks.push(writer.finish());
+    writer = new ByteWriter();
+  }
+  return writer.length === 0 ? chunks : [...chunks, writer.finish()];
+}
+
+/** Throws DecodeError for bytes that are not a chunk. */
+export function entriesOf(chunk: Uint8Array): EngineEntry[] {
+  const entries: EngineEntry[] = [];
+  const reader = new ByteReader(chunk);
+  while (reader.remaining > 0) entries.push({ key: bytesOfArray(reader.blob("a key")), value: reader.blob("a value") });
+  return entries;
+}
