@@ -30,6 +30,7 @@ export type PackageName =
   | "@grpc/grpc-js"
   | "@stryker-mutator/instrumenter"
   | "@swc/core"
+  | "abstract-level"
   | "bullmq"
   | "ioredis"
   | "ink"
@@ -63,6 +64,12 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
   "@grpc/grpc-js": { from: "1.14.0", below: "2.0.0", install: "1" },
   "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
   "@swc/core": { from: "1.13.0", below: "2.0.0", install: "1", folder: "tests/guests" },
+  "abstract-level": {
+    from: "3.1.0",
+    below: "4.0.0",
+    install: "3",
+    sharedAdvice: 'use "seedbed/lsm" or "seedbed/blink" directly (docs/engines.md)',
+  },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },

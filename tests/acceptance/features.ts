@@ -8,6 +8,7 @@ import * as path from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
+import { blocksOf, readPage } from "../docs/pages.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
 
@@ -59,6 +60,7 @@ export type FeatureName =
   | "coverage"
   | "entries"
   | "library"
+  | "level"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -103,6 +105,14 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const { stdout, output } = await project.run("node library.cjs");
     expect(stdout, output).toBe("2 runs, exit 1, shrunk, explained\n");
     for (const page of ["merged/report.html", "smallest.html"]) expect(project.read(page)).toMatch(/^<!doctype html>/);
+  },
+  level: async (project) => {
+    const { text } = blocksOf(readPage("docs/engines.md")).find(({ info }) => info === "js level.mjs")!;
+    project.write({
+      "lsm-level.mjs": text,
+      "blink-level.mjs": text.replaceAll("LsmLevel", "BlinkLevel").replace("people", "others"),
+    });
+    expect(await project.expect("node lsm-level.mjs && node blink-level.mjs")).toBe("ada 1815\nada 1815\n");
   },
   lua: async (project) => {
     expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");

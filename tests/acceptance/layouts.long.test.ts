@@ -23,6 +23,7 @@ const COVERAGE =
   "acorn@8 ast-v8-to-istanbul@1 istanbul-lib-coverage@3 istanbul-lib-report@3 istanbul-reports@3 tinyglobby@0.2";
 const WITH_PACKAGES: readonly FeatureName[] = [
   "entries",
+  "level",
   "lua",
   "postgres",
   "builtInGuest",
@@ -62,7 +63,7 @@ const LAYOUTS: readonly Layout[] = [
       root.write({
         "pnpm-workspace.yaml": "hoist: false\nallowBuilds:\n  esbuild: false\n  msgpackr-extract: false\n",
       });
-      const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 ${PGLITE}@0.6.4 pg@8.23.1`;
+      const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 abstract-level@3.1.1 ${PGLITE}@0.6.4 pg@8.23.1`;
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
@@ -76,7 +77,7 @@ const LAYOUTS: readonly Layout[] = [
         "packages/app/package.json": '{ "name": "app" }',
       });
       await root.expect(`${NPM_INSTALL} ${tarball()}`);
-      const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 ${PGLITE}@0.5.17 pg@8.23.1`;
+      const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 abstract-level@3.1.0 ${PGLITE}@0.5.17 pg@8.23.1`;
       await root.expect(`${NPM_INSTALL} --workspace app --install-strategy shallow ${packages}`);
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
       return root.at("packages/app");

@@ -1,0 +1,18 @@
+import { execFile } from "node:child_process";
+import * as path from "node:path";
+import { beforeAll, expect, inject, test } from "vitest";
+import "../cli/compiled.ts";
+import { install } from "../guests/install.fixture.ts";
+import { freshDirectory } from "./engines.fixture.ts";
+
+beforeAll(() => install("tests/engines"), 300_000);
+
+test.each(["LsmLevel", "BlinkLevel"])("%s passes the test suite of abstract-level", async (name) => {
+  const module = path.resolve(inject("compiledMain"), "../../systems/storage/level/index.js");
+  const words = [path.join(import.meta.dirname, "level-suite.fixture.cjs"), module, name, freshDirectory()];
+  const output = await new Promise<string>((resolve) =>
+    execFile(process.execPath, words, { maxBuffer: 1 << 26 }, (_error, stdout, stderr) => resolve(stdout + stderr)),
+  );
+  expect(output.match(/^not ok.*/gm)).toBeNull();
+  expect(Number(/^# pass +(\d+)\n\n# ok$/m.exec(output)?.[1]), output.slice(-2_000)).toBeGreaterThan(3_000);
+});
