@@ -130,6 +130,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/nemesis": "nemesis",
   "seedbed/checkers": "checkers",
   "seedbed/host": "runtime/real",
+  "seedbed/raft": "systems/raft",
   "seedbed/crdt": "systems/crdt",
   "seedbed/lsm": "systems/lsm/node",
   "seedbed/membership": "systems/membership",

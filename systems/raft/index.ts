@@ -1,0 +1,11 @@
+/** `seedbed/raft`: a replicated state machine on any Host. See docs/replication.md. */
+export type { RaftOptions } from "./options.ts";
+export {
+  REPLICA_DEFAULTS,
+  type Replica,
+  ReplicaError,
+  type ReplicaErrorCode,
+  type ReplicaOptions,
+  startReplica,
+} from "./replica.ts";
+export type { StateCodec } from "./replica-json.ts";

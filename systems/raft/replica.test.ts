@@ -1,0 +1,80 @@
+/** What a replica refuses, and its commands across a change of leader. docs/replication.md runs it in a campaign. */
+import { expect, test } from "vitest";
+import { withNodeEngine } from "../../runtime/engine.ts";
+import { Control } from "../../sim/control.ts";
+import { commandBytesMax, RAFT_DEFAULTS } from "./options.ts";
+import { type Replica, type ReplicaOptions, startReplica } from "./replica.ts";
+import { toJson } from "./replica-json.ts";
+
+type Log = Replica<string[], string, number>;
+type Group = {
+  readonly control: Control;
+  /** Runs a call on a member for some seconds, and returns its result or its error. */
+  on(name: string, call: (log: Log) => unknown): Promise<unknown>;
+};
+
+const MEMBERS = ["n1", "n2", "n3"];
+
+function withGroup(raft: ReplicaOptions<never, never, never>["raft"], body: (group: Group) => Promise<void>) {
+  return withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "replica", engine });
+    control.network.limitDatagrams(({ sizeBytes }) => expect.fail(`a datagram of ${sizeBytes} bytes`));
+    const logs = new Map<string, Log>();
+    const apply = (lines: string[], line: string): number => {
+      if (line === "") throw new Error("empty line");
+      return lines.push(line.slice(0, 5));
+    };
+    for (const name of MEMBERS) {
+      const options = { members: MEMBERS, port: 1, initial: () => [], apply, raft };
+      control.addHost({ name, program: async (host) => void logs.set(name, await startReplica(host, options)) });
+      control.boot(name, true);
+    }
+    await control.run(2_000_000);
+    const on: Group["on"] = async (name, call) => {
+      let outcome: unknown = "pending";
+      const keep = (value: unknown): void => void (outcome = value);
+      const run = (): void => void Promise.resolve(call(logs.get(name)!)).then(keep, keep);
+      const owner = control.host(name).incarnation;
+      control.world.at(control.nowUs, { owner, kind: { name: "call", sync: false, run } });
+      for (let i = 0; i < 60 && outcome === "pending"; i++) await control.run(control.nowUs + 100_000);
+      return outcome;
+    };
+    await body({ control, on });
+    expect(control.world.properties.uncaught).toEqual([]);
+  });
+}
+
+test("on datagrams, the largest commands fit in UDP and a larger one is refused", () =>
+  withGroup({ ...RAFT_DEFAULTS }, async ({ on }) => {
+    const envelope = toJson({ from: 1, number: 2 ** 32, command: "" }).length;
+    const largest = "x".repeat(commandBytesMax(RAFT_DEFAULTS) - envelope);
+    for (const [i, name] of MEMBERS.entries()) expect(await on(name, (log) => log.submit(largest))).toBe(i + 1);
+    expect(await on("n1", (log) => log.submit(`${largest}x`))).toMatchObject({ code: "too-large" });
+    const batch = Array.from({ length: 300 }, () => "y".repeat(975));
+    expect(await on("n1", (log) => Promise.all(batch.map((line) => log.submit(line))))).toHaveLength(300);
+  }));
+
+test("an error of apply goes to the caller, and a read returns a copy", () =>
+  withGroup({}, async ({ on }) => {
+    expect(await on("n2", (log) => log.submit(""))).toMatchObject({ message: "empty line" });
+    const before = await on("n2", (log) => log.read((lines) => lines));
+    expect([await on("n2", (log) => log.submit("a")), before]).toEqual([1, []]);
+  }));
+
+test("a command for a leader that is cut off takes effect once under the next; the old leader cannot tell", () =>
+  withGroup({}, async ({ control, on }) => {
+    const leader = (await on("n1", (log) => log.leader())) as string;
+    const others = MEMBERS.filter((name) => name !== leader);
+    const pairs = others.flatMap((other) => [[leader, other] as const, [other, leader] as const]);
+    control.network.addRule({ pairs, props: { block: true }, fault: null });
+    let stranded: Promise<unknown> | undefined;
+    await on(leader, (log) => void (stranded = log.submit("lost").catch((error: unknown) => error)));
+    expect(await on(others[0]!, (log) => log.submit("moved"))).toBe(1);
+    expect(await on(leader, () => stranded)).toMatchObject({ code: "indeterminate" });
+    expect(await on(leader, (log) => log.submit("late"))).toMatchObject({ code: "unavailable" });
+    expect(await on(others[1]!, (log) => log.read((lines) => lines))).toEqual(["moved"]);
+  }));
+
+test.each([new Map(), { at: new Date(0) }, [Number.NaN], [undefined], { big: 1n }])("%o is not JSON data", (value) => {
+  expect(() => toJson({ value })).toThrow("must be JSON data");
+});

@@ -1,0 +1,205 @@
+/**
+ * A replicated state machine on a fixed Raft group. Any member takes commands and reads.
+ *
+ * A command is applied at most once. A leader takes a forwarded command once, and only in the term in which it was
+ * sent. It is therefore repeated within that term, and sent anew only after an entry of a later term was applied,
+ * which proves that the first attempt is lost.
+ */
+import type { Host } from "../../sim/host.ts";
+import { concatenate } from "../kit/bytes.ts";
+import { type RaftNode, startRaftNode } from "./node.ts";
+import { commandBytesMax, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
+import { jsonState, type StateCodec, toJson } from "./replica-json.ts";
+
+export type ReplicaOptions<State, Command, Result> = {
+  /** The host names of all members, in the same order on each. */
+  readonly members: readonly string[];
+  /** The port on which the members talk to each other. */
+  readonly port: number;
+  /** Returns the first state: an object or array of JSON data, unless `stateCodec` is given. */
+  readonly initial: () => State;
+  /** Changes the state in place. It must be synchronous and depend on nothing but its arguments. */
+  readonly apply: (state: State, command: Command) => Result;
+  readonly stateCodec?: StateCodec<State>;
+  /** How long `submit` and `read` keep trying. Default: 5 s. */
+  readonly timeoutUs?: number;
+  /** A folder right below the root of the host's disk. Default: "/raft". */
+  readonly folder?: string;
+  /** Overrides REPLICA_DEFAULTS. */
+  readonly raft?: Partial<RaftOptions>;
+};
+
+export type Replica<State, Command, Result> = {
+  /**
+   * Commits a command of JSON data, and resolves with a copy of what `apply` returned. Rejects with what `apply` threw,
+   * or with ReplicaError.
+   */
+  submit(command: Command): Promise<Result>;
+  /** A linearizable read. Resolves with a copy of what `query` returns; the query must not change the state. */
+  read<T>(query: (state: State) => T): Promise<T>;
+  /** The name of the leader, as far as this member knows. */
+  leader(): string | null;
+};
+
+/** After "indeterminate" the command may or may not take effect. After the others it certainly does not. */
+export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate";
+
+export class ReplicaError extends Error {
+  readonly code: ReplicaErrorCode;
+  constructor(code: ReplicaErrorCode, message: string) {
+    super(message);
+    this.name = "ReplicaError";
+    this.code = code;
+  }
+}
+
+export const REPLICA_DEFAULTS: RaftOptions = {
+  ...RAFT_DEFAULTS,
+  transport: "connections",
+  electionTimeoutUsMin: 400_000,
+  electionTimeoutUsMax: 800_000,
+  snapshotThresholdEntries: 10_000,
+  snapshotKeepEntries: 1_000,
+  segmentBytes: 4_194_304,
+};
+
+type Call = {
+  /** Null for a read. */
+  readonly data: Uint8Array | null;
+  readonly query: (() => unknown) | null;
+  readonly deadlineUs: number;
+  readonly resolve: (value: never) => void;
+  readonly reject: (error: unknown) => void;
+  /** The term of the attempt that is under way; 0 if there is none. */
+  term: number;
+};
+
+const CALLS_MAX = 4_096;
+/** The number of a call is its boot and a counter, in the 48 bits of a forwarded command's context. */
+const CALLS_PER_BOOT = 0x1_0000_0000;
+const BOOTS_MAX = 0x1_0000;
+
+/** Recovers this member from the host's disk and joins its group. Rejects with RangeError for invalid options. */
+export async function startReplica<State, Command, Result>(
+  host: Host,
+  options: ReplicaOptions<State, Command, Result>,
+): Promise<Replica<State, Command, Result>> {
+  const { members, port, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
+  const raft = { ...REPLICA_DEFAULTS, ...options.raft };
+  const id = members.indexOf(host.name) + 1;
+  if (id === 0 || new Set(members).size < members.length)
+    throw new RangeError(`The members must be distinct and include this host, ${host.name}: ${members.join(", ")}.`);
+  if (!Number.isSafeInteger(timeoutUs) || timeoutUs < 1)
+    throw new RangeError(`timeoutUs is ${timeoutUs}: it has to be an integer from 1.`);
+  const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+  // Through the codec, so that a state that cannot be stored fails at the first boot and not at the first snapshot.
+  let state = stateCodec.decode(stateCodec.encode(options.initial()));
+  const calls = new Map<number, Call>();
+  let nextNumber = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT;
+  let isTicking = false;
+
+  /** Raft calls from synchronous handlers, so the promise is settled in an event of its own. */
+  const finish = (number: number, outcome: () => unknown): void => {
+    const call = calls.get(number);
+    if (call === undefined) return;
+    calls.delete(number);
+    try {
+      const value = structuredClone(outcome()) as never;
+      host.timers.after(0, () => call.resolve(value));
+    } catch (error) {
+      host.timers.after(0, () => call.reject(error));
+    }
+  };
+  const fail = (number: number, error: unknown): void =>
+    finish(number, () => {
+      throw error;
+    });
+  const giveUp = (number: number, { data, term }: Call): void => {
+    if (data === null || term === 0) fail(number, new ReplicaError("unavailable", "No leader has answered in time."));
+    else fail(number, new ReplicaError("indeterminate", "The command may or may not take effect."));
+  };
+
+  const node = await startRaftNode(host, {
+    id,
+    members: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
+    options: raft,
+    directory: folder,
+    stateMachine: {
+      apply: ({ data }) => {
+        const { from, number, command } = JSON.parse(decoder.decode(data));
+        try {
+          const result = options.apply(state, command);
+          if (from === id) finish(number, () => result);
+        } catch (error) {
+          // Every member throws alike. A crash would repeat at each boot, because the command stays in the log.
+          if (from === id) fail(number, error);
+        }
+        return 0;
+      },
+      snapshot: () => [stateCodec.encode(state)],
+      restore: (chunks) => {
+        state = stateCodec.decode(concatenate(chunks));
+        // The snapshot may include commands that are under way.
+        for (const [number, call] of calls) if (call.data !== null && call.term !== 0) giveUp(number, call);
+      },
+    },
+  });
+
+  const attempt = (member: RaftNode, number: number, call: Call): void => {
+    const { data, query } = call;
+    if (data !== null && member.appliedTerm > call.term) call.term = 0;
+    const { term, leader } = member;
+    if (leader === 0) return;
+    if (data === null) {
+      if (call.term !== 0) return;
+      call.term = term;
+      member.read((isConfirmed) => {
+        if (isConfirmed) finish(number, query!);
+        else call.term = 0;
+      });
+    } else if (member.isLeader) {
+      if (call.term === 0 && member.propose(data) !== 0) call.term = term;
+    } else if (call.term === 0 || call.term === term) {
+      call.term = term;
+      member.forward(data, number);
+    }
+  };
+  const keepTrying = (member: RaftNode): void => {
+    if (isTicking || calls.size === 0) return;
+    isTicking = true;
+    host.timers.after(raft.heartbeatUs, () => {
+      isTicking = false;
+      for (const [number, call] of calls) {
+        if (host.clock.monotonicUs() >= call.deadlineUs) giveUp(number, call);
+        else attempt(member, number, call);
+      }
+      keepTrying(member);
+    });
+  };
+  const begin = <T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"]): Promise<T> =>
+    new Promise((resolve, reject) => {
+      // The refusal takes an event, so that a caller who retries in a loop does not block the host.
+      const refuse = (code: ReplicaErrorCode, message: string): void =>
+        void host.timers.after(raft.heartbeatUs, () => reject(new ReplicaError(code, message)));
+      if (node === null) return refuse("unavailable", "This member's disk is empty or damaged.");
+      if (calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
+      const number = nextNumber++;
+      const data = dataOf(number);
+      if (data !== null && data.length > commandBytesMax(raft))
+        return refuse("too-large", `The command has ${data.length} bytes; the limit is ${commandBytesMax(raft)}.`);
+      const call = { data, query, deadlineUs: host.clock.monotonicUs() + timeoutUs, resolve, reject, term: 0 };
+      calls.set(number, call);
+      attempt(node, number, call);
+      keepTrying(node);
+    });
+
+  return {
+    submit: (command) => begin((number) => encoder.encode(toJson({ from: id, number, command })), null),
+    read: (query) =>
+      begin(
+        () => null,
+        () => query(state),
+      ),
+    leader: () => members[(node?.leader ?? 0) - 1] ?? null,
+  };
+}

@@ -1,0 +1,161 @@
+/** The examples of replication.md and production.md, from the installed package. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { freePort } from "../ports.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const project = Project.create();
+beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()}`).then(() => {}), 600_000);
+afterAll(() => project.remove(), 120_000);
+
+const PATIENCE = { timeout: 60_000, interval: 50 };
+
+function filesOf(page: string, name: string): Project {
+  const folder = project.at(name);
+  for (const { info, text } of blocksOf(readPage(page)))
+    if (info.startsWith("js ")) folder.write({ [info.slice(3)]: text });
+  return folder;
+}
+
+type Started = { readonly child: ChildProcess; readonly exit: Promise<unknown>; stderr(): string };
+
+function start(folder: Project, ...words: string[]): Started {
+  const child = spawn(process.execPath, words, { cwd: folder.folder, stdio: ["ignore", "ignore", "pipe"] });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let stderr = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+  return { child, exit: once(child, "close").then(([code, signal]) => code ?? signal), stderr: () => stderr };
+}
+
+const recordsOf = ({ stderr }: Started): { readonly message: string }[] =>
+  stderr()
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+
+async function ask(port: number, line: string): Promise<string> {
+  const socket = connect(port, "127.0.0.1").setEncoding("utf8");
+  socket.write(`${line}\n`);
+  return (await socket.toArray()).join("").trim();
+}
+
+/** The first of six free ports in a row. */
+async function freePorts(): Promise<number> {
+  const first = await freePort();
+  const servers = [0, 1, 2, 3, 4, 5].map((i) => createServer().listen(Math.min(first + i, 65_535), "127.0.0.1"));
+  const results = await Promise.allSettled(servers.map((server) => once(server, "listening")));
+  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  return results.every(({ status }) => status === "fulfilled") ? first : freePorts();
+}
+
+test("the counter has fewer than 60 lines, passes its campaign, and fails with its total outside the state", async () => {
+  const folder = filesOf("docs/replication.md", "campaign");
+  const source = folder.read("counter.mjs");
+  expect(source.split("\n").length).toBeLessThan(60);
+  const command = `${/npx (seedbed campaign [^`]*)/.exec(readPage("docs/replication.md"))![1]} --base guide --workers 1`;
+  await folder.expect(command);
+  const outside = source.replace("  const replica", "  let total = 0;\n  const replica");
+  folder.write({ "counter.mjs": outside.replaceAll("state.total", "total") });
+  expect(await folder.expect(`${command} --bail --no-shrink`, 1)).toContain("linearizable");
+}, 600_000);
+
+test("the counter runs as three processes, and survives kills", async () => {
+  const folder = filesOf("docs/replication.md", "processes");
+  const base = await freePorts();
+  folder.write({
+    "counter.mjs": folder.read("counter.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`),
+  });
+  const portOf = (i: number): number => base + 2 * i + 1;
+  const reads = (i: number, total: string): Promise<void> =>
+    vi.waitFor(async () => expect(await ask(portOf(i), "read")).toBe(total), PATIENCE);
+  const member = (i: number, ...flags: string[]): Started => start(folder, "counter.mjs", `n${i + 1}`, ...flags);
+
+  const early = member(0);
+  expect([await early.exit, folder.has("data")]).toEqual([1, false]);
+  expect(early.stderr()).toContain("is empty, but this is not the first start");
+  const members = [0, 1, 2].map((i) => member(i, "--new"));
+  for (const i of [0, 1, 2]) await reads(i, "0");
+  const second = member(0);
+  expect([await second.exit, second.stderr()]).toEqual([1, expect.stringMatching(/^Cannot listen .* in use\.\n$/)]);
+
+  for (const i of [0, 1, 2]) {
+    members[i]!.child.kill("SIGKILL");
+    await members[i]!.exit;
+    await reads((i + 1) % 3, `${5 * i}`);
+    expect([`${5 * i + 5}`, "indeterminate"]).toContain(await ask(portOf((i + 1) % 3), "5"));
+    members[i] = member(i);
+    await reads(i, `${5 * i + 5}`);
+  }
+  for (const { child } of members) child.kill("SIGTERM");
+  expect(await Promise.all(members.map(({ exit }) => exit))).toEqual([0, 0, 0]);
+  expect(recordsOf(members[0]!).slice(-2)).toMatchObject([{ message: "stopping" }, { message: "stopped" }]);
+}, 600_000);
+
+test("a running program locks its directory, and a killed one does not", async () => {
+  const folder = filesOf("docs/production.md", "boots");
+  const booted = async (incarnation: number): Promise<Started> => {
+    const started = start(folder, "boots.mjs");
+    const record = { level: "info", host: "local", message: "booted", details: { incarnation } };
+    await vi.waitFor(() => expect(recordsOf(started).at(-1)).toMatchObject(record), PATIENCE);
+    return started;
+  };
+  const first = await booted(1);
+  expect(await folder.expect("node boots.mjs", 1)).toContain(`is in use by process ${first.child.pid}.`);
+  first.child.kill("SIGKILL");
+  await first.exit;
+  await booted(2);
+});
+
+test.each([
+  ["host.exit('tired')", 1, "exited"],
+  ["host.always(false, 'sound')", 70, "violated"],
+  ["void Promise.reject(new Error('lost'))", 70, "crashed"],
+  ["stop(host, () => host.timers.after(1000, () => host.exit('done')))", 0, "stopped"],
+  ["stop(host, () => {})", 1, "exited"],
+])("a program that does %s exits with %i", async (body, code, message) => {
+  const folder = project.at(`exits-${body.length}`);
+  folder.write({
+    "main.mjs": `import { runProgram } from "seedbed/host";
+      function stop(host, finish) {
+        host.timers.after(60_000_000, () => {});
+        host.onStop(() => (finish(), true));
+        process.kill(process.pid, "SIGTERM");
+      }
+      await runProgram((host) => ${body}, { directory: "state", stopTimeoutUs: 500_000 });`,
+  });
+  const started = start(folder, "main.mjs");
+  expect([await started.exit, recordsOf(started).at(-1)?.message]).toEqual([code, message]);
+});
+
+test("an open host with a periodic timer lets the process end", async () => {
+  const folder = project.at("embedded");
+  folder.write({
+    "main.mjs": `import { openHost } from "seedbed/host";
+      const { host } = await openHost({ directory: "state" });
+      (function tick() { host.timers.after(1_000, tick); })();
+      await host.timers.sleep(5_000);
+      host.log("unseen");
+      console.log(process.listenerCount("SIGTERM"));`,
+  });
+  expect(await folder.expect("node main.mjs")).toBe("0\n");
+});
+
+test("seedbed/host and seedbed/raft load neither the simulator nor any package", async () => {
+  const folder = project.at("loading");
+  folder.write({
+    "hooks.mjs": `import { writeSync } from "node:fs";
+      export const load = (url, context, next) => (writeSync(1, url + "\\n"), next(url, context));`,
+    "main.mjs": `import { register } from "node:module";
+      register("./hooks.mjs", import.meta.url);
+      await import("seedbed/raft");
+      await (await import("seedbed/host")).runProgram(() => {}, { directory: "state" });`,
+  });
+  const { code, stdout } = await folder.run("node main.mjs");
+  const files = stdout.split("\n").filter((url) => url.startsWith("file:"));
+  expect([code, files.length > 20]).toEqual([0, true]);
+  const allowed = /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kit)\/|sim\/host\.js$)/;
+  expect(files.filter((url) => !allowed.test(url))).toEqual([]);
+});
