@@ -17,6 +17,7 @@ import { STEADY_DISK } from "../sim/disk/options.ts";
 import type { Engine } from "../sim/engine.ts";
 import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
+import { enforceProductionLimits } from "./production-limits.ts";
 import type { LinkProperties } from "../sim/net/properties.ts";
 import type { Strategy } from "../sim/world.ts";
 import { judge } from "./judge.ts";
@@ -143,6 +144,7 @@ export class Run {
     this.#untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
     this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
     this.#control.world.onObserverError = observerError;
+    if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
     this.#workload = new Workload(this.#control, this.#context.clients);
     this.#addHosts();
     this.#isSpecificationAlone = options.isSpecificationAlone ?? false;

@@ -107,6 +107,7 @@ const scenarioSchema = z.strictObject({
   disk: anyFunction.optional(),
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
+  hasProductionLimits: z.boolean().optional(),
 });
 
 type Shape = z.infer<typeof scenarioSchema>;

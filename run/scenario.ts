@@ -225,6 +225,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
+  /** If true, a datagram that is too large for UDP fails the run. By default it is delivered, with a warning. */
+  readonly hasProductionLimits?: boolean;
 };
 
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */

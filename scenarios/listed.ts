@@ -14,10 +14,12 @@ export type Listed = Listing & { readonly load: () => Promise<Scenario> };
  * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
  * The index of a system imports its scenarios only when they are loaded, so this import cycle is harmless.
  */
-export function listingIn(scenarios: readonly Listed[]): (name: string) => Listing {
+export function listingIn(
+  scenarios: readonly Listed[],
+): (name: string) => Listing & { readonly hasProductionLimits: true } {
   return (name) => {
     const found = scenarios.find((each) => each.name === name);
     if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
-    return { name, title: found.title, default: found.default };
+    return { name, title: found.title, default: found.default, hasProductionLimits: true };
   };
 }

@@ -2,6 +2,7 @@
  * One run as text: its settings, operations and faults in their order of time, its verdict, and what a reader should
  * know besides.
  */
+import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
 import { formatFailure } from "./failure.ts";
@@ -57,7 +58,7 @@ export function warningsOf(result: RunResult): string[] {
     warnings.push(`${unstruck.length} of the ${planned} planned faults were not injected`);
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
-  return warnings;
+  return [...warnings, ...limitWarnings(result.marks)];
 }
 
 /** Event by event. */

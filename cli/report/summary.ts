@@ -10,6 +10,7 @@ import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
+import { limitWarnings } from "../../run/production-limits.ts";
 import { restartLines, untestedLines } from "./untested.ts";
 
 export type SummaryWish = {
@@ -44,6 +45,9 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
 function concerns(report: CampaignReport, style: ChalkInstance): string[] {
   return [
     ...untestedLines(report.scenarios).map((line) => style.yellow(line)),
+    ...report.scenarios.flatMap(({ name, marks }) =>
+      limitWarnings(marks).map((line) => style.yellow(`${name}: ${line}`)),
+    ),
     ...unreachedLines(report).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),
     ...(report.vacuous ?? []).map((reason) => style.yellow(`unknown: ${reason}`)),

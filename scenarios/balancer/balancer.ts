@@ -47,6 +47,7 @@ function balancerScenario(variant: {
   return scenario({
     name: variant.name,
     title: variant.title,
+    hasProductionLimits: true,
     settings: BALANCER_SETTINGS,
     node: balancerNode,
     client: balancerClient,

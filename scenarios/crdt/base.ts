@@ -100,6 +100,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   return scenario({
     name: family.name,
     title: family.title,
+    hasProductionLimits: true,
     settings: { ...crdtSettings(names), ...family.settings },
     node: (name, context) => (host) => {
       const tap = new Tap(host, REPLICA_PORT);

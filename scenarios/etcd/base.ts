@@ -54,6 +54,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
+    hasProductionLimits: true,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },
     node: (_name, context) =>

@@ -66,6 +66,7 @@ export function kvScenario(variant: KvVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
+    hasProductionLimits: true,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
     node: (_name, context) =>

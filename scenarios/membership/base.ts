@@ -70,6 +70,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
+    hasProductionLimits: true,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },
     node: (name, context) =>

@@ -9,6 +9,7 @@ import { hashText } from "../hash.ts";
 import {
   type Address,
   type Codec,
+  DATAGRAM_BYTES_MAX,
   type DatagramOptions,
   type DatagramSocket,
   NetError,
@@ -29,7 +30,14 @@ import type { Wire } from "./wire.ts";
  */
 export const WAITING_DATAGRAMS_MAX = 1_024;
 
+/** Counts the datagrams that UDP could not carry, whether or not they are delivered. */
+export const OVERSIZED_MARK = "net.oversized-datagram";
+
+export type Oversized = { readonly host: string; readonly type: string; readonly sizeBytes: number };
+
 export class Datagrams implements Protocol {
+  /** If set, a datagram above DATAGRAM_BYTES_MAX is reported here and not sent. */
+  onOversized: ((datagram: Oversized) => void) | null = null;
   readonly #kernel: Kernel;
   readonly #topology: Topology;
   readonly #wire: Wire;
@@ -127,6 +135,13 @@ export class Datagrams implements Protocol {
     }
     const { codec } = port;
     const sizeBytes = codec.sizeOf === undefined ? codec.encode(message).length : codec.sizeOf(message);
+    if (sizeBytes > DATAGRAM_BYTES_MAX) {
+      kernel.mark(OVERSIZED_MARK);
+      if (this.onOversized !== null) {
+        this.onOversized({ host: host.name, type: codec.typeOf(message), sizeBytes });
+        return;
+      }
+    }
     host.datagramBytesSent += sizeBytes;
     const packet = makePacket(this, link.flow, sizeBytes, message, port, to.port);
     if (kernel.isDeepChecking) packet.encoding = this.#encodeChecked(packet, codec, message);

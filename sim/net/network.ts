@@ -7,7 +7,7 @@
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import { keepingContexts } from "./contexts.ts";
-import { Datagrams } from "./datagrams.ts";
+import { Datagrams, type Oversized } from "./datagrams.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
 import type { RuleOptions } from "./rule.ts";
@@ -94,6 +94,11 @@ export class Network {
   /** Delivers what was buffered while the incarnation was paused. Call it on resume. */
   resumed(incarnation: Incarnation): void {
     this.#datagrams.resume(this.#hostOf(incarnation));
+  }
+
+  /** Drops every datagram that is too large for UDP, and calls back for each. */
+  limitDatagrams(onOversized: (datagram: Oversized) => void): void {
+    this.#datagrams.onOversized = onOversized;
   }
 
   /** Datagrams sent so far, lost ones included. */

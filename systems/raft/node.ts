@@ -24,7 +24,7 @@ import { RaftCore, RaftInvariantError, type Role, type UnsavedState } from "./co
 import { RaftLog } from "./log.ts";
 import type { Message, NodeId, Snapshot } from "./message.ts";
 import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
-import { checkRaftOptions, type RaftOptions } from "./options.ts";
+import { checkRaftOptions, commandBytesMax, type RaftOptions } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { Donor } from "./repair.ts";
@@ -173,9 +173,11 @@ export class RaftNode {
   }
 
   /**
-   * Appends a command; its index, or 0 when this node takes none now. It may still be lost: watch what is applied there.
+   * Appends a command; its index, or 0 when this node takes none now or the command exceeds `commandBytesMax`. It may
+   * still be lost: watch what is applied there.
    */
   propose(command: Uint8Array): number {
+    if (command.length > commandBytesMax(this.#options)) return 0;
     let index = 0;
     this.#guard(() => {
       index = this.#core.propose(command, this.#host.clock.monotonicUs());
@@ -186,6 +188,7 @@ export class RaftNode {
 
   /** See RaftCore.forward. */
   forward(command: Uint8Array, context: number): void {
+    if (command.length > commandBytesMax(this.#options)) return;
     this.#guard(() => {
       this.#core.forward(command, context);
       return { kind: "submit", context };

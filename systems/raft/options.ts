@@ -1,4 +1,6 @@
 /** Settings of a Raft group, shared by all of its nodes. */
+import { DATAGRAM_BYTES_MAX } from "../../sim/host.ts";
+import { STREAM_FRAME_BYTES_MAX } from "../kit/frame.ts";
 
 export type RaftOptions = {
   /** Names the group in every message; members of another one are not heard. An integer below 2^32. */
@@ -63,7 +65,7 @@ export const RAFT_DEFAULTS: RaftOptions = {
   clockDriftPpmMax: 200,
   inflightMax: 16,
   batchEntriesMax: 64,
-  batchBytesMax: 65_536,
+  batchBytesMax: 60_000,
   uncommittedBytesMax: 1_073_741_824,
   readsMax: 4_096,
   hasRepair: false,
@@ -75,6 +77,13 @@ export const RAFT_DEFAULTS: RaftOptions = {
 };
 
 const MILLION = 1_000_000;
+/** More than the headers of a message with one entry. */
+const HEADER_BYTES_MAX = 128;
+
+/** The largest command that fits in one message. A larger one in the log could never be replicated. */
+export function commandBytesMax({ transport }: Pick<RaftOptions, "transport">): number {
+  return (transport === "datagrams" ? DATAGRAM_BYTES_MAX : STREAM_FRAME_BYTES_MAX) - HEADER_BYTES_MAX;
+}
 
 /**
  * How long a leader may count on those that have answered a heartbeat, from when it was sent, on its own clock: they wait

@@ -1,0 +1,21 @@
+/** The limits of the production host that a scenario can enforce with `hasProductionLimits`. */
+import type { Control } from "../sim/control.ts";
+import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
+import { OVERSIZED_MARK } from "../sim/net/datagrams.ts";
+
+export function enforceProductionLimits({ network, world }: Control): void {
+  network.limitDatagrams(({ host, type, sizeBytes }) => {
+    const property = "datagram-size";
+    const details = { type, sizeBytes, sizeBytesMax: DATAGRAM_BYTES_MAX };
+    world.trace("property.violated", host, { property, details });
+    world.properties.violate({ property, host, timeUs: world.nowUs, eventIndex: world.eventCount, details });
+  });
+}
+
+/** A warning for each limit that was exceeded, from the marks of a run or a campaign. */
+export function limitWarnings(marks: { readonly [name: string]: number }): string[] {
+  const count = marks[OVERSIZED_MARK] ?? 0;
+  if (count === 0) return [];
+  const what = count === 1 ? "1 datagram" : `${count} datagrams`;
+  return [`${what} exceeded ${DATAGRAM_BYTES_MAX} bytes and would be dropped in production (see hasProductionLimits)`];
+}
