@@ -87,7 +87,8 @@ function nextBoot(directory: string, options: DirectoryOptions): Boot {
   const other = names.find((name) => ![DATA, TEMPORARY, "lost+found"].includes(name) && !isLockName(name));
   if (other !== undefined)
     throw refuse("foreign", `holds other files, such as ${JSON.stringify(other)}. Choose an empty directory.`);
-  const hasData = names.includes(DATA);
+  // A power loss in the first start can leave an empty `data` without an identity.
+  const hasData = namesIn(join(directory, DATA)).length > 0;
   if (incarnation !== undefined) return { incarnation, isClusterFirst: isClusterFirst && !hasData };
   const advice = "give an incarnation above every earlier boot of this host.";
   if (hasData) throw refuse("damaged", `is damaged: ${IDENTITY} is missing. Restore it, or ${advice}`);
@@ -143,8 +144,6 @@ function writeIdentity(directory: string, identity: Identity): void {
     fs.closeSync(fd);
   }
   fs.renameSync(join(directory, TEMPORARY), join(directory, IDENTITY));
-  // Without an identity, a `data` that survived a power loss would look like damage.
-  if (!fs.existsSync(join(directory, DATA))) syncDirectory(directory);
 }
 
 /** Makes the path to a new directory durable. An earlier start that failed may have created any part of it. */

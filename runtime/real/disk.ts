@@ -11,12 +11,20 @@ const BLIND_READ_BYTES_MAX = 1 << 20;
 
 export type RealDisk = {
   readonly disk: Disk;
-  /** After the end of the boot: waits for the sync in flight, and closes all files. */
+  /** After the end of the boot: waits for the syncs in flight, and closes all files. */
   close(): Promise<void>;
 };
 
-export function realDisk(life: Life, root: string): RealDisk {
+export function realDisk(life: Life, root: string, isOrdered: boolean = true): RealDisk {
   const queue = new DiskQueue(life);
+  const queues = new Set([queue]);
+  /** The queue for one open file or one sync of a directory, and the function that gives it up. */
+  const lend = (): readonly [DiskQueue, () => void] => {
+    if (isOrdered) return [queue, () => {}];
+    const own = new DiskQueue(life);
+    queues.add(own);
+    return [own, () => void queues.delete(own)];
+  };
   const descriptors = new Set<number>();
   const real = (path: string): string => {
     if (path === "/") return root;
@@ -28,7 +36,13 @@ export function realDisk(life: Life, root: string): RealDisk {
       queue.change(() => {
         if (options.exclusive && !options.create) throw new DiskError("EINVAL", "exclusive without create");
         const flags = O_RDWR | (options.create ? O_CREAT : 0) | (options.exclusive ? O_EXCL : 0);
-        return realFile(path, fs.openSync(real(path), flags, 0o600), queue, descriptors);
+        const fd = fs.openSync(real(path), flags, 0o600);
+        const [own, giveUp] = lend();
+        descriptors.add(fd);
+        return realFile(path, fd, own, () => {
+          descriptors.delete(fd);
+          giveUp();
+        });
       }),
     rename: (from, to) => queue.change(() => fs.renameSync(real(from), real(to))),
     unlink: (path) => queue.change(() => fs.unlinkSync(real(path))),
@@ -39,25 +53,27 @@ export function realDisk(life: Life, root: string): RealDisk {
         fs.rmdirSync(real(path));
       }),
     list: (path) => queue.read(() => fs.readdirSync(real(path)).sort(byCodePoints)),
-    syncDir: (path) =>
-      queue.sync((done) => {
+    syncDir: (path) => {
+      const [own, giveUp] = lend();
+      const synced = own.sync((done) => {
         const fd = fs.openSync(real(path), O_RDONLY | O_DIRECTORY);
         fs.fsync(fd, (error) => {
           closeQuietly(fd);
           done(error);
         });
-      }),
+      });
+      return synced.finally(giveUp);
+    },
   };
   const close = async (): Promise<void> => {
-    await new Promise<void>((resolve) => queue.whenIdle(resolve));
+    for (const each of queues) await new Promise<void>((resolve) => each.whenIdle(resolve));
     for (const fd of descriptors) closeQuietly(fd);
     descriptors.clear();
   };
   return { disk, close };
 }
 
-function realFile(path: string, opened: number, queue: DiskQueue, descriptors: Set<number>): File {
-  descriptors.add(opened);
+function realFile(path: string, opened: number, queue: DiskQueue, onClose: () => void): File {
   let isOpen = true;
   const fd = (): number => {
     if (!isOpen) throw new DiskError("EBADF", `${path} is closed`);
@@ -87,9 +103,10 @@ function realFile(path: string, opened: number, queue: DiskQueue, descriptors: S
     size: () => queue.read(() => fs.fstatSync(fd()).size),
     close: () =>
       queue.change(() => {
-        descriptors.delete(fd());
+        const closing = fd();
         isOpen = false;
-        fs.closeSync(opened);
+        onClose();
+        fs.closeSync(closing);
       }),
   };
 }

@@ -227,6 +227,20 @@ describe("a boot", () => {
     expect(order).toEqual(["sync", "rename", "timer"]);
   });
 
+  it("with an unordered disk, keeps only the changes of one file behind its sync", async () => {
+    const { disk } = (await open({ isDiskOrdered: false })).host;
+    const [a, b] = await Promise.all(["/a", "/b"].map((path) => disk.open(path, { create: true })));
+    const order: string[] = [];
+    const calls = {
+      syncDir: disk.syncDir("/"),
+      sync: a.sync(),
+      close: a.close(),
+      write: b.write(0, new Uint8Array(1)),
+    };
+    await Promise.all(Object.entries(calls).map(([name, call]) => call.then(() => order.push(name))));
+    expect([order[0], ...order.filter((name) => name !== "syncDir").slice(1)]).toEqual(["write", "sync", "close"]);
+  });
+
   it("ends at an error unless its handler takes it, and always at a violated property", async () => {
     const crashing = await open();
     crashing.host.onUncaught((error) => error === "harmless");

@@ -74,7 +74,7 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
     net.close();
     throw error;
   }
-  const { disk, close: closeDisk } = realDisk(life, directory.root);
+  const { disk, close: closeDisk } = realDisk(life, directory.root, options.isDiskOrdered);
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {
     finish = (ending) => {

@@ -38,6 +38,11 @@ export type HostOptions = {
    * error. It is not called for a new directory.
    */
   readonly verify?: (disk: Disk) => Promise<void>;
+  /**
+   * False lets changes pass the sync of another file or of a directory, which the simulated disk never does. It is safe
+   * only for a program that awaits each operation that another one depends on. Default: true.
+   */
+  readonly isDiskOrdered?: boolean;
   /** Receives the records of `host.log` and of the host itself. */
   readonly onLog?: (record: LogRecord) => void;
   /** Receives what the program publishes with `host.observe` and `host.channel`. */
