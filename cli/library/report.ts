@@ -10,7 +10,7 @@ import { shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { nearestHolding } from "../report/comparison.ts";
-import { explanationPart } from "../report/html/explanation-data.ts";
+import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
 import type { PageExplanation } from "../report/html/page-data.ts";
 import { runPage } from "../report/html/run-data.ts";
 import { writePages } from "../report/html/stored-pages.ts";
@@ -114,13 +114,15 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
   };
 }
 
-/** Null when there is nothing to explain, or when it takes too long. */
+/** Null when there is nothing to explain, or when it takes too long and the run is not that of a service. */
 async function explanationOf(run: TracedRun, options: ReproOptions): Promise<PageExplanation | null> {
   if (failingIn(run.outcome) === null) return null;
   const timeout = AbortSignal.timeout(EXPLAIN_MS_MAX);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
   if (explanation !== null) return explanationPart(explanation);
+  const steps = timeout.aborted ? stepsPart(run.outcome, run.scenario) : null;
+  if (steps !== null) return steps;
   const message = `The report has no explanation, because it took longer than ${EXPLAIN_MS_MAX / 1000} s. Shrink the failure first, or use explain, which bounds its work instead.`;
   if (timeout.aborted) options.onNotice?.({ kind: "info", message });
   return null;

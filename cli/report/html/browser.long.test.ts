@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { execute } from "../../../run/execute.ts";
 import { lessonStaleRead } from "../../../scenarios/lessons/stale-read.ts";
 import { runPage } from "./run-data.ts";
+import { expiredLockPage } from "./service.fixture.ts";
 import { formatPage } from "./write-page.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-page-"));
@@ -118,5 +119,25 @@ test("markup and line separators in what a run holds are shown, and do nothing",
   await page.getByText("logs: </script><img").first().waitFor();
   expect(await page.locator("img").count()).toBe(0);
   expect(await page.title()).not.toBe("hit");
+  expect(problems).toEqual([]);
+});
+
+test("a service's page opens at the cause, hides idle polling, and offers no state that the run lacks", async () => {
+  const other = path.join(folder, "service.html");
+  fs.writeFileSync(other, await formatPage(await expiredLockPage()));
+  await page.goto(pathToFileURL(other).href);
+  await page.waitForFunction("document.documentElement.dataset.read === 'all'");
+  const cause = page.locator(".steps .selected");
+  expect(await cause.textContent()).toMatch(
+    /worker-\d → redis.*invoices\.cjs:16RPUSH invoices inv-1 wrong value written3$/s,
+  );
+  expect((await cause.boundingBox())!.y).toBeLessThan(700);
+  expect(await page.locator(".tools").textContent()).not.toMatch(/state|leader/);
+  expect(await page.locator(".requests .log").allTextContents()).toContainEqual(
+    expect.stringContaining("issued inv-1"),
+  );
+  expect(await page.locator(".requests .polling").count()).toBe(0);
+  await page.getByLabel("idle polling").check();
+  await page.locator(".requests .polling").first().waitFor();
   expect(problems).toEqual([]);
 });

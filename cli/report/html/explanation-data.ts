@@ -1,8 +1,43 @@
 /** Why a run failed, as its page shows it. */
 import type { Explanation } from "../../../campaign/explain/explain.ts";
+import { firstWrong } from "../../../run/first-wrong.ts";
+import { contextOf } from "../../../run/resolve.ts";
+import type { RunOutcome } from "../../../run/result.ts";
+import type { Scenario } from "../../../run/scenario.ts";
+import type { Settings } from "../../../run/settings.ts";
 import { HEADINGS } from "../explanation.ts";
-import { DECISIVE } from "../story/story.ts";
+import { hasEffect } from "../story/faults.ts";
+import { wrongRecord } from "../story/leads.ts";
+import { serviceSteps } from "../story/service.ts";
+import { DECISIVE, failedIn } from "../story/story.ts";
 import type { PageExplanation } from "./page-data.ts";
+
+/** The faults that `stepsPart` names. */
+const FAULTS_MAX = 3;
+
+/** The steps of a service's failure, which need no reruns. Null for a run without decoded requests. */
+export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanation | null {
+  const { trace, result } = outcome;
+  const wrong = firstWrong(scenario, outcome);
+  const end = wrongRecord(outcome, wrong);
+  const steps = serviceSteps({
+    trace,
+    evidence: wrong?.evidence ?? failedIn(outcome).evidence,
+    end,
+    clients: contextOf(result.input.settings as Settings, scenario).clients,
+    strikes: trace
+      .slice(0, end ?? trace.length)
+      .filter(({ action, data }) => action === "nemesis.strike" && hasEffect(Number(data!["fault"]), trace))
+      .slice(-FAULTS_MAX),
+  });
+  if (steps === null) return null;
+  const text = "Reruns took too long, so the last faults are shown, whether or not the failure needs them.";
+  return {
+    lines: [{ text, step: null }, ...steps.map(({ text, step }) => ({ text, step }))],
+    curve: [],
+    decisiveEvent: null,
+  };
+}
 
 /** The top of the page has what is violated, with the operations that prove it. */
 export function explanationPart({ story = [], curve }: Explanation): PageExplanation {

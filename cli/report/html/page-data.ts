@@ -105,6 +105,37 @@ export type PageComparison = {
   readonly answers: readonly { readonly operation: number; readonly there: string }[];
 };
 
+/** One row of what a service did. */
+export type PageActivity = {
+  /** Null if the page holds only another part of the run. */
+  readonly record: number | null;
+  readonly timeUs: number;
+  /** Empty for a fault. */
+  readonly host: string;
+  readonly kind: "request" | "polling" | "log" | "fault" | "event";
+  readonly text: string;
+  /** As for a step of the explanation. */
+  readonly mark: string;
+  /** Only of a request: the server, the source lines that sent it, and the response, or null if there was none. */
+  readonly peer?: string;
+  readonly code?: string;
+  readonly response?: string | null;
+};
+
+/** Why a record is hidden at first; empty if it is not. */
+export type PageNoise = "" | "packet" | "polling";
+
+/** A run whose programs are seen through their decoded requests. */
+export type PageService = {
+  /** The steps of the explanation. */
+  readonly steps: readonly PageActivity[];
+  /** The index of the step at which the page opens. */
+  readonly cause: number | null;
+  readonly activity: readonly PageActivity[];
+  /** By record. */
+  readonly noise: readonly PageNoise[];
+};
+
 export type RunPage = {
   readonly page: "run";
   readonly scenario: string;
@@ -119,6 +150,7 @@ export type RunPage = {
   readonly properties: readonly PageProperty[];
   readonly explanation: PageExplanation | null;
   readonly comparison: PageComparison | null;
+  readonly service: PageService | null;
   readonly hosts: readonly string[];
   readonly actions: readonly string[];
   readonly records: RecordColumns;

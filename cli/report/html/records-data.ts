@@ -15,6 +15,8 @@ export type PageRecords = {
   readonly actions: readonly string[];
   readonly columns: RecordColumns;
   readonly window: PageWindow | null;
+  /** The indexes in the trace of the first record, and of the one after the last. */
+  readonly part: { readonly from: number; readonly to: number };
   /** See texts.ts. */
   readonly texts: readonly string[];
 };
@@ -52,6 +54,7 @@ export function recordsOf(
     actions,
     columns: columnsOf(trace, hostIndex, { actions, from, to }),
     window: isWhole ? null : { fromUs: trace[from]!.timeUs, toUs: trace[to - 1]!.timeUs, records: trace.length },
+    part: { from, to },
     texts: sliceTexts(records, states),
   };
 }

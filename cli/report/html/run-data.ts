@@ -10,6 +10,7 @@ import { operationsOf, placeOf } from "./operations-data.ts";
 import type { PageComparison, PageExplanation, PageOperation, PageProperty, RunPage } from "./page-data.ts";
 import { recordsOf } from "./records-data.ts";
 import { awayOf, rolesOf } from "./roles-data.ts";
+import { serviceOf } from "./service-data.ts";
 
 /** What a page needs of a run: of one that just ended, or of one in a store. */
 export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
@@ -40,7 +41,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
     const proof = evidence?.kind === "invalid" ? evidence.evidence.proof : [];
     return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)) };
   });
-  const { actions, columns, window, texts } = recordsOf(
+  const { actions, columns, window, part, texts } = recordsOf(
     trace,
     hosts,
     aroundOf(source, operations, properties, options),
@@ -62,6 +63,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
       comparison === undefined || comparison === null
         ? null
         : comparisonPart(comparison, hosts, operations, properties),
+    service: serviceOf(trace, options.explanation ?? null, part),
     hosts,
     actions,
     records: columns,

@@ -20,9 +20,11 @@ type Props = { readonly model: RunModel; readonly selected: number; readonly onS
 
 export function Details(props: Props & { readonly onPreviousChange: () => void }): JSX.Element {
   const { model, selected, onSelect } = props;
-  const chain = model.chainOf(selected).slice(0, -1);
+  const { service } = model.page;
+  const chain = model.chainOf(selected).filter((i) => i !== selected && service?.noise[i] !== "packet");
   const effects = model.effectsOf(selected, EFFECTS_MAX);
-  const logs = logsAround(model, selected);
+  // A service has its log lines among its requests.
+  const logs = service === null ? logsAround(model, selected) : [];
   return (
     <div class="details">
       <div>
@@ -64,7 +66,9 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
 
 /** What the host did just before and after. */
 function Around({ model, selected, onSelect }: Props): JSX.Element {
-  const records = model.ofHost[model.host[selected]!]!;
+  const { service } = model.page;
+  const all = model.ofHost[model.host[selected]!]!;
+  const records = service === null ? all : all.filter((i) => i === selected || service.noise[i] === "");
   const place = records.indexOf(selected);
   const near = [...records.subarray(Math.max(0, place - AROUND), place + AROUND + 1)];
   return (
@@ -93,7 +97,7 @@ function States(props: Props & { readonly onPreviousChange: () => void }): JSX.E
   const hasOwnState = model.hasState[own] === true;
   const clients = new Set(model.page.operations.map(({ host }) => host));
   const others = model.page.hosts.flatMap((_, host) =>
-    host === own || clients.has(host) || !model.hasState[host]! ? [] : [host],
+    host === own || clients.has(host) || !model.hasState[host]! || model.page.service !== null ? [] : [host],
   );
   if (!hasOwnState && others.length === 0) return null;
   const list = others.map((host) => (
@@ -105,9 +109,11 @@ function States(props: Props & { readonly onPreviousChange: () => void }): JSX.E
         <>
           <h2>
             State of {model.hostOf(selected)}{" "}
-            <button type="button" onClick={onPreviousChange} title="p">
-              previous change
-            </button>
+            {model.page.actions.includes("host.observe") && (
+              <button type="button" onClick={onPreviousChange} title="p">
+                previous change
+              </button>
+            )}
           </h2>
           <StateOf model={model} host={own} selected={selected} />
         </>

@@ -37,7 +37,10 @@ export function DiagramView(props: {
   const isDark = useDark();
   const whole = headOf(model) + model.page.hosts.length * LANE;
   const height = Math.min(whole, HEIGHT_MAX);
-  const chain = useMemo(() => (selected === null ? [] : model.chainOf(selected)), [model, selected]);
+  const chain = useMemo(
+    () => (selected === null ? [] : model.chainOf(selected)).filter((i) => model.page.service === null || isShown[i]!),
+    [model, selected, isShown],
+  );
   const colors = useMemo(colorsNow, [isDark]);
   useEffect(() => {
     if (width === 0) return;

@@ -1,6 +1,7 @@
 /** The space-time diagram on a canvas: a lane for each host, time from left to right. Only what is in view is drawn. */
 import { drawHead } from "./draw-head.ts";
 import { drawArrows, drawLosses, drawRecords, drawSelection } from "./draw-records.ts";
+import { drawSteps } from "./draw-steps.ts";
 import type { RunModel } from "./model.ts";
 import { band, type Colors, cutTo, GUTTER, LANE, type Painter, painterOf, type Picture } from "./picture.ts";
 
@@ -24,6 +25,7 @@ export function draw(context: CanvasRenderingContext2D, model: RunModel, picture
   drawMissing(painter);
   drawParting(painter);
   drawSelection(painter);
+  drawSteps(painter);
   context.restore();
   drawNames(painter);
   drawHead(painter);

@@ -22,8 +22,7 @@ export function drawArrows(painter: Painter): void {
   const last = model.firstAt(view.toUs, arrows);
   for (let place = model.firstAt(view.fromUs, arrows); place < last && drawn.length <= ARROWS_MAX; place++) {
     const i = arrows[place]!;
-    if (isShown[model.action[i]!]! && (isInView(model.host[i]!) || isInView(model.host[model.cause[i]!]!)))
-      drawn.push(i);
+    if (isShown[i]! && (isInView(model.host[i]!) || isInView(model.host[model.cause[i]!]!))) drawn.push(i);
   }
   if (drawn.length > ARROWS_MAX) return;
   context.strokeStyle = colors.net;
@@ -45,7 +44,7 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
   const { lost, lostTo } = model;
   const from = model.firstAt(view.fromUs, lost);
   const to = model.firstAt(view.toUs, lost);
-  if (to - from > ARROWS_MAX || !isShown[model.page.actions.indexOf("net.drop")]) return;
+  if (to - from > ARROWS_MAX || !isShown[lost[from]!]) return;
   context.strokeStyle = colors.lost;
   context.globalAlpha = opacityOf(to - from) * (selected === null ? 1 : DIMMED);
   context.beginPath();
@@ -94,7 +93,7 @@ function drawDots(painter: Painter): void {
   const { isShown, colors, selected } = picture;
   const names = model.page.actions.map((action) => recordColor(action, colors));
   const palette = [...new Set(names)];
-  const colorOf = names.map((color, action) => (isShown[action]! ? palette.indexOf(color) : -1));
+  const colorOf = names.map((color) => palette.indexOf(color));
   const dots: number[][] = palette.map(() => []);
   for (let host = firstHost; host < lastHost; host++) {
     const drawnAt = new Int32Array(palette.length).fill(-1);
@@ -103,7 +102,7 @@ function drawDots(painter: Painter): void {
       const i = records[place]!;
       const color = colorOf[model.action[i]!]!;
       const at = Math.round(x(model.timeUs[i]!));
-      if (color < 0 || drawnAt[color] === at) continue;
+      if (!isShown[i]! || drawnAt[color] === at) continue;
       drawnAt[color] = at;
       dots[color]!.push(at, host);
     }
@@ -137,7 +136,7 @@ function drawDensity(painter: Painter): void {
     const [records, first, last] = inView(painter, host);
     for (let place = first; place < last; place++) {
       const i = records[place]!;
-      if (picture.isShown[model.action[i]!]!) counts[Math.floor(x(model.timeUs[i]!) / COLUMN)]!++;
+      if (picture.isShown[i]!) counts[Math.floor(x(model.timeUs[i]!) / COLUMN)]!++;
     }
     for (let from = 0, to = 0; from < counts.length; from = to) {
       const height = heightOf(counts[from]!);
@@ -213,7 +212,7 @@ export function nearestRecord(
     const i = records[place]!;
     const away = Math.abs(model.timeUs[i]! - timeUs);
     if (model.timeUs[i]! > timeUs + reachUs) break;
-    if (isShown[model.action[i]!]! && (best === null || away < Math.abs(model.timeUs[best]! - timeUs))) best = i;
+    if (isShown[i]! && (best === null || away < Math.abs(model.timeUs[best]! - timeUs))) best = i;
   }
   return best;
 }

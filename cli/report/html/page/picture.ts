@@ -12,7 +12,7 @@ export type Picture = {
   readonly selected: number | null;
   /** What led to the selected record, itself included. */
   readonly chain: readonly number[];
-  /** By index in the page's `actions`: is it shown? */
+  /** By record. */
   readonly isShown: readonly boolean[];
   readonly matches: Int32Array | null;
   readonly colors: Colors;

@@ -1,6 +1,8 @@
 /** The page of one run: its verdict and why, the diagram, and everything about the record that is selected. */
 import { Fragment, type JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { Activity, Steps } from "./activity.tsx";
+import { type Category, categoriesOf, HIDDEN_AT_FIRST, LABELS } from "./categories.ts";
 import { ChartsView, LatencyHistograms } from "./charts-view.tsx";
 import { Details } from "./details.tsx";
 import { shadeOf } from "./diagram.ts";
@@ -20,26 +22,6 @@ import {
 } from "./selection.ts";
 import { Summary } from "./summary.tsx";
 
-const CATEGORIES = ["client", "net", "disk", "host", "log", "observe", "nemesis"] as const;
-type Category = (typeof CATEGORIES)[number];
-
-const LABELS: { readonly [category in Category]: string } = {
-  client: "clients",
-  net: "network",
-  disk: "disk",
-  host: "hosts",
-  log: "logs",
-  observe: "state",
-  nemesis: "faults",
-};
-
-function categoryOf(action: string): Category {
-  if (action === "host.observe") return "observe";
-  if (action === "host.log" || action === "host.print") return "log";
-  const component = action.slice(0, action.indexOf("."));
-  return CATEGORIES.find((category) => category === component) ?? "host";
-}
-
 /** The lane colours that this run uses: a system without elections has no leader or candidate. */
 function legendOf({ roles }: RunModel): readonly string[] {
   const used = new Set(roles.flat().map(({ role }) => shadeOf(role)));
@@ -50,10 +32,13 @@ function legendOf({ roles }: RunModel): readonly string[] {
 export function RunView({ model, read }: { readonly model: RunModel; readonly read: number }): JSX.Element {
   const [view, setView] = useState<View>(() => firstView(model));
   const [selected, setSelected] = useState<number | null>(() => firstSelection(model));
-  const [hidden, setHidden] = useState<ReadonlySet<Category>>(new Set(["observe"]));
+  const [hidden, setHidden] = useState<ReadonlySet<Category>>(HIDDEN_AT_FIRST);
   const [query, setQuery] = useState("");
   const matches = useMemo(() => (query === "" ? null : model.search(query)), [model, query, read]);
-  const isShown = useMemo(() => model.page.actions.map((action) => !hidden.has(categoryOf(action))), [model, hidden]);
+  const categories = useMemo(() => categoriesOf(model), [model]);
+  const used = useMemo(() => (Object.keys(LABELS) as Category[]).filter((each) => categories.includes(each)), [model]);
+  const isShown = useMemo(() => categories.map((category) => !hidden.has(category)), [model, hidden]);
+  const { service } = model.page;
 
   const select = (i: number | null): void => {
     setSelected(i);
@@ -65,7 +50,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   };
   const step = (by: 1 | -1): void => {
     const from = selected ?? Math.min(model.firstAt(view.fromUs), model.count - 1);
-    const fits = (i: number): boolean => isShown[model.action[i]!]! && model.host[i] === model.host[from];
+    const fits = (i: number): boolean => isShown[i]! && model.host[i] === model.host[from];
     let next = from + by;
     while (next >= 0 && next < model.count && !fits(next)) next += by;
     if (next >= 0 && next < model.count) select(next);
@@ -107,7 +92,21 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   };
   const states = useMemo(() => legendOf(model), [model]);
   // A picture that moves must not make the lists around it again.
-  const summary = useMemo(() => <Summary model={model} onSelect={select} />, [model]);
+  const summary = useMemo(
+    () => (
+      <Summary model={model} onSelect={select}>
+        {service !== null && <Steps service={service} selected={selected} onSelect={select} />}
+      </Summary>
+    ),
+    [model, service && selected],
+  );
+  const activity = useMemo(
+    () =>
+      service !== null && (
+        <Activity service={service} hasPolling={!hidden.has("polling")} selected={selected} onSelect={select} />
+      ),
+    [model, selected, hidden],
+  );
   const histograms = useMemo(() => <LatencyHistograms model={model} />, [model]);
   const details = useMemo(
     () =>
@@ -120,7 +119,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     <>
       {summary}
       <div class="tools">
-        {CATEGORIES.map((category) => (
+        {used.map((category) => (
           <label key={category}>
             <input type="checkbox" checked={!hidden.has(category)} onChange={() => toggle(category)} />
             <i class={`dot ${category}`} /> {LABELS[category]}
@@ -164,6 +163,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
         onView={(next) => setView(within(model, next))}
         onSelect={select}
       />
+      {activity}
       <ChartsView model={model} view={view} />
       {details || (
         <p class="hint">

@@ -1,4 +1,5 @@
 /** Which record the page begins with, and which part of the run is shown around it. */
+import type { PageActivity } from "../page-data.ts";
 import type { RunModel } from "./model.ts";
 import type { View } from "./picture.ts";
 
@@ -41,16 +42,28 @@ export function selectedByAddress(model: RunModel): number | null {
 }
 
 export function firstSelection(model: RunModel): number | null {
-  return selectedByAddress(model) ?? failureOf(model);
+  return selectedByAddress(model) ?? causeOf(model)?.record ?? failureOf(model);
+}
+
+/** The step at which a service went wrong, which may be long before the failure shows. */
+function causeOf({ page: { service } }: RunModel): PageActivity | undefined {
+  return service?.steps[service.cause ?? -1];
 }
 
 function provingOf({ page }: RunModel): readonly number[] {
   return page.properties.flatMap(({ proof }) => proof);
 }
 
-/** What proves the failure, else what led to it, with a little room; the whole run where neither is known. */
+/** A service's steps up to the cause, or what proves the failure, else what led to it, with a little room; the whole run where neither is known. */
 export function firstView(model: RunModel): View {
   const { window, operations, explanation } = model.page;
+  const cause = causeOf(model);
+  if (cause !== undefined) {
+    const firstUs = model.page.service!.steps[0]!.timeUs;
+    const room = (cause.timeUs - firstUs) * 0.15 + 2_000;
+    // The responses follow.
+    return within(model, { fromUs: firstUs - room, toUs: cause.timeUs + 3 * room });
+  }
   const proof = provingOf(model).map((place) => operations[place]!);
   const story = (explanation?.lines ?? []).flatMap(({ step }) => (step === null ? [] : [step.timeUs]));
   const times = proof.length > 0 ? proof.flatMap(({ callUs, returnUs }) => [callUs, returnUs ?? callUs]) : story;

@@ -1,5 +1,5 @@
 /** The top of a run's page: the verdict, what is violated, why, and where a run that holds goes another way. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { counted, grouped } from "../../numbers.ts";
 import type { PageComparison, PageExplanation, PageProperty } from "../page-data.ts";
 import { milliseconds, type RunModel } from "./model.ts";
@@ -9,33 +9,39 @@ const REASON_LINES_MAX = 4;
 
 type Props = { readonly model: RunModel; readonly onSelect: (i: number | null) => void };
 
-export function Summary({ model, onSelect }: Props): JSX.Element {
+/** `children`: the table of a service's steps, which replaces their sentences. */
+export function Summary({ model, onSelect, children }: Props & { readonly children: ComponentChildren }): JSX.Element {
   const { page } = model;
   const { explanation, comparison, window } = page;
   // What stayed unknown says nothing of a run that failed.
   const worst = page.verdict === "failed" ? "invalid" : "unknown";
   const broken = page.properties.filter(({ verdict }) => verdict === worst);
+  const hasTable = hasSteps(model);
+  const lines = (explanation?.lines ?? []).filter(({ step, isHeading }) => !hasTable || (step === null && !isHeading));
+  const compared = comparison !== null && <Comparison model={model} comparison={comparison} onSelect={onSelect} />;
   return (
     <header>
       <h1>
         <span class={`verdict ${page.verdict}`}>{page.verdict}</span> {page.scenario} <small>seed {page.seed}</small>
       </h1>
-      <div class="why">
+      <div class={hasTable ? "why service" : "why"}>
         <div>
           {broken.map((property) => (
             <Property key={property.name} model={model} property={property} onSelect={onSelect} />
           ))}
-          {comparison !== null && <Comparison model={model} comparison={comparison} onSelect={onSelect} />}
+          {!hasTable && compared}
         </div>
         {explanation !== null && (
           <section>
             <h2>Why it fails</h2>
-            {explanation.lines.map((line, i) => (
+            {lines.map((line, i) => (
               <Reason key={`${i} ${line.text}`} model={model} line={line} onSelect={onSelect} />
             ))}
           </section>
         )}
       </div>
+      {hasTable && children}
+      {hasTable && compared && <div class="why service">{compared}</div>}
       {window !== null && (
         <p>
           This page has {grouped(model.count)} of {grouped(window.records)} records, from {milliseconds(window.fromUs)}{" "}
@@ -67,6 +73,10 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
   );
 }
 
+function hasSteps({ page }: RunModel): boolean {
+  return (page.service?.steps.length ?? 0) > 0;
+}
+
 function Property(props: Props & { readonly property: PageProperty }): JSX.Element {
   const { model, property, onSelect } = props;
   return (
@@ -78,7 +88,7 @@ function Property(props: Props & { readonly property: PageProperty }): JSX.Eleme
         .map((line) => (
           <p key={line}>{line}</p>
         ))}
-      {property.proof.length > 0 && (
+      {property.proof.length > 0 && !hasSteps(model) && (
         <ol>
           {property.proof.map((place) => {
             const { process, text, callUs, returnUs } = model.page.operations[place]!;

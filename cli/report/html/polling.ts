@@ -1,0 +1,46 @@
+/** What a service's page hides at first: requests that only wait for work, and the packets of TCP itself. */
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { type Exchange, isWrite } from "../story/exchanges.ts";
+import type { PageNoise } from "./page-data.ts";
+
+/** A few equal requests are retries or a race, which a reader needs to see. */
+const REPEATS_MIN = 5;
+const NOTHING = /^(?:nil|null|0|no rows|(?:UPDATE|DELETE) 0|\[[0, ]*\]|204|200 (?:\[\]|\{\}|null))$/;
+/** Pollers often send the time. */
+const TIME = /\d{4}-\d\d-\d\d[T ][\d:.]+|\d{10,}/g;
+
+/** The requests that a program has often repeated, each time to get the previous response again and to change nothing. */
+export function pollingIn(exchanges: readonly Exchange[], clients: ReadonlySet<string | null>): Set<Exchange> {
+  const series = new Map<string, { response: string | null; readonly repeats: Exchange[] }>();
+  for (const exchange of exchanges) {
+    const { record, request, response } = exchange;
+    if (clients.has(record.host)) continue;
+    const key = `${record.host} ${record.data!["to"]} ${request.replace(TIME, "")}`;
+    const earlier = series.get(key) ?? { response: null, repeats: [] };
+    const isIdle = response !== null && (!isWrite(exchange) || NOTHING.test(response));
+    if (isIdle && response === earlier.response) earlier.repeats.push(exchange);
+    series.set(key, { response, repeats: earlier.repeats });
+  }
+  return new Set([...series.values()].flatMap(({ repeats }) => (repeats.length < REPEATS_MIN ? [] : repeats)));
+}
+
+/** By record. A response, and a COMMIT, belong to the last request of their connection. */
+export function noiseOf(
+  trace: readonly TraceRecord[],
+  exchanges: readonly Exchange[],
+  polling: ReadonlySet<Exchange>,
+): PageNoise[] {
+  const requests = new Map<number, boolean>();
+  for (const each of exchanges) requests.set(each.at, polling.has(each) && requests.get(each.at) !== false);
+  const connections = new Map<unknown, boolean>();
+  /** What the data segments that an event causes are. */
+  const sent = new Map<number, PageNoise>();
+  return trace.map(({ action, data = {}, event, cause }, at): PageNoise => {
+    if (action === "net.segment") return data["length"] === 0 ? "packet" : (sent.get(cause) ?? "");
+    if (action !== "net.write") return /^net\.(?:data|open|end|close|drain)$/.test(action) ? "packet" : "";
+    if (requests.has(at)) connections.set(data["connection"], requests.get(at)!);
+    const noise = connections.get(data["connection"]) === true ? "polling" : "";
+    if (sent.get(event) !== "") sent.set(event, noise);
+    return noise;
+  });
+}

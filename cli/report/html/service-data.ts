@@ -1,0 +1,100 @@
+/** The run of a service as its page shows it: requests with their responses, log lines and faults. */
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { type Exchange, exchangesOf } from "../story/exchanges.ts";
+import { NOT_SYNCED } from "../story/lost-data.ts";
+import { WRONG_WRITE } from "../story/service.ts";
+import { cut } from "../story/words.ts";
+import { describeRecord } from "../trace/describe.ts";
+import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
+import { noiseOf, pollingIn } from "./polling.ts";
+
+const TOLD =
+  /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
+/** The marks of steps that can be the cause, the most telling first. */
+const CAUSES = [WRONG_WRITE, NOT_SYNCED, "fault"];
+/** Fields of a JSON log line that the page shows in other ways, or that are the same in every line. */
+const LOG_FIELDS = ["msg", "message", "time", "timestamp", "pid", "hostname"];
+const TEXT_MAX = 400;
+/** A step cuts a long request, but not within this length. */
+const REQUEST_START = 60;
+
+/** Null for a run without decoded requests, or whose hosts report their state. `from`, `to`: the records in the page. */
+export function serviceOf(
+  trace: readonly TraceRecord[],
+  explanation: PageExplanation | null,
+  { from, to }: { readonly from: number; readonly to: number },
+): PageService | null {
+  const exchanges = exchangesOf(trace);
+  if (exchanges.length === 0 || trace.some(({ action }) => action === "host.observe")) return null;
+  const clients = new Set(trace.filter(({ action }) => action === "client.invoke").map(({ host }) => host));
+  const polling = pollingIn(exchanges, clients);
+  const rowAt = (at: number, text: string): PageActivity => {
+    const { timeUs, host, action } = trace[at]!;
+    const kind = /^host\.(?:print|log)$/.test(action) ? "log" : action.startsWith("nemesis.") ? "fault" : "event";
+    return { record: at >= from && at < to ? at - from : null, timeUs, host: host ?? "", kind, text, mark: "" };
+  };
+  const rowOf = (exchange: Exchange): PageActivity => {
+    const { record, at, request, response } = exchange;
+    const [peer, code] = [String(record.data!["to"]), String(record.data!["code"] ?? "")];
+    return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
+  };
+  // By the exchange or the record that a step tells of.
+  const told = new Map<Exchange | number, PageActivity>();
+  const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
+    if (step === null) return [];
+    const { event, mark } = step;
+    const exchange = exchanges.find(
+      (each) => each.record.event === event && !told.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
+    );
+    if (exchange !== undefined) polling.delete(exchange);
+    const at = exchange?.at ?? recordOfStep(trace, event, text);
+    if (at < 0) return [];
+    const { host, action } = trace[at]!;
+    const withoutHost = text.startsWith(`${host} `) ? text.slice(host!.length + 1) : text;
+    const own = action === "host.print" ? textOf(trace[at]!) : withoutHost;
+    const row = { ...(exchange === undefined ? rowAt(at, own) : rowOf(exchange)), mark };
+    told.set(exchange ?? at, row);
+    return [row];
+  });
+  const others = trace.slice(from, to).flatMap((record, i) => {
+    const text = TOLD.test(record.action) ? textOf(record) : "";
+    return told.get(from + i) ?? (text === "" ? [] : [rowAt(from + i, text)]);
+  });
+  const activity = [...exchanges.map((each) => told.get(each) ?? rowOf(each)), ...others]
+    .filter(({ record }) => record !== null)
+    .sort((x, y) => x.record! - y.record!);
+  const cause = CAUSES.map((mark) => steps.findIndex((step) => step.mark === mark)).find((i) => i >= 0) ?? null;
+  return { steps, cause, activity, noise: noiseOf(trace, exchanges, polling).slice(from, to) };
+}
+
+/** The record of the event that the text describes, or else the one that such a step is usually about. -1: none. */
+function recordOfStep(trace: readonly TraceRecord[], event: number, text: string): number {
+  const first = trace.findIndex((record) => record.event === event);
+  const own: TraceRecord[] = [];
+  while (trace[first + own.length]?.event === event) own.push(trace[first + own.length]!);
+  const places = [
+    own.findIndex((record) => text.includes(describeRecord(record).slice(0, REQUEST_START))),
+    own.findIndex(({ action, host }) => action.startsWith("disk.") && text.startsWith(`${host} `)),
+    own.findIndex(({ action }) => action === "nemesis.strike"),
+  ];
+  return first + (places.find((i) => i >= 0) ?? 0);
+}
+
+function textOf(record: TraceRecord): string {
+  if (record.action !== "host.print") return cut(describeRecord(record), TEXT_MAX);
+  return cut(logText(String(record.data!["text"]).trim()), TEXT_MAX);
+}
+
+/** A line of a JSON logger begins with its message. */
+function logText(line: string): string {
+  if (!line.startsWith("{")) return line;
+  try {
+    const fields = JSON.parse(line) as { readonly [name: string]: unknown };
+    const message = fields["msg"] ?? fields["message"];
+    const rest = Object.entries(fields).filter(([name]) => !LOG_FIELDS.includes(name));
+    if (typeof message !== "string") return line;
+    return rest.length === 0 ? message : `${message} ${JSON.stringify(Object.fromEntries(rest))}`;
+  } catch {
+    return line;
+  }
+}
