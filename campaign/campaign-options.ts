@@ -33,7 +33,7 @@ export type CampaignOptions = {
   readonly timeLimitMs?: number;
   /** Start no run after this many failures. */
   readonly failuresMax?: number;
-  /** If given, only runs that violate this property count towards `failuresMax`. */
+  /** If given, only runs that violate this property count towards `failuresMax`, and shrinking prefers them. */
   readonly failuresOf?: string;
   /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;

@@ -16,7 +16,7 @@ import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
-import { FailureKinds, type FailureLimits, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
+import { FailureKinds, type FailureLimits, isFailureOf, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
 import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";
@@ -179,7 +179,8 @@ async function shrinkAfterwards(
   scenarios: readonly Cataloged[],
   leftMs: number,
 ): Promise<readonly ShrunkFailure[]> {
-  const kinds = failures.list();
+  const wanted = failures.list().filter((kind) => isFailureOf(kind, running.failuresOf));
+  const kinds = wanted.length > 0 ? wanted : failures.list();
   const budgetMs = Math.floor(Math.min(shrinking?.budgetMs ?? 0, leftMs));
   if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
   await onStep?.({ type: "shrinking", kinds: kinds.length });

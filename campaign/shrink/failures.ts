@@ -40,6 +40,11 @@ export type FailureLimits = {
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
 };
 
+/** Whether its first run violates this property. */
+export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
+  return first.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
+}
+
 /** Sorts failures by kind as they come. What is kept does not grow with the campaign. */
 export class FailureKinds {
   readonly #kinds: Map<string, FailureKind> = new Map();

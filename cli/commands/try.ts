@@ -3,7 +3,7 @@
  * explains the first failure.
  */
 import * as path from "node:path";
-import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
@@ -48,20 +48,22 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   };
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
   const wanted = args.durable ? { failuresOf: DURABLE } : {};
-  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal)], wanted);
+  const kinds = new FailureKinds();
+  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal, kinds)], wanted);
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
-  await explainFirst(shrunk, args, terminal);
+  await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
   return exitCode;
 }
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */
-function briefly(terminal: Terminal): Reporter {
+function briefly(terminal: Terminal, kinds: FailureKinds): Reporter {
   const progress = progressReporter({ ...terminal, out: () => {} });
   return {
     onEvent: (event) => {
+      if (event.type === "run") kinds.add(event.line);
       if (event.type !== "failure") progress.onEvent(event);
     },
     onEnd: (report) => {
@@ -80,9 +82,17 @@ function briefly(terminal: Terminal): Reporter {
   };
 }
 
-async function explainFirst(shrunk: readonly ShrunkFailure[], args: TryArguments, terminal: Terminal): Promise<void> {
-  const rank = ({ signature }: ShrunkFailure): number => Number(!signature.startsWith(DURABLE));
-  const [first, ...others] = shrunk.toSorted((x, y) => rank(x) - rank(y));
+type Repro = Pick<ShrunkFailure, "file" | "signature">;
+
+/** A lost write first, then what was shrunk. A failure that the budget did not reach keeps its original repro. */
+function reprosOf(kinds: readonly FailureKind[], shrunk: readonly ShrunkFailure[]): readonly Repro[] {
+  const left = kinds.filter(({ signature }) => !shrunk.some((each) => each.signature === signature));
+  const all = [...shrunk, ...left.map((kind) => ({ ...kind, file: kind.first.repro! }))]; // a kind has a repro
+  return all.toSorted((x, y) => Number(isFailureOf(y, DURABLE)) - Number(isFailureOf(x, DURABLE)));
+}
+
+async function explainFirst(repros: readonly Repro[], args: TryArguments, terminal: Terminal): Promise<void> {
+  const [first, ...others] = repros;
   if (first === undefined) return;
   const target = path.relative(process.cwd(), first.file);
   terminal.err("explaining the first failure …\n");

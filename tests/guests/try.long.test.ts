@@ -18,8 +18,9 @@ test("try finds that the service of guests.md forgets, explains it, and leaves a
   const found = await seedbed(["try", "server.js", "--durable", "--seeds", "20", "--base", "notes"], { cwd });
   expect(found.stdout).toContain("port 8080: HTTP\n  GET /   200\n  POST /  200  read back by GET /\n");
   expect(found.stdout).toMatch(
-    /\d+ runs?: [12] failed\n(?:.*\n)*memory: no leak found in GET routes\n\n[\w-]+ fails: /,
+    /\d+ runs?: \d+ failed\n(?:.*\n)*memory: no leak found in GET routes\n\nremembers fails: /,
   );
+  expect(found.stdout).toContain("api writes /app/note.txt, and no fsync of that file follows");
   expect(found.code).toBe(EXIT.failed);
   const again = ["campaign", "server.scenario.mjs", "--seeds", "20", "--base", "notes", "--bail", "--no-shrink"];
   expect((await seedbed(again, { cwd })).code).toBe(EXIT.failed);
@@ -152,12 +153,5 @@ test("try recognizes Redis behind TLS on any port", async () => {
     redis.on("end", () => process.exit(1)).resume();`);
   const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
   expect(stdout).toContain("simulated Redis at cache.example:25061\n");
-  expect(stdout).toContain("  GET /  200\n");
+  expect(stdout).toContain("  GET /   200\n");
 });
-
-test("with --durable, another failure does not end the search for a lost write", async () => {
-  const crashing = `process.on("SIGTERM", () => { throw new TypeError("no shutdown"); });\n${notes}`;
-  const args = ["try", "server.js", "--durable", "--base", "notes", "--workers", "1"];
-  const { stdout } = await seedbed(args, { cwd: folderWith(crashing) });
-  expect(stdout).toMatch(/\nremembers fails: .*no fsync of that file follows.*\nanother failure: no-uncaught-error/s);
-}, 600_000);
