@@ -5,6 +5,7 @@
 import { parseArgs } from "node:util";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
+import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchEngines } from "./engines.ts";
 import { benchGuests } from "./guests.ts";
@@ -28,6 +29,8 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["tla", benchTla],
   ["crdt", benchCrdt],
   ["engines", benchEngines],
+  ["crash-states", benchCrashStates],
+  ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
 ];
 
