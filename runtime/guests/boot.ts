@@ -46,6 +46,8 @@ export type Boot = {
   soon(callback: () => void, delayUs?: number): void;
   /** What the program waits for: it ends when there is nothing. */
   readonly waiting: Set<Waiting>;
+  /** The program, and then the modules that it has loaded by a computed path. */
+  readonly bundles: Bundle[];
   /** A text with the lines of the program's own files in the place of those of its bundle. */
   readonly ownLines: (text: string) => string;
   /** The program was asked to end: it may do so. */
@@ -81,8 +83,11 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
   const errno = (code: string): number => numbers.get(code) ?? numbers.get("EIO")!; // EIO is known everywhere
   const waiting = new Set<Waiting>();
   let printed = 0;
-  const ownLines = (text: string): string => withOwnLines(text, bundle.name, bundle.lines);
+  const bundles = [bundle];
+  const ownLines = (text: string): string =>
+    bundles.reduce((each, { name, lines }) => withOwnLines(each, name, lines), text);
   const boot: Boot = {
+    bundles,
     ownLines,
     isStopping: false,
     hasExited: false,

@@ -1,15 +1,17 @@
 /**
  * Which line of the user's own code made a guest write to a connection, for traces with contents. Database drivers often
- * write in a later tick or immediate, so each of those remembers the stack that scheduled it.
+ * write in a later tick or immediate, so each of those remembers the stack that scheduled it. Query builders run when
+ * they are awaited, in a job that has no stack of the caller, so each promise remembers where it was made.
  */
+import { promiseHooks } from "node:v8";
 import { eventHooks } from "../event-hooks.ts";
-import type { AnyFunction } from "../guards/kit.ts";
+import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
 import type { Boot } from "./boot.ts";
 import { GUEST_ROOT } from "./bundle/places.ts";
 import type { Internal } from "./internals.ts";
 
 /** V8 formats `stack` when it is first read, so keeping one is cheap. */
-type Origin = { readonly stack?: string; readonly earlier: Origin | null };
+type Origin = { readonly stack?: string; readonly earlier: Origin | null; readonly promised: Origin | null };
 
 const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
@@ -22,10 +24,11 @@ const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(
 /** Call it in the first event of the boot, before the program's code runs. */
 export function followCallSites({ ownLines }: Boot, process: Internal, globals: Internal): void {
   let current: Origin | null = null;
+  let promised: Origin | null = null;
   const here = (): Origin => {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES_MAX;
-    const origin = { earlier: current };
+    const origin = { earlier: current, promised: current?.promised ?? promised };
     Error.captureStackTrace(origin);
     Error.stackTraceLimit = stackTraceLimit;
     return origin;
@@ -51,11 +54,30 @@ export function followCallSites({ ownLines }: Boot, process: Internal, globals: 
     [globals, "setImmediate"],
   ] as const)
     Object.defineProperty(owner, name, { value: remembering(owner[name]), configurable: true, writable: true });
+  const host = currentHost();
+  const origins = new WeakMap<object, Origin>();
+  const hooks = {
+    init: (promise: object) => {
+      if (currentHost() === host) origins.set(promise, Object.assign(here(), { earlier: null, promised: null }));
+    },
+    before: (promise: object) => {
+      promised = origins.get(promise) ?? null;
+    },
+    after: () => {
+      promised = null;
+    },
+  };
+  eventHooks().afterBoot.push(runAs(null, () => promiseHooks.createHook(hooks)) as () => void);
   eventHooks().callSite = () => {
     const places = new Set<string>();
-    for (let origin: Origin | null = here(); origin !== null && places.size < PLACES_MAX; origin = origin.earlier)
-      for (const [, awaiting, file, line] of ownLines(origin.stack ?? "").matchAll(FRAME))
-        if (!FOREIGN.test(file!) && (awaiting === undefined || places.size === 0)) places.add(`${file}:${line}`);
+    const follow = (from: Origin | null): void => {
+      for (let origin = from; origin !== null && places.size < PLACES_MAX; origin = origin.earlier)
+        for (const [, awaiting, file, line] of ownLines(origin.stack ?? "").matchAll(FRAME))
+          if (!FOREIGN.test(file!) && (awaiting === undefined || places.size === 0)) places.add(`${file}:${line}`);
+    };
+    const origin = here();
+    follow(origin);
+    if (places.size === 0) follow(origin.promised);
     return places.size === 0 ? undefined : [...places].slice(0, PLACES_MAX).join(" < ");
   };
 }

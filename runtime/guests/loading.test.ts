@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { guestCallSite } from "../event-hooks.ts";
 import { guest } from "./guest.ts";
 import { simulate } from "./run.fixture.ts";
 
@@ -10,7 +11,7 @@ const root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-load
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
 /** Writes a project, and runs its first file for a moment. */
-async function printedBy(files: { readonly [name: string]: string }): Promise<readonly string[]> {
+async function printedBy(files: { readonly [name: string]: string }, options = {}): Promise<readonly string[]> {
   const folder = fs.mkdtempSync(path.join(root, "project "));
   fs.mkdirSync(path.join(folder, "node_modules"));
   const [entry] = Object.keys(files);
@@ -18,7 +19,7 @@ async function printedBy(files: { readonly [name: string]: string }): Promise<re
     fs.mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
     fs.writeFileSync(path.join(folder, name), name === entry ? `${text}\nsetInterval(() => {}, 1000);` : text);
   }
-  return (await simulate({ n1: guest(path.join(folder, entry!)) }, (control) => control.run(100_000))).lines;
+  return (await simulate({ n1: guest(path.join(folder, entry!), options) }, (control) => control.run(100_000))).lines;
 }
 
 test("an unresolved require or import() throws when it runs, each time", async () => {
@@ -94,4 +95,35 @@ test("crypto.subtle draws secret keys from the seed, and refuses what it cannot 
     expect.stringContaining("crypto.subtle.sign with ECDSA cannot run in a simulation"),
   ]);
   expect(await printedBy({ "main.js": program })).toEqual(lines);
+});
+
+test("a readable file can be loaded by a computed path, unless it needs a module of the program", async () => {
+  const files = {
+    "main.js": `require("./state.js");
+      const load = (name) => { try { return require(process.cwd() + name); } catch (error) { return error.message; } };
+      const [first, again] = [load("/steps/1.js"), load("/steps/1.js")];
+      console.log(first === again, first.folder, first.stack.split("\\n")[1].match(/\\/app[^)]*/)[0]);
+      for (const name of ["/steps/2.js", "/hidden.js"]) console.log(load(name));`,
+    "state.js": "exports.count = 0;",
+    "hidden.js": "",
+    "steps/1.js": "exports.folder = __dirname;\nexports.stack = new Error().stack;",
+    "steps/2.js": 'require("../state.js").count++;',
+  };
+  expect(await printedBy(files, { files: ["./steps"] })).toEqual([
+    "true /app/steps /app/steps/1.js:2",
+    "/app/steps/2.js is loaded by a computed path, so Seedbed cannot let it share /app/state.js with the program.",
+    "Cannot find module '/app/hidden.js'",
+  ]);
+});
+
+test("what a package does when the program awaits it has the line of that await", async () => {
+  const folder = fs.mkdtempSync(path.join(root, "lazy"));
+  fs.mkdirSync(path.join(folder, "node_modules"));
+  fs.writeFileSync(path.join(folder, "node_modules/lazy.js"), "exports.query = { then: () => process.exit() };");
+  fs.writeFileSync(path.join(folder, "main.js"), 'setTimeout(async () => {\n  await require("lazy").query;\n}, 10);');
+  const main = guest(path.join(folder, "main.js"), { isScript: true });
+  const sites = [];
+  const n1 = (host) => main(Object.create(host, { exit: { value: () => sites.push(guestCallSite()()) } }));
+  await simulate({ n1 }, (control) => control.run(100_000), { engine: { isTracingContents: true } });
+  expect(sites[0]).toBe("main.js:2");
 });

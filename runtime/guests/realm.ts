@@ -20,6 +20,7 @@ import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
+import { requireWithLateModules } from "./late-modules.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
 import { makeWebCrypto } from "./library/web-crypto.ts";
@@ -48,6 +49,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   systemCallsOf(host.disk).install(foldersOf(bundle.folders, process.cwd()));
   shareBuiltIns();
   scrutinize(host);
+  const assets = makeAssets(bundle, options.files ?? []);
   const timers = makeTimers(boot);
   const webCrypto = makeWebCrypto((id) => library.load(id));
   const globals = makeGlobals(process, machine, webCrypto);
@@ -74,7 +76,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
       zlib: makeZlib(boot),
       http_parser: makeHttpParser(boot),
       ...makeHttp2(boot),
-      ...makeFiles(boot, makeAssets(bundle, options.files ?? []), () => process.cwd()),
+      ...makeFiles(boot, assets, () => process.cwd()),
     },
     // Node's library keeps the real functions of the language for itself: these are as the guards have them.
     primordials: Object.create(internals.primordials, {
@@ -88,7 +90,7 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
   if (scrutiny().isTracingContents) followCallSites(boot, process, globals);
-  const require = (specifier: string): unknown => library.require(specifier);
+  const require = requireWithLateModules(boot, assets, globals, (specifier) => library.require(specifier));
   Object.defineProperty(process, "getBuiltinModule", {
     value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),
   });

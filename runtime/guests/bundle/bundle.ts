@@ -57,14 +57,17 @@ export type BundleRecord = {
 const FORMAT = 12;
 const known = new Map<string, Bundle>();
 
-/** The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. */
-export function bundleOf(entry: string): Bundle {
+/**
+ * The bundle of an entry file; throws UsageError when it cannot be made. The same for as long as the process lives. Its
+ * root is `within` or a folder above that.
+ */
+export function bundleOf(entry: string, within: string = path.dirname(entry)): Bundle {
   const first = firstBasesOf(entry);
-  const key = [entry, ...first].join("\0");
+  const key = [entry, within, ...first].join("\0");
   let bundle = known.get(key);
   if (bundle === undefined) {
-    const file = runAs(null, () => cacheFileOf(entry, first));
-    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, file, first));
+    const file = runAs(null, () => cacheFileOf(entry, within, first));
+    const { name, root, code, inputs, lines } = runAs(null, () => recordOf(entry, within, file, first));
     const files = Object.keys(inputs);
     bundle = {
       name,
@@ -89,20 +92,20 @@ export function mapFileOf(cacheFile: string): string {
   return cacheFile.replace(/(\.json)?$/, ".map");
 }
 
-function cacheFileOf(entry: string, first: readonly string[]): string {
+function cacheFileOf(entry: string, within: string, first: readonly string[]): string {
   // Packages of a workspace share one Seedbed, and each may have its own versions.
   const bases = isOwnProgram(entry) ? [...first, process.cwd()] : [];
-  const key = hashOf([FORMAT, process.version, entry, ...bases].join("\0"));
+  const key = hashOf([FORMAT, process.version, entry, within, ...bases].join("\0"));
   return path.join(overlayFolder() ?? cacheFolder(entry), `${key.slice(0, 32)}.json`);
 }
 
-function recordOf(entry: string, file: string, first: readonly string[]): BundleRecord {
+function recordOf(entry: string, within: string, file: string, first: readonly string[]): BundleRecord {
   if (!fs.existsSync(entry)) throw new UsageError(`There is no file ${quoted(entry)} to run as a guest.`);
   const cached = read(file);
   // All processes of an overlay run its first bundle.
   if (cached !== null && overlayFolder() !== null) return cached;
   if (cached !== null && isCurrent(cached, first) && fs.existsSync(mapFileOf(file))) return cached;
-  make(entry, file, first);
+  make(entry, within, file, first);
   const made = read(file);
   if (made === null) throw new Error(`The bundle of ${entry} was not written to ${file}.`);
   return made;
@@ -148,10 +151,10 @@ export function hashOfFile(file: string): string | null {
   }
 }
 
-function make(entry: string, out: string, first: readonly string[]): void {
+function make(entry: string, within: string, out: string, first: readonly string[]): void {
   const { status, stderr } = spawnSync(
     process.execPath,
-    [...ownProgram("make", import.meta.url), entry, out, ...first],
+    [...ownProgram("make", import.meta.url), entry, within, out, ...first],
     {
       encoding: "utf8",
       stdio: ["ignore", "ignore", "pipe"],

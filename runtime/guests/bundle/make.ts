@@ -1,4 +1,4 @@
-/** The process that bundles one guest: `make.ts ENTRY OUT [BASE...]`. Writes a BundleRecord; errors go to stderr. */
+/** The process that bundles one guest: `make.ts ENTRY WITHIN OUT [BASE...]`. Writes a BundleRecord; errors go to stderr. */
 import * as fs from "node:fs";
 import { isBuiltin, SourceMap, type SourceMapPayload } from "node:module";
 import * as path from "node:path";
@@ -12,7 +12,7 @@ import { asFunction, LINES_BEFORE } from "./module-text.ts";
 import { isOwnProgram, packageNameOf, resolveOptional } from "./optional.ts";
 import { guestPath, keepPlaces, placeIn } from "./places.ts";
 
-const [entry, out, ...first] = process.argv.slice(2) as [string, string, ...string[]];
+const [entry, within, out, ...first] = process.argv.slice(2) as [string, string, string, ...string[]];
 /** The tsconfig.json files that were read or looked for. */
 const consulted = new Set<string>();
 
@@ -124,7 +124,7 @@ async function make(entry: string): Promise<{ record: BundleRecord; map: object 
   const { files, packages, absent, isModule } = built;
   const linesBefore = isModule ? LINES_BEFORE : 0;
   const text = isModule ? asFunction(built.text) : built.text;
-  const root = rootOf(files);
+  const root = rootOf(within === path.dirname(entry) ? files : [...files, within + path.sep + path.basename(entry)]);
   const inputs = Object.fromEntries(files.map((file) => [file, hashOf(fs.readFileSync(file))]));
   const configs = Object.fromEntries([...consulted].map((file) => [file, hashOfFile(file)]));
   const code = placeIn(text, root);
