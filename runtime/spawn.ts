@@ -86,6 +86,8 @@ const NODE_20_FLAGS: readonly string[] = [
   "--no-lazy-feedback-allocation",
   // What survives a collection still dies with its run.
   "--no-allocation-site-pretenuring",
+  // Postgres has thousands of functions in WebAssembly that each run briefly. To optimize them costs more than it saves.
+  "--wasm-tiering-budget=200000000",
 ];
 
 /** An event passes through dozens of small functions. To inline them makes warm runs a quarter faster, `npm start` a fifth slower. */
