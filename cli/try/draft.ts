@@ -1,6 +1,12 @@
 /** Turns what the probe has found into the short form of a scenario. */
 import * as path from "node:path";
-import type { Application, Known, Looked, LookRequest, Request } from "../../run/services/look/looked.ts";
+import {
+  DEFAULT_FAULTS,
+  type Known,
+  type Looked,
+  type LookRequest,
+  type Request,
+} from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { isFailing, isWorking } from "./found.ts";
 import { relative } from "./programs.ts";
@@ -15,10 +21,7 @@ export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
   };
 
 /** A program that keeps its data in files must also survive their errors. */
-const KINDS_WITHOUT_SERVERS: NonNullable<Application["faults"]> = [
-  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder", "kill", "stop", "power-loss", "pause"] as const),
-  ...(["disk-eio", "disk-full", "disk-stall", "clock-step"] as const),
-];
+const KINDS_WITHOUT_SERVERS = [...DEFAULT_FAULTS, "disk-eio", "disk-full", "disk-stall"] as const;
 /** Faults begin at 3 s by default. */
 const STARTUP_MS_MAX = 2_500;
 

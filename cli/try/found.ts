@@ -63,6 +63,11 @@ export function failingLines({ spoken }: Looked): readonly string[] {
     ]);
 }
 
+/** Whether a program did not start, or a route failed, because Postgres lacks a table. */
+export function lacksTables(looked: Looked): boolean {
+  return [...troubleLines(looked), ...failingLines(looked)].some((line) => /relation \S+ does not exist/.test(line));
+}
+
 export function troubleLines({ trouble, printed, missing }: Looked): readonly string[] {
   if (trouble === null) return [];
   const advice =

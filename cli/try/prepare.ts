@@ -10,11 +10,11 @@ import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
 import { environmentOf } from "./environment.ts";
-import { failingLines, foundLines, troubleLines } from "./found.ts";
+import { failingLines, foundLines, lacksTables, troubleLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { programsOf, relative } from "./programs.ts";
-import { existingFile, projectOf } from "./project.ts";
+import { existingFile, projectOf, setupOf } from "./project.ts";
 import { scenarioText } from "./scenario-text.ts";
 
 export type PrepareArguments = {
@@ -42,7 +42,7 @@ export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
   if (args.durable && given !== null)
     throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
-  const setup = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
+  let setup = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
   const flagged = pairs("--env", args.env);
   const { env, notices } = environmentOf(project.root, flagged, given !== null);
   const programs = programsOf(project, { ...args, env });
@@ -59,8 +59,18 @@ export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
   say(notices);
   terminal.err(`probing ${project.entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = project.entries.length === 1 && (replicas > 1 || given !== null);
-  const looked = (isNumbered ? lookAtNumbered : lookAt)({ programs, setup, client: given });
-  if (looked.trouble !== null && looked.missing.length === 0) throw new UsageError(troubleLines(looked).join("\n"));
+  const look = (): Looked => (isNumbered ? lookAtNumbered : lookAt)({ programs, setup, client: given });
+  let looked = look();
+  if (setup.length === 0 && lacksTables(looked)) {
+    setup = setupOf(project.root);
+    if (setup.length > 0) {
+      say([`a table is missing: running ${setup.map((each) => path.relative(".", each)).join(", ")} first`]);
+      looked = look();
+    }
+  }
+  const advice = lacksTables(looked) ? ["Name the migration or schema that creates the table with --setup FILE."] : [];
+  if (looked.trouble !== null && looked.missing.length === 0)
+    throw new UsageError([...troubleLines(looked), ...advice].join("\n"));
   say(foundLines(looked));
 
   const generated = given === null ? generatedClient(looked) : null;
@@ -76,7 +86,7 @@ export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
     throw new UsageError([...troubleLines(looked), `Add a stand-in to the hosts of ${scenario}, ${then}`].join("\n"));
   const failing = failingLines(looked);
   if (failing.length > 0) {
-    say([...failing, "", `next: fix the service, or correct the request in ${scenario},`, `  ${then}`]);
+    say([...failing, "", ...advice, `next: fix the service, or correct the request in ${scenario},`, `  ${then}`]);
     return { scenario, retention: null, isFailing: true };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isNodeName } from "../../run/node-names.ts";
-import type { ProgramHost } from "../../run/services/look/looked.ts";
+import { type ProgramHost, REPLICAS_MAX } from "../../run/services/look/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { wholeNumber } from "../arguments.ts";
 import { type Project, wordsOf } from "./project.ts";
@@ -14,7 +14,6 @@ export type ProgramFlags = {
   readonly files: readonly string[];
 };
 
-const REPLICAS_MAX = 9;
 /** Directories that frameworks and migration tools read at run time. */
 const USUAL_FOLDERS = ["public", "static", "views", "templates", "migrations", "drizzle"];
 const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { temporaryFolder } from "../../tests/cli/seedbed.ts";
 import { environmentOf } from "./environment.ts";
 import { writeGenerated } from "./generated-files.ts";
-import { entriesOfCommand, projectOf } from "./project.ts";
+import { entriesOfCommand, projectOf, setupOf } from "./project.ts";
 
 function folderWith(files) {
   const folder = temporaryFolder();
@@ -66,4 +66,13 @@ test("a generated file is replaced until somebody edits it", () => {
   fs.appendFileSync(file, "// mine\n");
   expect(() => writeGenerated({ [file]: "three\n" })).toThrow("try never overwrites edits");
   expect(fs.readFileSync(file, "utf8")).toMatch(/\ntwo\n\/\/ mine\n$/);
+});
+
+test.each([
+  [{ "db:seed": "tsx seed.ts", "db:migrate": "tsx migrate.ts" }, ["migrate.ts", "seed.ts"]],
+  [{ migrate: "knex migrate:latest" }, ["db/schema.sql"]],
+])("the scripts %j create the tables with %j", (scripts, files) => {
+  const sources = { "migrate.ts": "", "seed.ts": "", "db/schema.sql": "" };
+  const folder = folderWith({ "package.json": JSON.stringify({ scripts }), ...sources });
+  expect(setupOf(folder)).toEqual(files.map((file) => path.join(folder, file)));
 });

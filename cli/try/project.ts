@@ -19,6 +19,7 @@ type Manifest = { readonly name?: unknown; readonly main?: unknown; readonly scr
 const SOURCE = /\.[cm]?[jt]sx?$/;
 const EXTENSIONS = ["", ".ts", ".js", ".mjs", ".cjs", ".mts"];
 const USUAL = ["server", "index", "main", "app"].flatMap((name) => [name, `src/${name}`]);
+const SCHEMAS = ["", "db/", "sql/"].flatMap((folder) => [`${folder}schema.sql`, `${folder}init.sql`]);
 const RUNNER = /^(?:node|nodemon|tsx|ts-node(?:-dev|-esm)?|bun)$/;
 /** Flags of those runners whose value is a separate word. */
 const WITH_VALUE = /^(?:-r|--require|--import|--loader|--env-file|--exec|--watch-path|-w|-e|--ext|-P|--project)$/;
@@ -32,8 +33,7 @@ export function projectOf(files: readonly string[], folder: string): Project {
   }
   const root = rootOf(folder) ?? folder;
   const file = path.join(root, "package.json");
-  const text = fs.existsSync(file) ? readTextFile(file, { bytesMax: MIB }) : "{}";
-  const { name, main, scripts }: Manifest = parseJson(text, file, "Repair it, or name the entry file.") ?? {};
+  const { name, main, scripts } = manifestOf(root);
   const commands = new Map(Object.entries(scripts ?? {}));
   const ofScript = (script: string): string[] => entriesOfCommand(String(commands.get(script) ?? ""));
   const wanted = [...ofScript("start"), ...ofScript("dev"), ...(typeof main === "string" ? [main] : []), ...USUAL];
@@ -46,6 +46,25 @@ export function projectOf(files: readonly string[], folder: string): Project {
   const workers = others.flatMap(ofScript).flatMap((each) => sourceOf(root, each) ?? []);
   const stem = wordsOf(typeof name === "string" ? name.replace(/^@.*\//, "") : path.basename(root));
   return { root, entries: [...new Set([first, ...workers])], stem: path.join(root, stem) };
+}
+
+/** What probably creates the tables: the files of the scripts named like "db:migrate" and "db:seed", or else a schema. */
+export function setupOf(root: string): string[] {
+  const commands = Object.entries(manifestOf(root).scripts ?? {});
+  const filesOf = (wanted: RegExp): string[] =>
+    commands
+      .filter(([script]) => wanted.test(script))
+      .flatMap(([, command]) => entriesOfCommand(String(command)))
+      .flatMap((each) => sourceOf(root, each) ?? []);
+  const schemas = SCHEMAS.map((name) => path.join(root, name)).filter(isFile);
+  const [tables] = [...filesOf(/^(?:db:)?migrate(?::up|:latest)?$/), ...schemas];
+  return tables === undefined ? [] : [tables, ...filesOf(/^(?:db:)?seed$/).slice(0, 1)];
+}
+
+function manifestOf(root: string): Manifest {
+  const file = path.join(root, "package.json");
+  const text = fs.existsSync(file) ? readTextFile(file, { bytesMax: MIB }) : "{}";
+  return parseJson(text, file, "Repair it, or name the entry file.") ?? {};
 }
 
 export function existingFile(text: string, advice: string): string {

@@ -4,9 +4,8 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
-import { type Application, isServer, type ProgramHost, routeOf, type ServerHost } from "./definition.ts";
+import { type Application, isServer, type ProgramHost, REPLICAS_MAX, routeOf, type ServerHost } from "./definition.ts";
 
-const REPLICAS_MAX = 9;
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
 const SEE = "docs/services.md lists the fields.";

@@ -3,6 +3,12 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import type { Check } from "../scenario.ts";
 
+export const REPLICAS_MAX = 9;
+export const DEFAULT_FAULTS: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder"] as const),
+  ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
+];
+
 /** Such as "500ms", "30s" or "2m". */
 export type Duration = string;
 

@@ -155,3 +155,10 @@ test("try recognizes Redis behind TLS on any port", async () => {
   expect(stdout).toContain("simulated Redis at cache.example:25061\n");
   expect(stdout).toContain("  GET /   200\n");
 });
+
+test("an .sql file needs a program that connects to Postgres", async () => {
+  const cwd = folderWith(PLAIN);
+  fs.writeFileSync(path.join(cwd, "schema.sql"), "CREATE TABLE t ()");
+  const { stderr, code } = await seedbed(["try", "server.js", "--setup", "schema.sql"], { cwd });
+  expect([stderr, code]).toEqual([expect.stringContaining("no program connected to Postgres"), EXIT.usage]);
+});

@@ -51,7 +51,7 @@ function upgrades(path: string): Promise<boolean> {
 
 const textOf = (reply: Reply): string => (reply.status === null ? reply.error : reply.text);
 
-async function tryOut({ bodies, ...route }: Candidate, nowhere: Reply): Promise<Known | null> {
+async function tryOut({ bodies, isDoubtful, ...route }: Candidate, nowhere: Reply): Promise<Known | null> {
   let best: { readonly reply: Reply; readonly template: Template } | null = null;
   for (const template of bodies.length === 0 ? [route] : bodies.map((body) => ({ ...route, body }))) {
     const reply = await ask(template);
@@ -59,7 +59,7 @@ async function tryOut({ bodies, ...route }: Candidate, nowhere: Reply): Promise<
     if (isSuccess(reply)) break;
   }
   const { reply, template } = best!; // there is a template to send
-  if ([404, 405, 426, 501].includes(reply.status ?? 0)) return null;
+  if ([404, 405, 426, 501].includes(reply.status ?? 0) || (isDoubtful && !isSuccess(reply))) return null;
   const isAsNowhere =
     reply.status === nowhere.status && textOf(reply) === textOf(nowhere).replaceAll(NOWHERE, route.path);
   if (isAsNowhere && route.path !== "/") return null;

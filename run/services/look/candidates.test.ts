@@ -45,3 +45,12 @@ test("routes that decorators declare are found", () => {
   const source = `@Controller("cats") class Cats { @Get(":id") one() {} @Post() add() {} }`;
   expect(asked(source)).toEqual(expect.arrayContaining(["GET /cats/1", "POST /cats"]));
 });
+
+test("a guess that another route would take for its parameter is doubtful", () => {
+  const found = candidatesOf([
+    `app.get("/items", a); app.use("/orders", router);`,
+    `router.get("/:id", b).post("/", c)`,
+  ]);
+  const doubts = Object.fromEntries(found.map(({ method, path, isDoubtful }) => [`${method} ${path}`, isDoubtful]));
+  expect(doubts).toMatchObject({ "GET /orders/items": true, "GET /orders/1": undefined, "POST /orders": undefined });
+});

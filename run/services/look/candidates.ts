@@ -12,6 +12,8 @@ export type Candidate = {
   readonly headers?: { readonly [name: string]: string };
   /** Templates of the body, the likeliest first; empty for a method without one. */
   readonly bodies: readonly PlainJson[];
+  /** A wrong guess would reach the handler of another route, as its parameter. So a failure says nothing. */
+  readonly isDoubtful?: true;
 };
 
 /** `handler` is the source from the route to the next one. */
@@ -36,10 +38,14 @@ export function candidatesOf(sources: readonly string[]): readonly Candidate[] {
   const isMount = ({ method }: Route): boolean => method === "USE" || method === "ROUTE";
   const mounts = ["", ...routes.filter(isMount).map(({ path }) => path.replace(/\/$/, ""))];
   const handlers = new Map([["GET /", ""]]);
+  const patterns: string[] = [];
   for (const { method, path, handler } of routes.filter((route) => !isMount(route)))
     for (const mount of mounts)
-      for (const each of method === "ALL" ? ["GET", "POST"] : [method])
-        handlers.set(`${each} ${filledIn(mount + path)}`, handler);
+      for (const each of method === "ALL" ? ["GET", "POST"] : [method]) {
+        const pattern = `${each} ${path === "/" && mount !== "" ? mount : mount + path}`;
+        handlers.set(filledIn(pattern), handler);
+        patterns.push(pattern);
+      }
   // A service without a router compares paths and methods itself.
   const named = WRITING.filter((method) => new RegExp(`["'\`]${method}["'\`]`).test(text));
   const others = new Set(["/", ...[...text.matchAll(ANY_PATH)].map(({ groups }) => filledIn(groups!["path"]!))]);
@@ -48,9 +54,15 @@ export function candidatesOf(sources: readonly string[]): readonly Candidate[] {
     for (const path of others)
       for (const method of ["GET", ...(named.length > 0 ? named : ["POST"])]) handlers.set(`${method} ${path}`, "");
   else for (const path of others) if (!known.has(path)) handlers.set(`GET ${path}`, "");
+  const isDoubtful = (name: string): boolean =>
+    (mounts.length > 1 || !patterns.includes(name)) &&
+    patterns.some((pattern) => filledIn(pattern) !== name && matches(pattern, name));
   return [...handlers]
     .slice(0, CANDIDATES_MAX)
-    .map(([name, handler]) => candidateOf(name, handler, text))
+    .map(([name, handler]) => ({
+      ...candidateOf(name, handler, text),
+      ...(isDoubtful(name) ? { isDoubtful: true as const } : {}),
+    }))
     .sort((x, y) => METHODS.indexOf(x.method) - METHODS.indexOf(y.method));
 }
 
@@ -82,6 +94,11 @@ function decoratedRoutes(source: string): Route[] {
     const whole = `/${[prefix, path].filter((part) => part !== "").join("/")}`;
     return [{ method: method.toUpperCase(), path: whole, handler: source.slice(index, all[i + 1]?.index) }];
   });
+}
+
+function matches(pattern: string, name: string): boolean {
+  const [wanted, given] = [pattern.split("/"), name.split("/")];
+  return wanted.length === given.length && wanted.every((part, i) => part.startsWith(":") || part === given[i]);
 }
 
 function filledIn(path: string): string {

@@ -27,9 +27,15 @@ const ASKS = new URL(`./asks.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, 
 export async function look(request: LookRequest): Promise<Looked> {
   const findings = new Findings(request.programs);
   for (let round = 0; round < ROUNDS_MAX; round++) {
+    const hosts = findings.hosts();
+    // Until a program has connected to Postgres, there is no server for SQL.
+    const hasPostgres = Object.values(hosts).some((host) => isServer(host) && host.server === "postgres");
+    const setup = request.setup.filter((file) => hasPostgres || !file.endsWith(".sql"));
     const looked = await withNodeEngine({}, (engine) =>
-      lookOnce(new Probe(engine, findings.hosts(), request.setup, findings.unserved), findings, request),
+      lookOnce(new Probe(engine, hosts, setup, findings.unserved), findings, request),
     );
+    if (looked?.trouble === null && setup.length < request.setup.length)
+      throw new UsageError("--setup names an .sql file, but no program connected to Postgres.");
     if (looked !== null) return looked;
   }
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);

@@ -3,6 +3,7 @@ import type { PlainJson } from "../../../checkers/history.ts";
 import type { Application, ProgramHost } from "../definition.ts";
 
 export type { Application, ProgramHost, Request } from "../definition.ts";
+export { DEFAULT_FAULTS, REPLICAS_MAX } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
