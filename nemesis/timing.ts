@@ -11,6 +11,8 @@ export type Timing = {
   readonly hosts?: readonly string[];
   /** No fault is planned before this time, when the system has started. */
   readonly startUs?: number;
+  /** Adds brief kills while one of `hosts` is at work, and late replies of another node. For mostly idle programs. */
+  readonly interruptsWork?: boolean;
 };
 
 const STRETCHED: readonly FaultKind[] = ["pause", "partition"];
@@ -19,6 +21,41 @@ const OUTLASTING_COUNT = { min: 2, max: 4 };
 const EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
 /** A program is stopped at one of the next few responses or requests that it receives, in the middle of its work. */
 const MESSAGES_MAX = 8;
+
+const KILLS_MAX = 3;
+/** About what a program receives during a few overlapping requests. */
+const BUSY_MESSAGES_MAX = 24;
+const DOWN_US = { min: 10_000, max: 1_000_000 };
+/** Few enough that the other requests finish while one waits. */
+const LATE_PER_MILLION = 150_000;
+const LATE_US = { min: 50_000, max: 500_000 };
+
+/**
+ * Faults at random times rarely come between two steps of one request. These kills wait for a message to a program, and
+ * in most plans some replies of the other nodes are late for a long part of the phase.
+ */
+export function interrupting(
+  random: Random,
+  { interruptsWork, hosts }: Timing,
+  { nodes, points, startUs, endUs }: DrawContext,
+  kinds: readonly FaultKind[],
+): Fault[] {
+  if (interruptsWork !== true) return [];
+  const halfUs = Math.max(1, Math.floor((endUs - startUs) / 2));
+  const programs = hosts ?? nodes;
+  const canKill = kinds.includes("kill") && points.message.length > 0;
+  const faults = Array.from({ length: canKill ? random.between(1, KILLS_MAX) : 0 }, (): Fault => {
+    const [target, name] = [random.pick(programs), random.pick(points.message)];
+    const [count, afterUs] = [random.between(1, BUSY_MESSAGES_MAX), startUs + random.below(halfUs)];
+    const forUs = random.logarithmic(DOWN_US.min, DOWN_US.max);
+    return { kind: "kill", hosts: [target], when: { on: "message", name, target, count, afterUs }, forUs };
+  });
+  const servers = nodes.filter((node) => !programs.includes(node));
+  if (!kinds.includes("reorder") || servers.length === 0 || !random.chance(700_000)) return faults;
+  const late = { perMillion: LATE_PER_MILLION, delayUsMax: random.logarithmic(LATE_US.min, LATE_US.max) };
+  const time = { atUs: startUs + random.below(Math.ceil(halfUs / 2)), forUs: halfUs };
+  return [...faults, { kind: "reorder", hosts: [random.pick(servers)], direction: "out", ...late, ...time }];
+}
 
 /** Spreads the durations of pauses and partitions over all magnitudes, and adds some that outlast a timeout. */
 export function fitted(

@@ -21,6 +21,7 @@ const timingSchema = z.strictObject({
   timeoutsUs: z.array(durationUs),
   hosts: names.min(1).optional(),
   startUs: durationUs.optional(),
+  interruptsWork: z.boolean().optional(),
 });
 
 export function requireEpisodes(value: Episodes, part: string): Episodes {

@@ -13,13 +13,17 @@ export type RunFacts = {
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
 };
 
+/** The reason of an exit that is neither a restart nor part of a loop. */
+export const SETUP_DONE = "a setup step has finished";
+
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
 
 export function untestedIn(scenario: Scenario, facts: RunFacts): Pick<RunResult, "restarts" | "untested"> {
-  const restarts = countByHost(facts.exits);
-  const reasons = facts.isHeld ? reasonsOf(scenario, facts) : [];
+  const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE);
+  const restarts = countByHost(exits);
+  const reasons = facts.isHeld ? reasonsOf(scenario, { ...facts, exits }) : [];
   return {
     ...(restarts.size === 0 ? {} : { restarts: Object.fromEntries(restarts) }),
     ...(reasons.length === 0 ? {} : { untested: { reasons, isStrict: scenario.floors?.mustTest === true } }),

@@ -42,11 +42,11 @@ export type HostSpec = {
 
 export const EPOCH_US = 1_700_000_000_000_000;
 
-/** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
-export type Exit = { readonly host: string; readonly timeUs: number };
+export type Exit = { readonly host: string; readonly timeUs: number; readonly reason?: string };
 
 const EXITS_MAX = 10_000;
 
+/** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
 export class Control {
   /** When programs exited or crashed by themselves; the first 10,000 times. */
   readonly exits: Exit[] = [];
@@ -119,7 +119,7 @@ export class Control {
       world: this.world,
       driftPpmMax,
       isBuggified: this.#options.isBuggified ?? false,
-      onExit: () => this.#exited(machine),
+      onExit: (reason) => this.#exited(machine, reason),
       onChange: (change) => {
         for (const listener of this.#lifecycleListeners) listener(spec.name, change);
       },
@@ -241,12 +241,12 @@ export class Control {
     });
     const machine = this.#machines[incarnation.hostIndex]!;
     machine.end("kill", `uncaught ${name}`);
-    this.#exited(machine);
+    this.#exited(machine, `uncaught ${name}`);
   }
 
   /** The program has ended by itself: the supervisor boots it again. */
-  #exited(machine: Machine): void {
-    if (this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs });
+  #exited(machine: Machine, reason: string): void {
+    if (this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;

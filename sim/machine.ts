@@ -29,7 +29,7 @@ export type MachineParts = {
   /** One site in four of `buggify` is active when on. */
   readonly isBuggified: boolean;
   /** Called when the program exits by itself. */
-  readonly onExit: () => void;
+  readonly onExit: (reason: string) => void;
   /** The state of the machine has changed. For the test side: it must change nothing in the world. */
   readonly onChange: (change: LifecycleChange) => void;
 };
@@ -99,7 +99,7 @@ export class Machine {
     this.#host = host;
     const face = host.face(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
       this.end("kill", reason);
-      this.#parts.onExit();
+      this.#parts.onExit(reason);
     });
     world.trace("host.boot", this.name, { incarnation: number, isClusterFirst });
     this.#parts.onChange("up");

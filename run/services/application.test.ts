@@ -40,7 +40,7 @@ test.each(["192.168.0.7", "redis.internal", "cache"])(
     const seeded = { name: "seeded", redis: ["GET", "seeded"], holds: ({ reply }) => reply === "1" };
     const more = { setup: ["./fixtures/seed.cjs"], invariants: [counted, seeded], operations: 2 };
     const result = await calm(counter({ env: { ATOMIC: "1", REDIS_HOST: host }, ...more }));
-    expect([failures(result), result.untested]).toEqual([[], undefined]);
+    expect([failures(result), result.untested, result.restarts]).toEqual([[], undefined, undefined]);
   },
 );
 
@@ -74,6 +74,19 @@ test("every plan has faults, none before the startup, and a program is often pau
   }
   const outlasts = ({ kind, hosts, forUs }) => kind === "pause" && hosts[0].startsWith("api") && forUs > 40_000_000;
   expect(plans.filter((faults) => faults.some(outlasts)).length).toBeGreaterThan(5);
+});
+
+test("programs with servers are killed in the middle of their work", () => {
+  const plans = Array.from({ length: 20 }, (_, seed) => resolveInput(counter(), { seed: `${seed}` }).plan.faults);
+  const interrupts = ({ kind, hosts, when }) => kind === "kill" && when?.on === "message" && when.target === hosts?.[0];
+  expect(plans.filter((faults) => faults.some(interrupts)).length).toBeGreaterThan(10);
+});
+
+test("a read comes alone between the bursts", () => {
+  const scenario = counter({ requests: { "GET /": {}, "POST /": {} }, operations: 60 });
+  const { workload } = resolveInput(scenario, { seed: "1", settings: { chaosUs: 120_000_000, clients: 2 } });
+  const own = workload.filter(({ process }) => process === 0).slice(4);
+  expect(new Set(own.filter((_, i) => i % 2 === 0).map(({ f }) => f))).toEqual(new Set(["GET /"]));
 });
 
 const api = { entry: "./fixtures/counter.cjs", port: 80 };

@@ -1,7 +1,6 @@
 /** Expands the short form of a scenario into a full one. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import type { FaultKind } from "../../nemesis/index.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { comesToRest } from "../../runtime/guests/index.ts";
@@ -9,7 +8,7 @@ import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import { type Application, isServer } from "./definition.ts";
+import { type Application, DEFAULT_FAULTS, isServer } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
@@ -17,10 +16,6 @@ import { Layout } from "./layout.ts";
 import { Supervisor } from "./supervisor.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 
-const KINDS: readonly FaultKind[] = [
-  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder"] as const),
-  ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
-];
 /** The chaos phase of runs that outlast no long timeout. */
 const SHORT_US = 15_000_000;
 /** Linux backs off to two minutes between retransmissions, so a connection may need that long after a partition. */
@@ -35,7 +30,13 @@ export function application(definition: Application): Scenario {
   requireApplication(definition);
   const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
   const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
-  const { name, title = `${name} under faults`, faults: kinds = KINDS, setup = [], timeouts = ["30s"] } = whole;
+  const {
+    name,
+    title = `${name} under faults`,
+    faults: kinds = DEFAULT_FAULTS,
+    setup = [],
+    timeouts = ["30s"],
+  } = whole;
   const layout = new Layout(whole.hosts);
   const programs = layout.programs.map((node) => node.name);
   const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
@@ -77,7 +78,7 @@ export function application(definition: Application): Scenario {
       intensityPerMille: hasServers ? 1_000 : 2_000,
       // Servers sync every write; a program may never touch its disk.
       points: { message: ["stream"], disk: hasServers ? ["sync", "sync-done"] : [] },
-      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs }),
+      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers }),
     },
     watch: (control) => (whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {}),
     checks: checksOf(whole),

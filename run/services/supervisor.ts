@@ -2,11 +2,15 @@
  * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
  * program that ends because another host is unreachable is restarted, each time later; any other end fails the run.
  */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
+import { bundleOf } from "../../runtime/guests/bundle/bundle.ts";
+import { GUEST_ROOT, guestPath } from "../../runtime/guests/bundle/places.ts";
 import { type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program } from "../../sim/host.ts";
+import { SETUP_DONE } from "../untested.ts";
 import { Connections, hostWith } from "./connections.ts";
 import { isServer, type ProgramHost, type ServerHost } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
@@ -60,7 +64,7 @@ export class Supervisor {
       return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
     }
     const { entry, env = {}, argv = [], files = [] } = definition;
-    const main = guest(entry, { env, argv, files, dns, reordersFileCalls: true });
+    const main = guest(entry, { env, argv, files, dns, cwd: projectFolderOf(entry), reordersFileCalls: true });
     const isFirst = this.#layout.programs[0] === node;
     const steps = isFirst ? this.#setup.map((file) => this.#stepOf(file, definition, dns)) : [];
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
@@ -83,7 +87,14 @@ export class Supervisor {
     if (!file.endsWith(".sql")) {
       const fromScript = (each: string): string =>
         path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
-      return guest(file, { env, dns, files: files.map(fromScript), isScript: true, reordersFileCalls: true });
+      return guest(file, {
+        env,
+        dns,
+        files: files.map(fromScript),
+        cwd: projectFolderOf(file),
+        isScript: true,
+        reordersFileCalls: true,
+      });
     }
     const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX }));
     return async (host) => {
@@ -134,7 +145,7 @@ export class Supervisor {
         if (isStopping) return host.exit(reason);
         if (isSetup && reason === "process.exit(0)") {
           this.#setupDone++;
-          return host.exit("a setup step has finished");
+          return host.exit(SETUP_DONE);
         }
         const what = isSetup ? "The setup" : node.name;
         const mayEnd = connections.explains() || (!mustRun && !isSetup);
@@ -143,6 +154,14 @@ export class Supervisor {
       },
     });
   }
+}
+
+/** Where `npm start` would run the program. In a workspace that is below /app, which also holds the shared packages. */
+function projectFolderOf(entry: string): string {
+  const { root } = bundleOf(entry);
+  for (let folder = path.dirname(entry); folder.length > root.length; folder = path.dirname(folder))
+    if (runAs(null, () => fs.existsSync(path.join(folder, "package.json")))) return guestPath(root, folder);
+  return GUEST_ROOT;
 }
 
 function serverOf({ server, argv = [] }: ServerHost): Program {

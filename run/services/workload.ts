@@ -25,7 +25,7 @@ function targetsOf({ requests = {} }: Application, layout: Layout, f: string): r
 
 /**
  * Clients send at about the same times, so that requests overlap even in a chaos phase of minutes. A write is twice as
- * likely as a GET.
+ * likely as a GET. Between two bursts the first client reads alone, before a new write can repair what the last one left.
  */
 export function drawOperations(
   application: Application,
@@ -37,16 +37,19 @@ export function drawOperations(
   const { requests = {}, operations: count = OPERATIONS } = application;
   const names = Object.keys(requests).flatMap((f) => (routeOf(f)?.method === "GET" ? [f] : [f, f]));
   if (names.length === 0) return [];
+  const reads = names.filter((f) => routeOf(f)?.method === "GET");
   const bursts = Math.ceil(count / (2 * clients.length));
   const gapUsMax = Math.max(1, Math.floor((3 * Math.max(0, settings.chaosUs - startupUs)) / (2 * bursts)));
   const operations: PlannedOperation[] = [];
   for (let burst = 0; burst < bursts; burst++) {
     const gapUs = burst < CALM_BURSTS ? 0 : random.below(gapUsMax);
     for (let i = 0; i < 2 * clients.length && operations.length < count; i++) {
-      const f = random.pick(names);
+      const readsAlone = reads.length > 0 && gapUs > 0 && i % clients.length === 0;
+      const f = random.pick(readsAlone && i === 0 ? reads : names);
+      const waitUs = readsAlone ? Math.floor(gapUs / 2) : i < clients.length ? gapUs : 0;
       operations.push({
         process: i % clients.length,
-        afterUs: (i < clients.length ? gapUs : 0) + random.logarithmic(GAP_US.min, GAP_US.max),
+        afterUs: waitUs + random.logarithmic(GAP_US.min, GAP_US.max),
         f: requests[f]!.f ?? f,
         key: random.pick(targetsOf(application, layout, f)).name,
         value: argumentOf(application, f, operations.length + 1),
