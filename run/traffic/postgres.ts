@@ -8,7 +8,7 @@ import { type Parser, type Protocol, readable } from "./reader.ts";
 export const CONNECT = "(connect)";
 
 const NEGOTIATIONS = [80_877_103, 80_877_104];
-const ROWS_SHOWN = 3;
+const ROWS_SHOWN = 20;
 
 export function isPostgres(bytes: Buffer): boolean {
   return bytes.length >= 8 && (bytes.readInt32BE(4) >> 16 === 3 || NEGOTIATIONS.includes(bytes.readInt32BE(4)));

@@ -8,7 +8,7 @@ export type Protocol = { readonly name: string; readonly request: Parser; readon
 
 /** A message that grows beyond this ends the decoding of its direction. */
 const PENDING_BYTES_MAX = 1 << 20;
-const TEXT_MAX = 400;
+const TEXT_MAX = 2_000;
 
 export class Reader {
   readonly #parse: Parser;

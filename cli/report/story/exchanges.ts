@@ -12,6 +12,8 @@ export type Exchange = {
   readonly request: string;
   /** Null if the server never sent one. */
   response: string | null;
+  /** It belongs to a transaction for which no COMMIT was sent. */
+  isUncommitted: boolean;
 };
 
 /** What only sets up a connection or a transaction. */
@@ -21,14 +23,20 @@ const READ = /^(?:GET|HEAD|SELECT|SHOW|MGET|EXISTS|TTL|PTTL|[HZX]?(?:GET|RANGE|L
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   const exchanges: Exchange[] = [];
   const waiting = new Map<unknown, Exchange[]>();
+  const transactions = new Map<unknown, Exchange[]>();
   for (const [at, record] of trace.entries()) {
     const { protocol, connection, requests, responses } = record.action === "net.write" ? record.data! : {};
     if (typeof protocol !== "string") continue;
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
     for (const request of (requests ?? []) as string[]) {
-      exchanges.push({ record, at, protocol, request, response: null });
-      queue.push(exchanges.at(-1)!);
+      const open = transactions.get(connection);
+      const exchange = { record, at, protocol, request, response: null, isUncommitted: open !== undefined };
+      for (const list of [exchanges, queue, open]) list?.push(exchange);
+      const isCommit = /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
+      if (isCommit) for (const each of open ?? []) each.isUncommitted = false;
+      if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(connection);
+      else if (/^(?:BEGIN|START TRANSACTION)/i.test(request)) transactions.set(connection, []);
     }
     for (const response of (responses ?? []) as string[])
       if (!response.startsWith(PUSHED) && queue.length > 0) queue.shift()!.response = response;
@@ -36,7 +44,9 @@ export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   return exchanges.filter(({ request, response }) => {
     const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
     return (
-      request !== CONNECT && response !== "101" && (isFailed || !CEREMONY.test(request) || /^BEGIN.*;/.test(request))
+      request !== CONNECT &&
+      response !== "101" &&
+      (isFailed || !CEREMONY.test(request) || /^BEGIN.*;\s*\S/.test(request))
     );
   });
 }
@@ -45,8 +55,45 @@ export function isWrite({ request }: Exchange): boolean {
   return !READ.test(request);
 }
 
-export function exchangeText({ record, request, response }: Exchange): string {
+/** Whether it changed data, or may have. */
+export function hasEffect(exchange: Exchange): boolean {
+  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT 0) 0$|nil$)/.test(exchange.response ?? "");
+  return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
+}
+
+/** The default client gives each request a word such as w12w. */
+export function idOf({ request }: Exchange): string | undefined {
+  return /\bw\d+w\b/.exec(request)?.[0];
+}
+
+/** A long text is cut so that the first of `values` in it stays visible. */
+export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
   const { to, code } = record.data!;
   const from = code === undefined ? record.host : `${record.host} (${code})`;
-  return `${from} to ${to}: ${cut(request, 190)} -> ${response === null ? "no response" : cut(response, 90)}`;
+  return `${from} to ${to}: ${cutAround(request, 190, values)} -> ${response === null ? "no response" : cutAround(response, 90, values)}`;
+}
+
+function cutAround(text: string, length: number, values: readonly string[]): string {
+  const ends = values.flatMap((value) => (text.includes(value) ? [text.indexOf(value) + value.length] : []));
+  const end = Math.min(...ends);
+  if (ends.length === 0 || end < length) return cut(text, length);
+  const third = Math.floor(length / 3);
+  return cut(`${text.slice(0, third)}…${text.slice(end - third)}`, length);
+}
+
+/** The request without its values. */
+export function shapeOf({ record, protocol, request }: Exchange): string {
+  const text = protocol === "postgres" ? request.replace(/'(?:[^']|'')*'?/g, "") : request.split(" ", 2).join(" ");
+  return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
+}
+
+/** A driver that queues or resends a request loses its source line. Others of its shape have it, if they all agree. */
+export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
+  const { record } = exchange;
+  if (record.data!["code"] !== undefined || /^EVAL/.test(exchange.request)) return exchange;
+  const shape = shapeOf(exchange);
+  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data!["code"] ?? []) : [])));
+  return codes.size === 1
+    ? { ...exchange, record: { ...record, data: { ...record.data, code: [...codes][0] } } }
+    : exchange;
 }

@@ -29,7 +29,7 @@ test("an expired lock is told in Redis commands, with their source lines, the pa
   const end = trace.findIndex(({ action, data }) => action === "client.ok" && data.f === "invariant");
   const steps = serviceSteps({ trace, evidence: failedIn(outcome).evidence, end, clients: ["c1"], strikes });
   expect(steps.map(({ text, step }) => `${text}${step.mark && ` <- ${step.mark}`}`).join("\n")).toMatchInlineSnapshot(`
-    "worker-1 to redis: SET lock 1 NX PX 30000 -> nil
+    "worker-1 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> nil
     worker-1 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> OK
     worker-1 (invoices.cjs:9 < invoices.cjs:15) to redis: LLEN invoices -> 1
     pause of worker-1 for 45.000 s <- fault

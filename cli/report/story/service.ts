@@ -1,12 +1,26 @@
 /**
  * The steps that led to the failure of a service, in its own terms. The values in the violation are followed back to the
- * requests and writes that carry them, and from each write to what its host had asked just before.
+ * requests and writes that carry them, and from each write to what its host had asked just before. Where no write carries
+ * them, the steps are writes that a fault left unfinished.
  */
 import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { type Exchange, exchangesOf, exchangeText, isWrite } from "./exchanges.ts";
+import {
+  bestOf,
+  carriersOf,
+  isTelling,
+  scoreOf,
+  staleIn,
+  valuesIn,
+  type Weights,
+  weightsOf,
+  wordsIn,
+} from "./carriers.ts";
+import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } from "./exchanges.ts";
+import { type Unfinished, unfinishedIn } from "./unfinished.ts";
+import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lostDataLines } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
@@ -24,42 +38,71 @@ type Line = { readonly at: number; readonly text: string; readonly mark: string 
 
 /** The mark of the last write that carries a value of the violation. */
 export const WRONG_WRITE = "wrong value written";
+/** The same, if its server never replied. */
+export const UNANSWERED = "last write of the value, possibly lost";
+/** Begins the mark of a write that lacks its usual second write. */
+export const UNFINISHED = "not followed by the usual";
 
-const CARRIERS_MAX = 6;
 const EXCHANGES_MAX = 10;
 /** How many earlier requests of its host may have led to a write. */
 const LEAD_UP = 3;
+const UNFINISHED_MAX = 2;
 const LOG_LINES_MAX = 3;
 
 /** Null if the run has no decoded traffic. */
 export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | null {
   const { trace, evidence, end, clients } = failure;
-  const all = exchangesOf(trace).filter(({ at }) => at <= (end ?? trace.length));
-  if (all.length === 0) return null;
   const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host!);
+  const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
+  const all = exchangesOf(trace);
+  if (!all.some(isInTime)) return null;
   // An invariant's own query repeats the wrong value, and the violation's line shows it.
-  const exchanges = all.filter((each) => !isOfClient(each) || each.protocol === "http");
+  const told = all.filter((each) => !isOfClient(each) || each.protocol === "http");
+  // What comes before the first request is setup, which every run has.
+  const served = told.slice(Math.max(0, told.findIndex(isOfClient)));
+  const exchanges = (served.some(isInTime) ? served : told).filter(isInTime);
   const weights = weightsOf(valuesIn(evidence), exchanges);
   const carriers = carriersOf(exchanges, weights);
-  const chosen = new Set(carriers.length > 0 ? carriers : exchanges.slice(-LEAD_UP));
   const writes = carriers.filter((each) => isWrite(each) && !isOfClient(each));
-  // Nothing before the request that brought the value can belong to it.
-  const first = carriers[0] !== undefined && isOfClient(carriers[0]) ? carriers[0].at : -1;
-  for (let back = 1; back <= LEAD_UP; back++)
-    for (const write of writes) {
-      const own = exchanges.filter(
-        ({ record, at }) => record.host === write.record.host && at > first && at < write.at,
-      );
-      const earlier = own.at(-back);
-      if (earlier !== undefined && chosen.size < EXCHANGES_MAX && !isOfOtherRequest(earlier, write))
-        chosen.add(earlier);
-    }
-  const wrong = writes.findLast((each) => scoreOf(each, weights) >= bestOf(writes, weights));
+  const isTraced = writes.some((each) => scoreOf(each, tellingOf(weights)) > 0);
+  const windows = faultWindowsOf(trace);
+  const faultNear = (each: Exchange): TraceRecord | undefined => nearestFault(windows, each);
+  // The requests after the faults also show what is usual.
+  const unfinished = unfinishedIn(
+    served.filter((each) => !isOfClient(each)),
+    (each) => faultNear(each) !== undefined,
+  ).filter(({ first }) => isInTime(first) && (!isTraced || writes.includes(first)));
+  const rankOf = ({ first }: Unfinished): number =>
+    first.response !== null ? 0 : faultNear(first)!.timeUs >= first.record.timeUs ? 1 : 2;
+  const best = Math.min(...unfinished.map(rankOf));
+  const broken = unfinished.filter((each) => rankOf(each) === best).slice(0, UNFINISHED_MAX);
+  const stale = staleIn(evidence);
+  const carries = (text: string | null): boolean => stale.some((value) => wordsIn(text ?? "").has(value));
+  // The write that brought a stale value back, and the read from which its host had that value.
+  const revival = exchanges.findLast((each) => isWrite(each) && !isOfClient(each) && carries(each.request));
+  const source = exchanges.findLast(
+    ({ at, record, response }) => record.host === revival?.record.host && at < revival.at && carries(response),
+  );
+  const revived = source === undefined ? [] : [source, revival!];
+  const wrong = revived[1] ?? writes.findLast((each) => scoreOf(each, weights) >= bestOf(writes, weights));
+  const marks = new Map(broken.map((each) => [each.first, unfinishedMark(each)]));
+  if (wrong !== undefined && marks.size === 0) marks.set(wrong, wrong.response === null ? UNANSWERED : WRONG_WRITE);
+  const chosen =
+    isTraced || broken.length === 0
+      ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
+      : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
+  const suspects = [...marks.keys(), ...chosen.filter((each) => each.response === null && !isOfClient(each))];
+  const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
+  const values = [...tellingOf(weights).keys()];
   const lines: Line[] = [
-    ...[...chosen].map((each) => ({ at: each.at, text: exchangeText(each), mark: each === wrong ? WRONG_WRITE : "" })),
-    ...faultLines(failure),
-    ...logLines(failure, weights, [...chosen]),
-    ...(end === null ? [] : [{ at: end, text: cut(told(trace[end]!), 200), mark: "violation" }]),
+    ...chosen.map((each) => ({
+      at: each.at,
+      text: exchangeText(withCode(each, all), values),
+      mark: marks.get(each) ?? "",
+    })),
+    ...faultLines(failure, near),
+    ...logLines(failure, weights, chosen),
+    ...(end === null ? [] : [{ at: end, text: cut(sentenceOf(trace[end]!), 200), mark: "violation" }]),
   ];
   return lines
     .sort((x, y) => x.at - y.at)
@@ -70,71 +113,68 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
     }));
 }
 
-function wordsIn(text: string): Set<string> {
-  return new Set(text.match(/[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu));
+function tellingOf(weights: Weights): Weights {
+  return new Map([...weights].filter(([value]) => isTelling(value)));
 }
 
-/** Names of fields are left out: they stand in every query. In a list of otherwise unique values, the repeated ones count. */
-function valuesIn({ lines, proof }: Evidence): Set<string> {
-  const repeated = proof.flatMap(({ output }) => repeatedIn(output));
-  if (repeated.length > 0) return wordsIn(repeated.join(" "));
-  const shown = lines.flatMap((line) => line.replace(/"[^"]*":/g, "").match(/"[^"]*"|[\w-]*\d[\w-]*/g) ?? []);
-  return wordsIn([...shown, ...proof.map(({ input }) => JSON.stringify(input ?? ""))].join(" "));
+function unfinishedMark({ usual }: Unfinished): string {
+  const { code } = usual.record.data!;
+  return `${UNFINISHED} ${usual.request.split(" ")[0]!.toUpperCase()}${code === undefined ? "" : ` (${code})`}`;
 }
 
-function repeatedIn(value: unknown): string[] {
-  if (typeof value !== "object" || value === null) return [];
-  if (!Array.isArray(value)) return Object.values(value).flatMap(repeatedIn);
-  const texts = value.filter((item) => typeof item === "string");
-  const repeated = texts.filter((text, i) => texts.indexOf(text) !== i);
-  return repeated.length * 2 <= texts.length ? repeated : [];
+/** The last request to the host of a write that did not succeed. */
+function requestOf(write: Exchange, requests: readonly Exchange[]): Exchange[] {
+  const isOpen = (each: Exchange): boolean => isWrite(each) && !/^[23]/.test(each.response ?? "");
+  const earlier = requests.filter(({ at, record }) => at < write.at && record.data!["to"] === write.record.host);
+  return earlier.filter((each) => isOpen(each) && !isOfOtherRequest(each, write)).slice(-1);
 }
 
-/** A value tells more the fewer exchanges carry it. A small number may be anything. */
-function weightsOf(values: ReadonlySet<string>, exchanges: readonly Exchange[]): Map<string, number> {
-  const words = exchanges.map(({ request, response }) => wordsIn(`${request} ${response}`));
-  const weights = [...values].map((value) => {
-    const count = words.filter((each) => each.has(value)).length;
-    return [value, count === 0 ? 0 : (/^\d{1,3}$/.test(value) ? 0.05 : 1) / Math.sqrt(count)] as const;
-  });
-  return new Map(weights.filter(([, weight]) => weight > 0));
+/** The carriers, the deletion that a SET undid, and what the host of each write had asked just before. */
+function withLeadUp(
+  exchanges: readonly Exchange[],
+  carriers: readonly Exchange[],
+  writes: readonly Exchange[],
+  isOfClient: (each: Exchange) => boolean,
+): Exchange[] {
+  if (carriers.length === 0) return exchanges.slice(-LEAD_UP);
+  const chosen = new Set(carriers);
+  // Nothing before the request that brought the value can belong to it.
+  const first = isOfClient(carriers[0]!) ? carriers[0]!.at : -1;
+  for (const write of writes) {
+    const key = /^SET\w* (\S+)/.exec(write.protocol === "redis" ? write.request : "")?.[1];
+    const isRemoval = ({ request }: Exchange): boolean =>
+      /^(?:DEL|UNLINK) /.test(request) && request.split(" ").includes(key!);
+    const removal = exchanges.findLast((each) => each.at > first && each.at < write.at && isRemoval(each));
+    if (removal !== undefined) chosen.add(removal);
+  }
+  for (let back = 1; back <= LEAD_UP; back++)
+    for (const write of writes) {
+      const own = exchanges.filter(
+        ({ record, at }) => record.host === write.record.host && at > first && at < write.at,
+      );
+      const earlier = own.at(-back);
+      if (earlier !== undefined && chosen.size < EXCHANGES_MAX && !isOfOtherRequest(earlier, write))
+        chosen.add(earlier);
+    }
+  return [...chosen];
 }
 
-function scoreOf({ request, response }: Exchange, weights: ReadonlyMap<string, number>): number {
-  const [sent, received] = [wordsIn(request), wordsIn(response ?? "")];
-  let score = 0;
-  for (const [value, weight] of weights) score += sent.has(value) ? weight : received.has(value) ? weight / 2 : 0;
-  return score;
-}
-
-function bestOf(exchanges: readonly Exchange[], weights: ReadonlyMap<string, number>): number {
-  return 0.8 * Math.max(0, ...exchanges.map((each) => scoreOf(each, weights)));
-}
-
-function carriersOf(exchanges: readonly Exchange[], weights: ReadonlyMap<string, number>): Exchange[] {
-  const least = bestOf(exchanges, weights) / 2;
-  return exchanges
-    .map((exchange) => ({ exchange, score: scoreOf(exchange, weights) }))
-    .filter(({ score }) => score > 0 && score >= least)
-    .sort((x, y) => y.score - x.score || x.exchange.at - y.exchange.at)
-    .slice(0, CARRIERS_MAX)
-    .map(({ exchange }) => exchange)
-    .sort((x, y) => x.at - y.at);
-}
-
-/** Schema changes belong to the startup, and the default client gives each request a word such as w12w. */
+/** Schema changes belong to the startup, and an update of no rows is a poll. */
 function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
-  const idOf = ({ request }: Exchange): string | undefined => /\bw\d+w\b/.exec(request)?.[0];
   const isOther = idOf(earlier) !== undefined && idOf(write) !== undefined && idOf(earlier) !== idOf(write);
-  return isOther || /^(?:CREATE|ALTER|DROP)\b/i.test(earlier.request);
+  return (
+    isOther || /^(?:CREATE|ALTER|DROP)\b/i.test(earlier.request) || /^(?:UPDATE|DELETE) 0$/.test(earlier.response ?? "")
+  );
 }
 
-function faultLines({ trace, strikes, end }: ServiceFailure): Line[] {
-  const needed = new Set(strikes.map(({ data }) => data!["fault"]));
+function faultLines({ trace, strikes, end }: ServiceFailure, near: readonly TraceRecord[]): Line[] {
+  const needed = new Set([...strikes, ...near].map(({ data }) => data!["fault"]));
   const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
   return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
     const { action, host, data = {}, timeUs } = record;
-    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at);
+    // Postgres restores its tables from the log.
+    const isLoss = ({ text }: Line): boolean => !text.includes("/pgdata/") || text.includes("/pg_wal/");
+    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at).filter(isLoss);
     if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
     const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);
     const where = [data["hosts"], data["links"]].flat().join(", ");
@@ -144,28 +184,31 @@ function faultLines({ trace, strikes, end }: ServiceFailure): Line[] {
 }
 
 /** Log lines with a value of the violation, keys of the chosen requests that expired, and the last error messages. */
-function logLines(
-  { trace, end }: ServiceFailure,
-  weights: ReadonlyMap<string, number>,
-  chosen: readonly Exchange[],
-): Line[] {
+function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Line[] {
+  if (chosen.length === 0) return [];
   const from = Math.min(...chosen.map(({ at }) => at));
-  const until = weights.size === 0 ? (end ?? trace.length) : Math.max(...chosen.map(({ at }) => at));
+  const last = chosen.reduce((x, y) => (y.at > x.at ? y : x), chosen[0]!);
+  const until = weights.size === 0 ? (end ?? trace.length) : last.at;
+  // How the program took it that its last request failed.
+  const isComplaint = ({ action, host }: TraceRecord, at: number): boolean =>
+    at > last.at && action === "host.print" && host === last.record.host;
+  const complaint = last.response === null ? trace.findIndex(isComplaint) : -1;
   const keys = new Set(chosen.flatMap(({ request }) => request.split(" ")));
-  const telling = [...weights].filter(([value]) => !/^\d{1,3}$/.test(value)).map(([value]) => value);
+  const telling = [...tellingOf(weights).keys()];
   const lines = trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
     if (record.action !== "host.print" || at < from) return [];
     const text = String(record.data!["text"]);
     const words = wordsIn(text);
     const isExpiry = at <= until && keys.has(/^Key (.+) has expired\.$/.exec(text)?.[1] ?? "");
-    const isError = at <= until && record.data!["stream"] === "stderr" && !/^\s/.test(text);
+    const isError =
+      (at <= until || at === complaint) && record.data!["stream"] === "stderr" && !/^\s|\] LOG: /.test(text);
     return isExpiry || isError || telling.some((value) => words.has(value))
-      ? [{ at, text: cut(told(record), 160), mark: "" }]
+      ? [{ at, text: cut(sentenceOf(record), 160), mark: "" }]
       : [];
   });
   return lines.slice(-LOG_LINES_MAX);
 }
 
-function told(record: TraceRecord): string {
+function sentenceOf(record: TraceRecord): string {
   return `${record.host} ${describeRecord(record)}`;
 }
