@@ -64,6 +64,7 @@ export type FeatureName =
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
+  | "services"
   | "builtInGuest"
   | "vitest"
   | "mutate"
@@ -123,6 +124,10 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   postgresFromWorkspaceRoot: async (project) => {
     const command = `seedbed run ${project.folder}/postgres.scenario.mjs --seed 1`;
     expect(await project.at("../..").expect(command)).toContain("answer 42");
+  },
+  services: async (project) => {
+    const output = await project.expect("seedbed run signups.scenario.mjs --seed 1", 1);
+    expect(output).toContain('the query returned {"name":"ada","count":2}');
   },
   builtInGuest: async (project) => {
     expect(await project.expect("seedbed campaign guest-redis --seed 1 --workers 1")).toContain("held: 1 run");
