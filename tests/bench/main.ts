@@ -15,6 +15,7 @@ import { benchMembership } from "./membership.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
+import { benchTry } from "./try.ts";
 import { benchWorld } from "./world.ts";
 
 const { values, positionals: wanted } = parseArgs({ options: { against: { type: "string" } }, allowPositionals: true });
@@ -32,6 +33,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crash-states", benchCrashStates],
   ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
+  ["try", benchTry],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));

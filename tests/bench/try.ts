@@ -1,0 +1,99 @@
+/**
+ * `seedbed try` on a payments service with Postgres, from the command to the explained failure. The package is built and
+ * installed in a temporary project, so this needs the npm registry. Memory and processor time are read from Linux's /proc.
+ */
+import { execFileSync, spawn } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { EXIT } from "../../runtime/errors.ts";
+import { processorMs } from "../../runtime/spawn.ts";
+import { readPage } from "../docs/pages.ts";
+import { plainEnv, stage } from "../package/pack.ts";
+import { row } from "./measure.ts";
+
+const PACKAGES = [
+  ...["@hono/node-server@2.1.13", "dotenv@18.0.10", "hono@4.13.28", "kysely@0.28.21", "pg@8.23.1", "zod@4.6.7"],
+  "@electric-sql/pglite@0.6.3",
+];
+const SAMPLE_MS = 100;
+/** Each phase begins with this word on stderr. */
+const PHASES = ["probing", "injecting", "shrinking", "explaining"];
+
+type Usage = { readonly isWorker: boolean; readonly processorMs: number; readonly peakBytes: number };
+
+export async function benchTry(): Promise<void> {
+  if (process.platform !== "linux") return row("skipped", "", "it reads /proc, which only Linux has");
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
+  try {
+    await measure(installed(folder));
+  } finally {
+    fs.rmSync(folder, { recursive: true });
+  }
+}
+
+function installed(folder: string): string {
+  const [staged, project] = [path.join(folder, "seedbed"), path.join(folder, "payments")];
+  const npm = (cwd: string, ...words: string[]): string =>
+    execFileSync("npm", [...words, "--ignore-scripts", "--silent"], { cwd, env: plainEnv(), encoding: "utf8" }).trim();
+  stage(staged);
+  const files = {
+    "package.json": '{ "name": "payments", "private": true, "type": "module" }',
+    "tsconfig.json": '{ "compilerOptions": { "module": "NodeNext", "paths": { "@/*": ["./src/*"] } } }',
+    ".env": "DATABASE_URL=postgres://app@localhost:5432/app\nPORT=3000\n",
+    "src/index.ts": readPage("tests/bench/payments/index.ts.txt"),
+    "src/db.ts": readPage("tests/bench/payments/db.ts.txt"),
+  };
+  fs.mkdirSync(path.join(project, "src"), { recursive: true });
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(project, name), text);
+  npm(project, "install", "--prefer-offline", "--no-audit", path.join(staged, npm(staged, "pack")), ...PACKAGES);
+  return project;
+}
+
+/** The first command in a project: nothing is bundled, and Postgres has no image yet. */
+async function measure(project: string): Promise<void> {
+  const words = ["node_modules/seedbed/dist/cli/main.js", "try", "--base", "bench", "--workers", "2"];
+  const load = os.loadavg()[0]!;
+  const startMs = performance.now();
+  const seconds = (): string => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
+  const child = spawn(process.execPath, words, { cwd: project, env: plainEnv(), stdio: ["ignore", "pipe", "pipe"] });
+  let output = "";
+  const begun = new Map<string, string>();
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+      for (const phase of PHASES) if (!begun.has(phase) && output.includes(phase)) begun.set(phase, seconds());
+    });
+  const usages = new Map<number, Usage>();
+  const sampling = setInterval(() => sample(child.pid!, usages), SAMPLE_MS);
+  const code = await new Promise((resolve) => child.on("close", resolve));
+  clearInterval(sampling);
+  if (code !== EXIT.failed || !output.includes("(src/index.ts:24) to db: insert"))
+    throw new Error(`try did not explain the double payment:\n${output}`);
+  const all = [...usages.values()];
+  const peaks = (some: readonly Usage[]): string => some.map(({ peakBytes }) => Math.round(peakBytes / 1e6)).join(", ");
+  const [largest] = all.filter(({ isWorker }) => !isWorker).sort((x, y) => y.peakBytes - x.peakBytes);
+  row("from the command to the explained failure", seconds(), `load average before: ${load.toFixed(1)}`);
+  for (const [phase, at] of begun) row(`  ${phase} begins at`, at);
+  row(
+    "processor time of all processes",
+    `${(all.reduce((sum, each) => sum + each.processorMs, 0) / 1000).toFixed(1)} s`,
+  );
+  row("peak memory of each worker, MB", peaks(all.filter(({ isWorker }) => isWorker)));
+  row("peak memory of the largest other process, MB", peaks([largest!]));
+}
+
+/** Of a process and all its descendants. */
+function sample(pid: number, usages: Map<number, Usage>): void {
+  const read = (name: string): string => fs.readFileSync(`/proc/${pid}/${name}`, "utf8");
+  try {
+    const peakKb = /^VmHWM:\s+(\d+)/m.exec(read("status"))?.[1];
+    const used = processorMs(pid);
+    if (peakKb === undefined || used === null) return;
+    const isWorker = read("cmdline").includes("--single-threaded-gc");
+    usages.set(pid, { isWorker, processorMs: used, peakBytes: Number(peakKb) * 1024 });
+    for (const child of read(`task/${pid}/children`).match(/\d+/g) ?? []) sample(Number(child), usages);
+  } catch {
+    // It has ended meanwhile.
+  }
+}
