@@ -3,12 +3,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
-const POSTGRES = "pg@8.23.1 @electric-sql/pglite@0.6.3";
-const project = Project.create();
-beforeAll(
-  () => project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 ioredis@6.2.0 ${POSTGRES}`).then(() => {}),
-  600_000,
-);
+const { dependencies } = JSON.parse(readPage("scenarios/guests/programs/package.json"));
+const names = ["bullmq", "express", "ioredis", "knex", "pg"];
+const project = Project.create({ dependencies: Object.fromEntries(names.map((name) => [name, dependencies[name]])) });
+beforeAll(async () => {
+  project.write({ "package-lock.json": readPage("scenarios/guests/programs/package-lock.json") });
+  await project.expect(`${NPM_INSTALL} ${tarball()} @electric-sql/pglite@0.6.3`);
+}, 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** A directory with each named block of a page as a file. */
@@ -32,13 +33,34 @@ test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that 
   expect(output).not.toContain("scenario-error");
 });
 
-test("the Postgres service of guests-redis.md loses a visit, unless commits are synchronous", async () => {
-  const folder = filesOf("docs/guests-redis.md", "postgres");
-  const command = /npx (seedbed campaign pg\.scenario\.mjs[^`]*)/.exec(readPage("docs/guests-redis.md"))![1];
-  expect(await folder.expect(`${command} --bail --no-shrink --workers 1`, 1)).toContain("linearizable");
-  folder.write({ "pg.scenario.mjs": folder.read("pg.scenario.mjs").replace("commit=off", "commit=on") });
-  await folder.expect(`${command} --workers 1`);
-}, 600_000);
+test.each([
+  ["shop", /\(server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(server\.js:6/],
+  ["invoices", /\(worker\.js:5\) to redis: RPUSH issued (w\d+w) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
+])(
+  "the bug of %s in services.md is found and explained, and its fix holds",
+  async (name, cause) => {
+    const folder = filesOf("docs/services.md", "services").at(name);
+    folder.write({ "package.json": JSON.stringify({ name }) });
+    const section = readPage("docs/services.md")
+      .split("\n## ")
+      .find((text) => text.includes(`js ${name}/invariant`))!;
+    const [tryIt, campaign] = [...section.matchAll(/`npx (seedbed [^`]*)`/g)].map(([, command]) => command!);
+    const flags = "--base guide --workers 1";
+    await folder.expect(`${tryIt} --seeds 1 ${flags}`);
+    const replaceIn = (file: string, text: string, by: string): void => {
+      expect(folder.read(file)).toContain(text);
+      folder.write({ [file]: folder.read(file).replace(text, by) });
+    };
+    replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
+    const seed = /FAIL .* seed "(.*)"/.exec(await folder.expect(`${campaign} --seeds 30 --no-shrink ${flags}`, 1))![1];
+    const explained = await folder.expect("seedbed explain .seedbed/runs/latest/failures/*/repro.json --workers 1", 1);
+    expect(explained.replace(/\s+/g, " ")).toMatch(cause);
+    const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(section)!;
+    replaceIn(name === "shop" ? "server.js" : "worker.js", wrong!, fixed!);
+    await folder.expect(`${campaign} --seed ${seed} --workers 1`);
+  },
+  900_000,
+);
 
 test("try writes a scenario for a service, and runs it", async () => {
   const folder = filesOf("docs/guests.md", "try");
