@@ -2,7 +2,7 @@
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, exchangesOf } from "../story/exchanges.ts";
 import { NOT_SYNCED } from "../story/lost-data.ts";
-import { WRONG_WRITE } from "../story/service.ts";
+import { UNANSWERED, UNFINISHED, WRONG_WRITE } from "../story/service.ts";
 import { cut } from "../story/words.ts";
 import { describeRecord } from "../trace/describe.ts";
 import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
@@ -11,7 +11,7 @@ import { noiseOf, pollingIn } from "./polling.ts";
 const TOLD =
   /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
 /** The marks of steps that can be the cause, the most telling first. */
-const CAUSES = [WRONG_WRITE, NOT_SYNCED, "fault"];
+const CAUSES = [WRONG_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
 /** Fields of a JSON log line that the page shows in other ways, or that are the same in every line. */
 const LOG_FIELDS = ["msg", "message", "time", "timestamp", "pid", "hostname"];
 const TEXT_MAX = 400;
@@ -63,7 +63,7 @@ export function serviceOf(
   const activity = [...exchanges.map((each) => told.get(each) ?? rowOf(each)), ...others]
     .filter(({ record }) => record !== null)
     .sort((x, y) => x.record! - y.record!);
-  const cause = CAUSES.map((mark) => steps.findIndex((step) => step.mark === mark)).find((i) => i >= 0) ?? null;
+  const cause = CAUSES.map((mark) => steps.findIndex((step) => step.mark.startsWith(mark))).find((i) => i >= 0) ?? null;
   return { steps, cause, activity, noise: noiseOf(trace, exchanges, polling).slice(from, to) };
 }
 
