@@ -49,18 +49,16 @@ export function serverSettings(settings: EtcdContext["settings"]): EtcdServerSet
   };
 }
 
-/** A call to an engine on a healthy disk. It is mostly a cached read, and seldom a few reads of the disk. */
-const DISK_ENGINE_US_MAX = 400;
-
 export function limitsOf(context: EtcdContext): EtcdLimits {
-  const { engine, engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
+  const { chaosUs, engine, engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
   const { raft, ...server } = serverSettings(context.settings);
   return {
     ...server,
     hosts: membersOf(context),
     clusterId: String(raft.cluster),
     confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
-    engineUsMax: engine === "memory" ? engineUsMax : DISK_ENGINE_US_MAX,
+    // An engine on the disk waits out a stall, which can last for the whole chaos phase.
+    engineUsMax: engine === "memory" ? engineUsMax : chaosUs,
     hasSessions: sessionTtl > 0,
     isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,
   };
