@@ -16,7 +16,13 @@ import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
-import { FailureKinds, type FailureLimits, isFailureOf, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
+import {
+  FailureKinds,
+  type FailureLimits,
+  isFailureOf,
+  type ShrunkFailure,
+  shrinkFailures,
+} from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
 import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";

@@ -162,13 +162,15 @@ const WATCH_FIELDS = "targets monitors eventually silently canRecover counts wit
 function requireConditions(value: unknown, part: string): void {
   requireList(value, part, "a list").forEach((claim, i) => {
     const at = `${part}[${i}]`;
-    const { name, withinUs, pending } = requireObject(
-      claim,
-      at,
-      "a liveness property, { name, withinUs, pending() }",
-    ) as Fields & Partial<Eventually>;
+    const {
+      name,
+      withinUs,
+      measuredUs = 0,
+      pending,
+    } = requireObject(claim, at, "a liveness property, { name, withinUs, pending() }") as Fields & Partial<Eventually>;
     requireText(name, `${at}.name`);
     requireInteger(withinUs, `${at}.withinUs`, 1, AFTER_US_MAX);
+    requireInteger(measuredUs, `${at}.measuredUs`, 0, AFTER_US_MAX);
     requireFunction(pending, `${at}.pending`, "a function that returns what is still pending, or null");
   });
 }

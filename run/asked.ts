@@ -137,6 +137,7 @@ function guardedConditions(field: string, conditions: readonly Eventually[]): re
   return conditions.map((claim) => ({
     name: claim.name,
     withinUs: claim.withinUs,
+    measuredUs: claim.measuredUs ?? 0,
     pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
   }));
 }

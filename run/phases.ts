@@ -296,6 +296,7 @@ export class Run {
 
   /** The bounds of the claims count from `startUs`. */
   async #prove(eventually: readonly Eventually[], startUs: number, since = "after the faults ended,"): Promise<void> {
+    const firstUs = this.#control.nowUs - startUs;
     while (this.#goesOn) {
       const pending = eventually.flatMap((claim) => {
         const reason = claim.pending();
@@ -306,7 +307,7 @@ export class Run {
         return;
       }
       const sinceUs = this.#control.nowUs - startUs;
-      const late = pending.find(({ withinUs }) => sinceUs >= withinUs);
+      const late = pending.find(({ withinUs, measuredUs = 0 }) => sinceUs >= Math.max(withinUs, firstUs + measuredUs));
       if (late !== undefined && !this.#hasMonitors) return;
       if (late !== undefined) {
         const what = `${late.withinUs / 1000} ms ${since} the property still does not hold: ${late.reason}`;

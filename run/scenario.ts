@@ -77,6 +77,8 @@ export type Eventually = {
   readonly name: string;
   /** The deadline, in microseconds of true time since healing. */
   readonly withinUs: number;
+  /** For a condition that is measured over time: it does not fail until it has been polled for this long. Default: 0. */
+  readonly measuredUs?: number;
   /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
 };

@@ -105,3 +105,11 @@ test.each([
 ])("%j is rejected", (wrong, message) => {
   expect(() => counter(wrong)).toThrow(message);
 });
+
+test("a service is at rest even if the last requests end after the bound of that check", async () => {
+  const slow = { entry: "./fixtures/slow.cjs", port: 80 };
+  const requests = Object.fromEntries([..."abcdefgh"].map((name) => [`GET /${name}`, {}]));
+  const scenario = application({ name: "slow", hosts: { slow }, requests, operations: 1, comesToRest: true });
+  const { properties } = await calm(scenario);
+  expect(properties.find(({ name }) => name === "at-rest")).toMatchObject({ verdict: "valid" });
+});

@@ -6,7 +6,12 @@ import type { Control } from "../../sim/control.ts";
 import { timerGrowthOn } from "./timer-census.ts";
 
 /** Something that must come true after healing; the `eventually` of a scenario's `watch` takes a list of them. */
-type Claim = { readonly name: string; readonly withinUs: number; pending(): string | null };
+type Claim = {
+  readonly name: string;
+  readonly withinUs: number;
+  readonly measuredUs?: number;
+  pending(): string | null;
+};
 
 /** Heartbeats of a few nodes stay far below; a loop without an end is far above. */
 const EVENTS_PER_SECOND_MAX = 2_000;
@@ -34,6 +39,8 @@ export function comesToRest(
   const calm: Claim = {
     name: "at-rest",
     withinUs: CALM_WITHIN_US,
+    // The last operations of the clients may take longer than the bound.
+    measuredUs: MEASURED_US,
     pending: () => {
       if (sinceUs === null || control.nowUs >= sinceUs + MEASURED_US) {
         if (sinceUs !== null)

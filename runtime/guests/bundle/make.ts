@@ -159,7 +159,12 @@ function describe(error: unknown): string {
   if (!Array.isArray(errors)) return error instanceof Error ? error.message : String(error);
   return errors
     .slice(0, 5)
-    .map(({ text, location }) => `${text}${location === null ? "" : ` (${location.file}:${location.line})`}`)
+    .map(({ text, location }) =>
+      // What a plugin throws is placed in esbuild itself.
+      location === null || location.file.endsWith("esbuild/lib/main.js")
+        ? text
+        : `${text} (${location.file}:${location.line})`,
+    )
     .join("\n");
 }
 
