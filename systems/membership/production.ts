@@ -18,7 +18,8 @@ export function productionOptions(contacts: readonly string[]): MembershipOption
       recommendUs: 2 * SECOND,
       firstShuffleUs: SECOND,
     },
-    gm: { updateUs: 250 * MS, resyncUs: 2 * SECOND },
+    // 25 records fit a datagram, even with the longest DNS names.
+    gm: { updateUs: 250 * MS, resyncUs: 2 * SECOND, recordsPerMessageMax: 25 },
     probe: { probeUsMin: SECOND, sweepUs: 10 * SECOND },
     kv: { rejectBytes: 1 << 20, pendingMax: 1_024, entropyStartUs: 250 * MS, entropyEveryUs: 5 * SECOND },
   });

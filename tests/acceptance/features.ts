@@ -11,6 +11,7 @@ import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
+import { libraryExamples, serveExample } from "./servers.ts";
 
 export type Feature = (project: Project) => Promise<void>;
 
@@ -61,6 +62,8 @@ export type FeatureName =
   | "entries"
   | "library"
   | "level"
+  | "serve"
+  | "membershipAndBalancer"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -115,6 +118,8 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     });
     expect(await project.expect("node lsm-level.mjs && node blink-level.mjs")).toBe("ada 1815\nada 1815\n");
   },
+  serve: serveExample,
+  membershipAndBalancer: libraryExamples,
   lua: async (project) => {
     expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
   },

@@ -143,6 +143,10 @@ test("the examples of the library page pass against the package", () => {
 
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
+test("the example of serve.md runs", () => FEATURES.serve(project));
+
+test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));
+
 test("the pages are in the package, so that links and messages lead somewhere", () => {
   const pages = [...readPage("README.md").matchAll(/\]\((?!https?:)([^)#\s]+\.md)/g)].map(([, page]) => page!);
   expect(pages.length).toBeGreaterThan(10);

@@ -1,0 +1,73 @@
+/** The examples of the pages about the servers, with free ports in place of theirs. */
+import { expect } from "vitest";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { runNode, serving, stablePort } from "../serve/servers.fixture.ts";
+import type { Project } from "./project.ts";
+
+function blockOf(page: string, info: string): string {
+  return blocksOf(readPage(page)).find((block) => block.info === info)!.text;
+}
+
+/** Lines that end in "&" start servers. The comment is the output of the line before it. */
+export async function serveExample(project: Project): Promise<void> {
+  let script = blockOf("docs/serve.md", "sh serve");
+  for (const port of new Set(script.match(/\b7\d{3}\b/g)))
+    script = script.replace(new RegExp(`\\b${port}\\b`, "g"), String(await stablePort()));
+  const folder = project.at("serve");
+  let output = "";
+  for (const line of script.trimEnd().split("\n")) {
+    const words = /^npx seedbed (.*) &$/.exec(line)?.[1].replace("--data-dir ", `--data-dir ${folder.folder}/`);
+    if (words !== undefined)
+      await serving(runNode([`${project.folder}/node_modules/.bin/seedbed`, ...words.split(" ")]));
+    else if (line.startsWith("# ")) expect(output).toBe(`${line.slice(2)}\n`);
+    else output = await folder.expect(line.replace("curl ", "curl --noproxy '*' "));
+  }
+  expect(output).toContain("milk");
+}
+
+const SCENARIO = `import { scenario, validVerdict } from "seedbed";
+import { program as balancer } from "./balancer.mjs";
+import { program as member } from "./membership.mjs";
+const common = {
+  settings: { nodes: { kind: "choice", of: [2], about: "nodes" } },
+  operations: () => [{ process: 0, afterUs: 2_000_000, f: "ask", value: null }],
+  faults: { kinds: ["pause"] },
+  checks: [{ name: "ran", check: ({ history }) => validVerdict("ran", history.length) }],
+};
+export const proxied = scenario({
+  ...common,
+  name: "proxied",
+  title: "a client reaches a backend through a proxy",
+  node: () => (host) => {
+    host.net.listen(9001, (connection) => (connection.write(Uint8Array.of(1)), { onData() {} }));
+    return balancer(host);
+  },
+  client: (host) => ({
+    invoke: () => new Promise((done) => host.net.connect({ host: "n2", port: 8080 }, () => ({ onData: () => done({ type: "ok" }) }))),
+  }),
+});
+export const members = scenario({
+  ...common,
+  name: "members",
+  title: "the nodes find each other",
+  node: () => (host) => member({ ...host, log: (_text, details) => host.mark("met-" + details?.().added) }),
+  client: () => ({ invoke: async () => ({ type: "ok" }) }),
+});
+`;
+
+/** The programs of membership.md and balancer.md, in a user's scenarios. */
+export async function libraryExamples(project: Project): Promise<void> {
+  const folder = project.at("systems");
+  folder.write({
+    "membership.mjs": blockOf("docs/membership.md", "ts"),
+    "balancer.mjs": blockOf("docs/balancer.md", "ts"),
+    "systems.scenario.mjs": SCENARIO,
+  });
+  const { stdout, output, code } = await folder.run(
+    "seedbed campaign systems.scenario.mjs --seed 1 --set hasFaults=false --workers 1 --json",
+  );
+  expect(code, output).toBe(0);
+  const byName = Object.fromEntries(JSON.parse(stdout).scenarios.map((one) => [one.name, one]));
+  expect(byName.proxied.operations.ok).toBe(1);
+  expect(byName.members.marks).toMatchObject({ "met-n1": 1, "met-n2": 1 });
+}
