@@ -45,7 +45,8 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       this.#bootOf(host).backends = backends;
     },
     "proxy.stop": (atUs, { host }) => {
-      this.#bootOf(host).resetFromUs = atUs;
+      const boot = this.#bootOf(host);
+      boot.resetFromUs = Math.min(boot.resetFromUs, atUs);
     },
     "host.down": (host) => void this.#boots.delete(host),
     "host.paused": (host, { timeUs }) => {
