@@ -27,6 +27,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./membership.ts")).membershipWipe,
   },
   {
+    name: "membership-served",
+    title: "the replicated map and the document store as they are served, with values larger than a datagram",
+    default: true,
+    load: async () => (await import("./served.ts")).membershipServed,
+  },
+  {
     name: "membership-large",
     title: "membership: 100, 300 or 1,000 nodes (--set nodes=1000)",
     default: false,

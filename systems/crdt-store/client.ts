@@ -10,6 +10,7 @@
  */
 import type { DatagramSocket, Host, PlainData } from "../../sim/host.ts";
 import { compareText } from "../crdt/index.ts";
+import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";
 
@@ -55,7 +56,7 @@ export class StoreClient {
     this.#host = host;
     this.#options = options;
     this.#name = `${host.name}#${host.boot.incarnation}`;
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port: options.clientPort,
       codec: storeCodec,
       onMessage: (message) => this.#take(message as StoreReply),

@@ -8,6 +8,7 @@
 import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import { type Backend, type PreparedUpdate, type Outcomes, plainContents, type ReplicationOptions } from "./backend.ts";
+import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";
 
@@ -73,7 +74,7 @@ class Store {
   constructor(host: Host, backend: Backend, clientPort: number) {
     this.#host = host;
     this.#backend = backend;
-    this.#socket = host.net.open({
+    this.#socket = openLarge(host, {
       port: clientPort,
       codec: storeCodec,
       onMessage: (message, from) => this.#serve(message as StoreRequest, from),

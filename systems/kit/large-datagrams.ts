@@ -7,7 +7,6 @@
 import type { Address, Codec, DatagramOptions, DatagramSocket, Host, Timer } from "../../sim/host.ts";
 import { concatenate } from "./bytes.ts";
 import { crc32 } from "./checksum.ts";
-import { DecodeError } from "./decode-error.ts";
 import { decodePiece, encodePiece, Piece } from "./piece.ts";
 
 /** UDP carries 65,507 bytes. The difference leaves room for the header of single-port.ts. */
@@ -41,8 +40,8 @@ class LargeSocket<M> implements DatagramSocket<M> {
   readonly #socket: DatagramSocket<M | Piece>;
   readonly #outgoing: Map<string, Outgoing> = new Map();
   readonly #incoming: Map<string, Incoming> = new Map();
-  /** The message that `send` is passing on, so that it is encoded only once. */
-  #encoded: { readonly message: M; readonly bytes: Uint8Array } | null = null;
+  /** The message that `send` is passing on, so that it is measured only once. */
+  #sending: { readonly message: M; readonly size: number; readonly bytes: Uint8Array | null } | null = null;
   #number = 0;
 
   constructor(host: SocketHost, options: DatagramOptions<M>) {
@@ -61,18 +60,15 @@ class LargeSocket<M> implements DatagramSocket<M> {
 
   send(to: Address, message: M): void {
     const { codec } = this.#options;
-    if (codec.sizeOf !== undefined && codec.sizeOf(message) <= WHOLE_BYTES_MAX) {
-      this.#socket.send(to, message);
+    const bytes = codec.sizeOf === undefined ? codec.encode(message) : null;
+    const size = bytes?.length ?? codec.sizeOf!(message);
+    if (size > WHOLE_BYTES_MAX) {
+      this.#enqueue(to, bytes ?? codec.encode(message));
       return;
     }
-    const bytes = codec.encode(message);
-    if (bytes.length > WHOLE_BYTES_MAX) {
-      this.#enqueue(to, bytes);
-      return;
-    }
-    this.#encoded = { message, bytes };
+    this.#sending = { message, size, bytes };
     this.#socket.send(to, message);
-    this.#encoded = null;
+    this.#sending = null;
   }
 
   close(): void {
@@ -85,7 +81,7 @@ class LargeSocket<M> implements DatagramSocket<M> {
   #codec(inner: Codec<M>): Codec<M | Piece> {
     const encode = (message: M | Piece): Uint8Array => {
       if (message instanceof Piece) return encodePiece(message);
-      return this.#encoded?.message === message ? this.#encoded.bytes : inner.encode(message);
+      return (this.#sending?.message === message ? this.#sending.bytes : null) ?? inner.encode(message);
     };
     const typeOf = (message: M | Piece): string => {
       if (!(message instanceof Piece)) return inner.typeOf(message);
@@ -93,10 +89,11 @@ class LargeSocket<M> implements DatagramSocket<M> {
     };
     const codec = { typeOf, encode, decode: (bytes: Uint8Array) => decodePiece(bytes) ?? inner.decode(bytes) };
     if (inner.sizeOf === undefined) return codec;
-    return {
-      ...codec,
-      sizeOf: (message) => (message instanceof Piece ? encode(message).length : inner.sizeOf!(message)),
+    const sizeOf = (message: M | Piece): number => {
+      if (message instanceof Piece) return encodePiece(message).length;
+      return this.#sending?.message === message ? this.#sending.size : inner.sizeOf!(message);
     };
+    return { ...codec, sizeOf };
   }
 
   #enqueue(to: Address, bytes: Uint8Array): void {
@@ -122,6 +119,7 @@ class LargeSocket<M> implements DatagramSocket<M> {
       this.#outgoing.delete(keyOf(to));
       return;
     }
+    if (outgoing.attempts > 0) this.#host.mark("pieces.repeated");
     outgoing.attempts += 1;
     const { number, bytes } = transfer;
     const place = { boot: this.#host.boot.incarnation, number, offset, total: bytes.length };
@@ -158,9 +156,8 @@ class LargeSocket<M> implements DatagramSocket<M> {
     let message: M;
     try {
       message = this.#options.codec.decode(whole);
-    } catch (error) {
-      if (error instanceof DecodeError) return;
-      throw error;
+    } catch {
+      return;
     }
     return this.#options.onMessage(message, from);
   }

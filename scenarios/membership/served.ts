@@ -1,0 +1,152 @@
+/**
+ * The replicated map and the document store as `seedbed serve` runs them: on a single port, with production timers, and
+ * with values around and above the size of a datagram.
+ */
+import { listenTo } from "../../run/monitors.ts";
+import { type Client, type Scenario, type ScenarioContext, scenario, type Watch } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { DatagramSocket, Host } from "../../sim/host.ts";
+import { startDocuments } from "../../systems/crdt-store/documents.ts";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { WHOLE_BYTES_MAX } from "../../systems/kit/large-datagrams.ts";
+import { onSinglePort } from "../../systems/kit/single-port.ts";
+import type { KvUpdate, KvValue } from "../../systems/membership/membership.ts";
+import { startMembership } from "../../systems/membership/node.ts";
+import { productionOptions } from "../../systems/membership/production.ts";
+import { floorsOf } from "../floors.ts";
+import { listed } from "./index.ts";
+
+const SETTINGS = {
+  nodes: { kind: "choice", of: [2, 3, 3], about: "nodes" },
+  clients: { kind: "choice", of: [2], about: "client processes" },
+  chaosUs: { kind: "integer", min: 6_000_000, max: 12_000_000, about: "length of the chaos phase, in microseconds" },
+  healing: { kind: "choice", of: ["all"], about: "all nodes run after the chaos phase" },
+  store: { kind: "choice", of: ["map", "documents"], about: "membership's replicated map, or the CRDT store" },
+} as const;
+
+type Context = ScenarioContext<typeof SETTINGS>;
+
+/** Adds a member of `bytes` characters to the set of a key. */
+type Addition = { readonly id: number; readonly key: string; readonly bytes: number };
+type Message = Addition & { readonly type: "add" | "added" };
+
+type Store = {
+  read(key: string): KvValue | null;
+  update(key: string, updates: readonly KvUpdate[]): Promise<boolean>;
+};
+
+type Records = { readonly "served.store": Store; readonly "served.acknowledged": Addition };
+
+const KEYS = ["a", "b", "c", "d", "e", "f"];
+const PEER_PORT = 7100;
+const CLIENT_PORT = 7180;
+
+export const membershipServed: Scenario = scenario({
+  ...listed("membership-served"),
+  settings: SETTINGS,
+  node: (_name, context) => (host) => startNode(host, context),
+  client,
+  operations: (random) =>
+    Array.from({ length: 40 }, (_, id) => {
+      const large = random.pick([WHOLE_BYTES_MAX + random.between(-200, 600), random.between(30_000, 100_000)]);
+      const value = { id, key: random.pick(KEYS), bytes: random.chance(150_000) ? large : 10 };
+      return { process: id % 2, afterUs: random.between(10_000, 1_000_000), f: "add", value };
+    }),
+  livenessOperations: (process) => [
+    { process, afterUs: 0, f: "add", value: { id: 100 + process, key: "a", bytes: 10 } },
+  ],
+  faults: {
+    kinds: [
+      ...(["partition", "loss", "delay", "duplicate", "reorder", "corrupt", "hold"] as const),
+      ...(["kill", "power-loss", "pause", "disk-torn", "disk-stall", "disk-full"] as const),
+    ],
+    points: { message: ["envelope"], mark: ["pieces.repeated"] },
+    // Long enough for SWIM to declare a node dead.
+    timing: () => ({ timeoutsUs: [3_000_000] }),
+    episodes: () => ({ recovery: { message: ["envelope"] }, transfers: ["envelope"] }),
+  },
+  watch,
+  checks: [],
+  limits: { livenessUsMax: 60_000_000 },
+  floors: floorsOf(8),
+});
+
+function memberOf({ id, bytes }: Addition): string {
+  return `${id}:`.padEnd(bytes, `${id}-0123456789`);
+}
+
+async function startStore(real: Host, { nodes, settings }: Context): Promise<Store> {
+  const name = `${real.name}:${PEER_PORT}`;
+  const host = onSinglePort(real, { port: PEER_PORT, name, cluster: "served" });
+  const others = nodes.map((node) => `${node}:${PEER_PORT}`).filter((node) => node !== name);
+  if (settings.store === "documents") {
+    const documents = await startDocuments(host, others, 1);
+    return { read: documents.get, update: (key, updates) => documents.update(key, updates, 0) };
+  }
+  const { kv } = await startMembership(host, productionOptions(others));
+  return {
+    read: (key) => kv.read(key).value,
+    update: async (key, updates) => (await kv.requestOp(key, null, updates)).kind === "ok",
+  };
+}
+
+async function startNode(host: Host, context: Context): Promise<void> {
+  const store = await startStore(host, context);
+  host.observe("served.store", () => store);
+  const socket: DatagramSocket<Message> = host.net.open<Message>({
+    port: CLIENT_PORT,
+    codec: jsonCodec(),
+    onMessage: async (message, from) => {
+      const isDone = await store.update(message.key, [{ kind: "add", field: "set", members: [memberOf(message)] }]);
+      if (!isDone) return;
+      host.observe("served.acknowledged", () => message);
+      socket.send(from, { ...message, type: "added" });
+    },
+  });
+}
+
+function client(host: Host, { nodes }: Context): Client {
+  let onAdded = (_id: number): void => {};
+  const socket = host.net.open<Message>({ port: 0, codec: jsonCodec(), onMessage: ({ id }) => onAdded(id) });
+  return {
+    invoke: ({ value }) =>
+      new Promise((resolve) => {
+        const addition = value as Addition;
+        host.timers.after(200_000, () => resolve({ type: "info", error: "timeout" }));
+        onAdded = (id) => void (id === addition.id && resolve({ type: "ok" }));
+        socket.send({ host: host.random.pick(nodes), port: CLIENT_PORT }, { ...addition, type: "add" });
+      }),
+  };
+}
+
+function watch(control: Control, { nodes }: Context): Watch {
+  const stores = new Map<string, Store>();
+  const acknowledged = new Map<number, { readonly key: string; readonly member: string }>();
+  listenTo<Records>(
+    control,
+    {
+      "served.store": (store, { host }) => void stores.set(host, store),
+      "served.acknowledged": (added) => void acknowledged.set(added.id, { key: added.key, member: memberOf(added) }),
+      "host.down": (host) => void stores.delete(host),
+    },
+    nodes,
+  );
+  const pending = (): string | null => {
+    if (stores.size < nodes.length) return "a node has not started";
+    for (const key of KEYS) {
+      const sets = nodes.map((node) => stores.get(node)!.read(key)?.sets.get("set") ?? []);
+      const all = sets.flat();
+      const short = sets.findIndex((set) => all.some((member) => !set.includes(member)));
+      if (short >= 0) return `${nodes[short]} lacks a member of ${key} that another node has`;
+      for (const [id, added] of acknowledged)
+        if (added.key === key && !all.includes(added.member)) return `addition ${id} to ${key} is on no node`;
+    }
+    return null;
+  };
+  // One sweep of the probe and two periods of anti-entropy.
+  const condition = { withinUs: 30_000_000, pending };
+  return {
+    silently: [{ name: "served-converges", ...condition }],
+    eventually: [{ name: "served-converges-again", ...condition }],
+  };
+}
