@@ -19,16 +19,23 @@ export class Memtable {
   readonly logNumber: number;
   readonly rangeDeletes: RangeDeletes = new RangeDeletes();
   lastSequence: number;
+  /** The cursors and snapshots that may read it after it is flushed. */
+  readers = 0;
   readonly #settings: Settings;
   readonly #baseSequence: number;
-  readonly #changes = new Growing();
-  #nodes = new Int32Array(NEXT + HEIGHT_MAX);
+  readonly #changes = new Growing(0);
+  #nodes: Int32Array = new Int32Array(NEXT + HEIGHT_MAX);
   #nodesEnd = NEXT + HEIGHT_MAX;
   #height = 1;
   /** For each level, the last node before the key of the latest search. */
   readonly #path = new Int32Array(HEIGHT_MAX);
 
-  constructor(settings: Settings, logNumber: number, lastSequence: number) {
+  /** It takes over the memory of `unused`, which the garbage collector would free too late. */
+  constructor(settings: Settings, logNumber: number, lastSequence: number, unused: Memtable | null) {
+    if (unused !== null && unused.bytes.length === capacityOf(settings)) {
+      this.#changes.bytes = unused.bytes;
+      this.#nodes = unused.#nodes.fill(NO_NODE, 0, this.#nodesEnd);
+    }
     this.#settings = settings;
     this.logNumber = logNumber;
     this.#baseSequence = lastSequence;
@@ -53,8 +60,7 @@ export class Memtable {
   apply(frame: Uint8Array): void {
     const changes = this.#changes;
     let at = changes.length;
-    // One allocation usually suffices, and the system commits its pages only when they are written.
-    if (at === 0) changes.reserve(this.#settings.memtableBytes + (this.#settings.memtableBytes >>> 3));
+    if (at === 0) changes.reserve(capacityOf(this.#settings));
     changes.append(frame, FRAME_HEADER, frame.length);
     for (const { bytes } = changes; at < changes.length; at = valueEndOf(bytes, at)) {
       this.lastSequence += 1;
@@ -131,6 +137,11 @@ export class Memtable {
     }
     nodes[nodes[node + NEXT]! + PREVIOUS] = node;
   }
+}
+
+/** Usually enough for the last group of batches. The system commits the pages only when they are written. */
+function capacityOf({ memtableBytes }: Settings): number {
+  return memtableBytes + (memtableBytes >>> 2);
 }
 
 /** Each level has a quarter of the nodes of the one below, chosen by a hash of their number. */

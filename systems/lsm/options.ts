@@ -21,13 +21,13 @@ export const DEFAULT_FAMILY = "default";
 export type Tuning = {
   /** The block cache. Default: 32 MiB. */
   readonly cacheBytes: number;
-  /** Indexes and Bloom filters in memory. Default: 32 MiB, enough for about 14 million entries of 120 bytes. */
+  /** Indexes and Bloom filters in memory. Default: 32 MiB, enough for about 11 million entries of 120 bytes. */
   readonly indexBytes: number;
   /** Table files that stay open. Default: 500. */
   readonly openTables: number;
   /** A memtable is flushed at this size. There are at most three. Default: 8 MiB. */
   readonly memtableBytes: number;
-  /** Default: 4 KiB. */
+  /** Default: 2 KiB. */
   readonly blockBytes: number;
   /** A compaction starts a new table at this size. Default: 4 MiB. */
   readonly tableBytes: number;
@@ -35,7 +35,7 @@ export type Tuning = {
   readonly bloomBitsPerKey: number;
   /** Level 0 is compacted at this many tables, and writes stall at three times as many. Default: 4. */
   readonly level0Tables: number;
-  /** The target size of level 1. Default: 32 MiB. */
+  /** The target size of level 1. Default: 16 MiB. */
   readonly level1Bytes: number;
   /** Each further level is this many times larger. Default: 10. */
   readonly levelRatio: number;
@@ -62,11 +62,11 @@ const RANGES: { readonly [Name in keyof Tuning]: readonly [min: number, usual: n
   indexBytes: [0, 32 * MIB, 65_536 * MIB],
   openTables: [1, 500, 1_000_000],
   memtableBytes: [64, 8 * MIB, 256 * MIB],
-  blockBytes: [16, 4 * KIB, MIB],
+  blockBytes: [16, 2 * KIB, MIB],
   tableBytes: [64, 4 * MIB, 256 * MIB],
   bloomBitsPerKey: [0, 10, 32],
   level0Tables: [1, 4, 32],
-  level1Bytes: [64, 32 * MIB, 65_536 * MIB],
+  level1Bytes: [64, 16 * MIB, 65_536 * MIB],
   levelRatio: [2, 10, 100],
   rangeDeletes: [1, 128, 512],
   sliceBytes: [16, 128 * KIB, 16 * MIB],

@@ -14,11 +14,11 @@ export class Snapshots {
     const snapshot: Snapshot = {
       release: () => {
         if (!this.#live.delete(snapshot)) return;
-        state.view?.version.release();
+        state.view?.release();
         onRelease();
       },
     };
-    state.view?.version.retain();
+    state.view?.retain();
     this.#live.set(snapshot, state);
     return snapshot;
   }

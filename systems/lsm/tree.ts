@@ -40,6 +40,8 @@ export class Tree {
   /** Of the tables in any version. */
   tableBytes = 0;
   #nextNumber: number;
+  /** Flushed memtables that have no reader. */
+  readonly #unused: Memtable[] = [];
   #tasks = 0;
   #hasEnded = false;
   readonly #installs = new Mutex();
@@ -52,7 +54,7 @@ export class Tree {
     this.families = new Families(manifest.families, context.settings.families);
     this.files = new TableFiles(context);
     const levels = manifest.levels.map((level) => level.map((info) => new Table(info)));
-    const memtable = new Memtable(context.settings, this.newNumber(), manifest.flushedSequence);
+    const memtable = new Memtable(context.settings, this.newNumber(), manifest.flushedSequence, null);
     this.view = new View([memtable], this.#newVersion(levels, new RangeDeletes(manifest.rangeDeletes)));
   }
 
@@ -106,7 +108,12 @@ export class Tree {
 
   /** Starts a new memtable. */
   freeze(): void {
-    const memtable = new Memtable(this.context.settings, this.newNumber(), this.memtable.lastSequence);
+    const memtable = new Memtable(
+      this.context.settings,
+      this.newNumber(),
+      this.memtable.lastSequence,
+      this.#unused.pop() ?? null,
+    );
     this.view = new View([memtable, ...this.view.memtables], this.view.version);
     this.context.host.mark("lsm.memtable-frozen");
   }
@@ -139,6 +146,7 @@ export class Tree {
       this.manifest = manifest;
       const memtables = this.view.memtables.filter((memtable) => memtable !== flushed);
       this.view = new View(memtables, this.#newVersion(levels, new RangeDeletes(rangeDeletes)));
+      if (flushed?.readers === 0) this.#unused.push(flushed);
       old.release();
       this.changes.notify();
     });

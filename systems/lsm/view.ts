@@ -12,6 +12,17 @@ export class View {
     this.version = version;
   }
 
+  /** Keeps its memtables and tables until `release`. */
+  retain(): void {
+    this.version.retain();
+    for (const memtable of this.memtables) memtable.readers += 1;
+  }
+
+  release(): void {
+    for (const memtable of this.memtables) memtable.readers -= 1;
+    this.version.release();
+  }
+
   /** The sequence number of the newest range delete up to `sequenceMax` that covers a key; 0 if there is none. */
   covering(key: Uint8Array, start: number, end: number, sequenceMax: number): number {
     for (const { rangeDeletes } of this.memtables) {

@@ -39,7 +39,7 @@ export class LsmCursor implements Cursor {
     this.#family = family;
     this.#bounds = spanOf(family, range);
     this.#position = this.#positionAt(this.#bounds);
-    view.version.retain();
+    view.retain();
   }
 
   async nextMany(count: number): Promise<Entry[]> {
@@ -66,7 +66,7 @@ export class LsmCursor implements Cursor {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    void this.#reads.run(() => this.#view.version.release());
+    void this.#reads.run(() => this.#view.release());
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Entry> {

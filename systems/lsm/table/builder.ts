@@ -20,7 +20,7 @@ export class TableBuilder {
   #firstKey = NO_BYTES;
   readonly #lastKey = new Growing();
   readonly #records = new Growing();
-  readonly #blockLastKeys = new Growing();
+  readonly #separators = new Growing();
   readonly #hashes = new Growing();
   #sequenceMin = Number.MAX_SAFE_INTEGER;
   #sequenceMax = 0;
@@ -44,7 +44,10 @@ export class TableBuilder {
     if (shared < key.length) {
       if (last.length === 0) this.#firstKey = key.bytes.slice(0, key.length);
       const length = this.#output.length - this.#blockStart;
-      if (length >= this.#context.settings.blockBytes || this.#blockKeys === BLOCK_KEYS_MAX) this.#endBlock();
+      if (length >= this.#context.settings.blockBytes || this.#blockKeys === BLOCK_KEYS_MAX) {
+        if (shared + 1 < key.length) this.#endBlock(key.bytes, shared + 1);
+        else this.#endBlock(last.bytes, last.length);
+      }
       last.length = shared;
       last.append(key.bytes, shared, key.length);
       appendU32(this.#hashes, hashKey(key.bytes, 0, key.length));
@@ -72,7 +75,7 @@ export class TableBuilder {
   finish(number: number, sweptSequence: number): TableInfo {
     const { settings, checksum } = this.#context;
     const output = this.#output;
-    this.#endBlock();
+    this.#endBlock(this.#lastKey.bytes, this.#lastKey.length);
     const [indexStart, at] = [this.bytes, output.length];
     const probes = probesFor(settings.bloomBitsPerKey);
     const filter = newFilter(this.#hashes.length / 4, settings.bloomBitsPerKey);
@@ -80,7 +83,7 @@ export class TableBuilder {
     const header = new Uint8Array(INDEX_HEADER);
     header.set([FORMAT_VERSION, probes]);
     setU32(header, 2, this.#records.length / RECORD_BYTES);
-    for (const part of [header, this.#records.view(), this.#blockLastKeys.view(), filter])
+    for (const part of [header, this.#records.view(), this.#separators.view(), filter])
       output.append(part, 0, part.length);
     this.#blockStart = output.length;
     return {
@@ -96,12 +99,12 @@ export class TableBuilder {
     };
   }
 
-  #endBlock(): void {
+  #endBlock(separator: Uint8Array, length: number): void {
     const output = this.#output;
-    this.#blockLastKeys.append(this.#lastKey.bytes, 0, this.#lastKey.length);
+    this.#separators.append(separator, 0, length);
     appendU32(this.#records, this.bytes);
     appendU32(this.#records, this.#context.checksum(output.bytes, this.#blockStart, output.length, 0));
-    appendU32(this.#records, this.#blockLastKeys.length);
+    appendU32(this.#records, this.#separators.length);
     this.#blockStart = output.length;
     this.#blockKeys = 0;
   }

@@ -3,8 +3,10 @@
  * the blocks, so a block that is stale or misplaced is detected like one that is damaged.
  *
  *     index  format version (1), probes of the Bloom filter (1), number of blocks (4), a record for each block,
- *            the last key of each block, the Bloom filter
- *     record end of the block (4), CRC-32 of the block (4), end of its last key among the keys (4)
+ *            the separator of each block, the Bloom filter
+ *     record end of the block (4), CRC-32 of the block (4), end of its separator among the separators (4)
+ *
+ * A separator is a short key that is not below any key of its block, and is below all keys of the next one.
  */
 import { getU32 } from "../../kit/bytes.ts";
 import { compareRanges } from "../bytes.ts";
@@ -66,7 +68,7 @@ export class TableIndex {
     return mayContain(this.#filter, this.#bytes[1]!, hash);
   }
 
-  /** The first block whose last key is not smaller; `blocks` if there is none. */
+  /** The first block whose separator is not smaller; `blocks` if there is none. */
   blockOf(key: Uint8Array): number {
     let low = 0;
     for (let high = this.blocks; low < high; ) {
