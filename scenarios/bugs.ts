@@ -4,6 +4,7 @@ import { BUGS as balancer } from "./balancer/bugs/index.ts";
 import { BUGS as crdt } from "./crdt/bugs/index.ts";
 import { BUGS as etcd } from "./etcd/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
+import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
 
 /** By the name of the system's folder. */
@@ -13,6 +14,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   crdt,
   membership,
   balancer,
+  lsm,
 };
 
 export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();

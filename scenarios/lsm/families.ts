@@ -5,7 +5,7 @@
  * which the filter removes at some later time, and which readers take for an absent key.
  */
 import type { Change, CommitRecord } from "../../checkers/storage/record.ts";
-import type { Channel } from "../../sim/host.ts";
+import type { Channel, Disk } from "../../sim/host.ts";
 import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { concatenate } from "../../systems/kit/bytes.ts";
 import type { LsmHost } from "../../systems/lsm/files.ts";
@@ -41,8 +41,8 @@ export function writeOf(change: Change): LsmWrite {
   return { ...place, value: change.space === EXPIRING ? arrayOfBytes(EXPIRED) : null };
 }
 
-/** The host on which commit records show a delete instead of the value EXPIRED. */
-export function withModelledCommits(host: LsmHost): LsmHost {
+/** The host with another disk, on which commit records show a delete instead of the value EXPIRED. */
+export function withModelledCommits(host: LsmHost, disk: Disk): LsmHost {
   const commits = host.channel<CommitRecord>("storage-commit");
   const modelled = (change: Change): Change =>
     change.type === "put" && change.value === EXPIRED
@@ -53,7 +53,7 @@ export function withModelledCommits(host: LsmHost): LsmHost {
     publish: ({ changes }) => commits.publish({ changes: changes.map(modelled) }),
   };
   return {
-    disk: host.disk,
+    disk,
     timers: host.timers,
     mark: (name) => host.mark(name),
     sometimes: (condition, name) => host.sometimes(condition, name),

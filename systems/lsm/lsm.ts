@@ -94,6 +94,7 @@ function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<
       openTables: tree.files.openTables,
       indexBytes: tree.files.indexBytes,
       isBusy: tree.isBusy,
+      hasStopped: tree.failure !== null,
     }),
     close: () => (closing ??= close()),
   };

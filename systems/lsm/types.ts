@@ -50,6 +50,8 @@ export type LsmStatistics = {
   readonly indexBytes: number;
   /** Whether a flush, a compaction or the removal of a file is in progress. */
   readonly isBusy: boolean;
+  /** Whether an error has stopped all writes. */
+  readonly hasStopped: boolean;
 };
 
 /** A database. Its own reads and writes go to the family "default". */

@@ -29,7 +29,8 @@ const FORMAT = { name: "lsm", version: FORMAT_VERSION };
 /** Opens the database in a directory, or creates it. The directory is locked until `close`. */
 export async function open(directory: string, options: LsmOptions = {}): Promise<Lsm> {
   settingsOf(options);
-  const opened = await openDirectory(directory, FORMAT);
+  // The engine awaits every operation that it depends on, so a write to the log need not wait for the sync of a table.
+  const opened = await openDirectory(directory, FORMAT, false);
   try {
     const lsm = await openLsm(opened.host, "/", options, { checksum: nativeCrc32, openDestination });
     let closing: Promise<void> | null = null;

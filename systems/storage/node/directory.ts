@@ -21,11 +21,11 @@ const CODES: { readonly [code in StartErrorCode]?: StorageErrorCode } = {
 const NATIVE_BYTES_MIN = 160;
 
 /** Locks a directory, which is created if it is missing. Rejects with a StorageError. */
-export async function openDirectory(directory: string, format: DataFormat): Promise<OpenHost> {
+export async function openDirectory(directory: string, format: DataFormat, isDiskOrdered = true): Promise<OpenHost> {
   if (typeof directory !== "string" || directory === "")
     throw new StorageError("INVALID_ARGUMENT", "The directory must be a path.");
   try {
-    return await openHost({ directory, format });
+    return await openHost({ directory, format, isDiskOrdered });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     throw new StorageError(CODES[error.code] ?? "INVALID_ARGUMENT", error.message, { cause: error });

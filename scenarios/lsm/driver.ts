@@ -1,0 +1,143 @@
+/** An open LSM tree behind the interface of scenarios/storage, with the checks that need to know the calls in flight. */
+import type { Change } from "../../checkers/storage/record.ts";
+import type { Host, Timer } from "../../sim/host.ts";
+import { openLsm } from "../../systems/lsm/lsm.ts";
+import type { Lsm } from "../../systems/lsm/types.ts";
+import { type Cursor, type KeyRange, StorageError } from "../../systems/storage/store.ts";
+import type { Calls } from "../storage/calls.ts";
+import type { Action, Driver, Reader } from "../storage/engine.ts";
+import { checkCheckpoint, type LsmAction, readSnapshot } from "./actions.ts";
+import { readerOf, withModelledCommits, writeOf } from "./families.ts";
+import type { QuietRecord } from "./files-monitor.ts";
+import { type LsmSettings, optionsOf } from "./settings.ts";
+import { DiskTap } from "./tap.ts";
+
+/** After this long without a write, the application compacts the store. */
+const IDLE_US = 600_000;
+
+export async function openDriver(host: Host, directory: string, settings: LsmSettings): Promise<Driver> {
+  const tap = new DiskTap(host, directory);
+  const lsm = await openLsm(withModelledCommits(host, tap.disk), directory, optionsOf(settings));
+  return new LsmDriver(host, directory, settings, tap, lsm);
+}
+
+class LsmDriver implements Driver {
+  readonly #host: Host;
+  readonly #directory: string;
+  readonly #tap: DiskTap;
+  readonly #lsm: Lsm;
+  readonly #reader: Reader;
+  /** Two frozen memtables may still be flushed when level 0 stalls the writes, and a third one when the store closes. */
+  readonly #level0TablesMax: number;
+  #idle: Timer;
+  #callsInFlight = 0;
+  /** The sequence numbers of the last change that was submitted, and of the last one whose write resolved. */
+  #submitted: number;
+  #written: number;
+  #hasStopped = false;
+
+  constructor(host: Host, directory: string, settings: LsmSettings, tap: DiskTap, lsm: Lsm) {
+    this.#host = host;
+    this.#directory = directory;
+    this.#tap = tap;
+    this.#lsm = lsm;
+    this.#reader = readerOf(lsm);
+    this.#level0TablesMax = Math.max(lsm.statistics().levels[0]!.tables, 3 * settings.level0Tables) + 3;
+    this.#idle = this.#compactLater();
+    this.#submitted = this.#written = tap.flushedSequence;
+  }
+
+  get(space: string, key: string): Promise<string | null> {
+    return this.#counted(this.#reader.get(space, key));
+  }
+
+  iterator(space: string, range: KeyRange): Cursor {
+    const cursor = this.#reader.iterator(space, range);
+    this.#callsInFlight += 1;
+    const close = (): void => {
+      this.#callsInFlight -= 1;
+      cursor.close();
+    };
+    return { ...cursor, close };
+  }
+
+  async write(changes: readonly Change[], isSynced: boolean): Promise<void> {
+    this.#audit();
+    this.#idle.cancel();
+    this.#idle = this.#compactLater();
+    const sequence = (this.#submitted += changes.length);
+    const hadStopped = this.#hasStopped;
+    const writes = changes.map(writeOf);
+    const writing = this.#counted(this.#lsm.write(writes, { sync: isSynced }));
+    for (const write of writes)
+      for (const field of Object.values(write)) if (field instanceof Uint8Array) field.fill(0x3f);
+    try {
+      await writing;
+    } catch (error) {
+      this.#hasStopped ||= error instanceof StorageError && error.code === "IO_ERROR";
+      throw error;
+    }
+    this.#host.always(!hadStopped, "a-failed-write-stops-writes");
+    this.#written = Math.max(this.#written, sequence);
+    if (isSynced) this.#tap.report({ event: "Acknowledge", args: [sequence] });
+  }
+
+  flush(): Promise<void> {
+    return this.#madeDurable(this.#lsm.flush());
+  }
+
+  async close(): Promise<void> {
+    this.#idle.cancel();
+    await this.#madeDurable(this.#lsm.close());
+    this.#host.always(this.#tap.openFiles === 0, "close-releases-all-files");
+  }
+
+  perform(given: Action, calls: Calls): Promise<void> {
+    const action = given as LsmAction;
+    const lsm = this.#lsm;
+    if (action.do === "snapshot") return this.#counted(readSnapshot(lsm, action, calls));
+    return this.#counted(action.do === "compact" ? lsm.compact() : checkCheckpoint(lsm, action.name, calls));
+  }
+
+  async #madeDurable(call: Promise<void>): Promise<void> {
+    const sequence = this.#written;
+    await this.#counted(call);
+    this.#tap.report({ event: "Acknowledge", args: [sequence] });
+  }
+
+  async #counted<T>(call: Promise<T>): Promise<T> {
+    this.#callsInFlight += 1;
+    try {
+      return await call;
+    } finally {
+      this.#callsInFlight -= 1;
+    }
+  }
+
+  #audit(): void {
+    const statistics = this.#lsm.statistics();
+    const isBounded = statistics.memtables <= 3 && statistics.levels[0]!.tables <= this.#level0TablesMax;
+    this.#host.always(isBounded, "stalls-bound-the-backlog");
+    if (this.#callsInFlight > 0 || statistics.isBusy || statistics.hasStopped) return;
+    const { openFiles } = this.#tap;
+    const record: QuietRecord = {
+      directory: this.#directory,
+      statistics,
+      sizeOnDisk: this.#lsm.sizeOnDisk(),
+      openFiles,
+    };
+    this.#host.observe("lsm-quiet", () => record);
+  }
+
+  /** After an error it exits. The next boot meets a lasting error again, and reports it. */
+  #compactLater(): Timer {
+    return this.#host.timers.after(IDLE_US, async () => {
+      try {
+        await this.#counted(this.#lsm.compact());
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error;
+        if (error.code !== "CLOSED") this.#host.exit(error.message);
+      }
+    });
+  }
+}

@@ -1,0 +1,84 @@
+/** Compares the disk with what the database reports: no file is leaked, the levels are in shape, a checkpoint is durable. */
+import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
+import type { FileSize } from "../../sim/disk/file-sizes.ts";
+import type { Tuning } from "../../systems/lsm/options.ts";
+import type { LsmStatistics } from "../../systems/lsm/types.ts";
+
+/** The state of a database in which no call and no background work is in progress. */
+export type QuietRecord = {
+  readonly directory: string;
+  readonly statistics: LsmStatistics;
+  readonly sizeOnDisk: number;
+  readonly openFiles: number;
+};
+
+type Records = { readonly "lsm-quiet": QuietRecord; readonly "lsm-checkpoint": string };
+
+export type FilesDisk = {
+  fileSizes(): readonly FileSize[];
+  readonly lastingHarm: readonly { readonly kind: string }[];
+};
+
+export class FilesMonitor implements Monitor<Records> {
+  readonly name = "lsm-files";
+  readonly violations: Violation[] = [];
+  readonly #disk: FilesDisk;
+  readonly #tuning: Tuning;
+  #judged = 0;
+
+  readonly listens: Listeners<Records> = {
+    "lsm-quiet": (record, moment) =>
+      this.#check(record.directory, moment, (files) => this.#quietProblem(record, files)),
+    "lsm-checkpoint": (directory, moment) =>
+      this.#check(directory, moment, (files) => {
+        const unsynced = files.find(({ bytes, durableBytes }) => durableBytes < bytes);
+        return unsynced === undefined ? null : `${unsynced.path} of a finished checkpoint is not durable.`;
+      }),
+  };
+
+  constructor(disk: FilesDisk, tuning: Tuning) {
+    this.#disk = disk;
+    this.#tuning = tuning;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  #check(directory: string, { host, timeUs }: Moment, problemOf: (files: FileSize[]) => string | null): void {
+    if (this.#disk.lastingHarm.some(({ kind }) => !["disk-failed-sync", "disk-rot", "disk-latent"].includes(kind)))
+      return;
+    this.#judged += 1;
+    const message = problemOf(this.#disk.fileSizes().filter(({ path }) => path.startsWith(`${directory}/`)));
+    if (message !== null) this.violations.push({ message, host, timeUs });
+  }
+
+  #quietProblem({ statistics, sizeOnDisk, openFiles }: QuietRecord, files: readonly FileSize[]): string | null {
+    const { levels, openTables, indexBytes, memtables, rangeDeletes } = statistics;
+    const tuning = this.#tuning;
+    const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+    const tables = files.filter(({ path }) => path.endsWith(".table"));
+    const logs = files.filter(({ path }) => /\.(log|new)$/.test(path));
+    const tableBytes = sum(tables.map(({ bytes }) => bytes));
+    const rules: [what: string, actual: number, min: number, max: number][] = [
+      ["tables in use", sum(levels.map((level) => level.tables)), tables.length, tables.length],
+      ["bytes of tables in use", sum(levels.map((level) => level.bytes)), tableBytes, tableBytes],
+      ["bytes on the disk besides its logs", sizeOnDisk - sum(logs.map(({ bytes }) => bytes)), tableBytes, tableBytes],
+      ["logs", logs.length, 0, 1],
+      ["files besides tables and logs", files.length - tables.length - logs.length, 1, 1],
+      ["open files", openFiles, openTables + logs.length, openTables + logs.length],
+      ["open tables", openTables, 0, Math.min(tables.length, tuning.openTables)],
+      ["bytes of indexes", indexBytes, openTables, openTables === 0 ? 0 : tuning.indexBytes],
+      ["memtables", memtables, 1, 1],
+      // The memtable has fewer than the limit before its last group of batches.
+      ["range deletes", rangeDeletes, 0, 2 * tuning.rangeDeletes + 24],
+      ["tables in level 0", levels[0]!.tables, 0, tuning.level0Tables - 1],
+    ];
+    for (let level = 1, target = tuning.level1Bytes; level < levels.length - 1; level++, target *= tuning.levelRatio)
+      rules.push([`bytes in level ${level}`, levels[level]!.bytes, 0, target]);
+    const broken = rules.find(([, actual, min, max]) => !(actual >= min && actual <= max));
+    if (broken === undefined) return null;
+    const [what, actual, min, max] = broken;
+    return `a quiet database has ${actual} ${what}; expected ${min === max ? min : `${min} to ${max}`}.`;
+  }
+}

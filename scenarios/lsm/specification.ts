@@ -1,0 +1,77 @@
+/**
+ * How a run is read as a behaviour of tla/specs/lsm/LsmDurability.tla: each step of tap.ts is the action of that name.
+ * All variables are ghosts, so the actions' guards and the invariants do the checking.
+ */
+import { listenTo } from "../../run/monitors.ts";
+import type { Specification } from "../../run/scenario.ts";
+import type { LsmSpec } from "./settings.ts";
+import type { Step, StepRecord } from "./tap.ts";
+
+const ACTIONS = [
+  "CreateLog",
+  "AppendToLog",
+  "SyncLog",
+  "FailSync",
+  "Acknowledge",
+  "RemoveLog",
+  "CreateTable",
+  "SyncTable",
+  "RemoveTable",
+  "WriteDraft",
+  "SyncDraft",
+  "RenameDraft",
+  "SyncDirectory",
+  "Stop",
+  "Recover",
+];
+
+export const LSM_SPECIFICATION: Specification<LsmSpec> = {
+  folder: "lsm",
+  module: "LsmDurability",
+  config: () =>
+    [
+      "SPECIFICATION Spec",
+      "CONSTANTS SequenceMax = 0 LogMax = 0 TableMax = 0",
+      "INVARIANTS ManifestIsUsable AckedSurvives RecoversAPrefix",
+    ].join("\n"),
+  mapping: {
+    events: {
+      start: { kind: "skip" },
+      ...Object.fromEntries(ACTIONS.map((action) => [action, { kind: "action", action }])),
+    },
+    unobserved: "unchanged",
+    ghosts: ["logs", "tables", "manifest", "earlier", "draft", "sequence", "acked", "isUp", "hasHole"],
+    invariantsEvery: 8,
+    predicateEvery: 16,
+  },
+  observe(control, { nodes }, tell) {
+    const { disk } = control.host(nodes[0]!);
+    const inFlight = new Set<Step>();
+    let isDamaged = false;
+    // The specification has failed syncs, but no other damage. It follows a run up to the first.
+    const pass = (step: Step): void => {
+      isDamaged ||= disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync");
+      if (!isDamaged) tell(step);
+    };
+    tell({ event: "start" });
+    listenTo<{ readonly "lsm-step": StepRecord; readonly "storage-call": { readonly type: string } }>(
+      control,
+      {
+        "lsm-step": (record) => {
+          if (record.type === "started") return void inFlight.add(record.step);
+          if (record.started !== null) inFlight.delete(record.started);
+          if (record.step !== null) pass(record.step);
+        },
+        "storage-call": ({ type }) => {
+          isDamaged ||= type === "replaced";
+        },
+        // Recover allows for each of them not to have happened.
+        "host.down": () => {
+          for (const step of inFlight) pass(step);
+          inFlight.clear();
+        },
+      },
+      nodes,
+    );
+  },
+};
