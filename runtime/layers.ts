@@ -30,7 +30,7 @@ const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
 /** A serving process loads nothing of the simulator. */
 const SERVE_IMPORTS = [
-  ...["sim/host.ts", "systems", "runtime", "runtime/real", "cli/definitions/serve*.ts"],
+  ...["sim/host.ts", "systems", "runtime", "runtime/real"],
   ...["kit", "etcd", "membership", "balancer", "crdt-store"].map((system) => `systems/${system}/node`),
 ];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
@@ -81,6 +81,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // The process in which `crash-check` runs its scripts.
   { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },
+  { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
   // `try` probes an application in a process of its own, and imports only the type of the result.
   {
     name: "cli",
@@ -95,7 +96,6 @@ export const LAYERS: readonly Layer[] = [
     ],
     ...TOOL,
   },
-  { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
   // It starts the command line as a child process, and reads what that has stored.
   {
     name: "vitest",

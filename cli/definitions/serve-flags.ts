@@ -1,4 +1,5 @@
 /** The flags that the servers of `seedbed serve` share. */
+import { type HttpSystem, SERVER_PORTS } from "../serve/ports.ts";
 import { type Flag, type TextFlag, text, toggle } from "./flags.ts";
 
 /** TLS for client connections, under etcd's flag names. `readTls` in cli/serve/tls.ts checks them. */
@@ -12,15 +13,6 @@ export const TLS_FLAGS: Readonly<Record<"cert-file" | "key-file" | "trusted-ca-f
 };
 
 type NodeFlag = "data-dir" | "listen-http" | "listen-peer" | "advertise-peer" | "cluster-name";
-
-/** The default ports of the servers that have an HTTP interface. */
-export const SERVER_PORTS = {
-  membership: { http: 7180, peer: 7100 },
-  balancer: { http: 7280, peer: 7200 },
-  "crdt-store": { http: 7380, peer: 7300 },
-} as const;
-
-export type HttpSystem = keyof typeof SERVER_PORTS;
 
 export function nodeFlags(system: HttpSystem): Readonly<Record<NodeFlag, TextFlag>> {
   const { http, peer } = SERVER_PORTS[system];

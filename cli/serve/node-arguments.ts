@@ -3,7 +3,7 @@ import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Address } from "../../sim/host.ts";
 import type { ServerOptions } from "../../systems/kit/node/server.ts";
 import { addressText, readAddress } from "../../systems/kit/single-port.ts";
-import { type HttpSystem, SERVER_PORTS } from "../definitions/serve-flags.ts";
+import { type HttpSystem, SERVER_PORTS } from "./ports.ts";
 import { readTls, type TlsArguments } from "./tls.ts";
 
 export type NodeArguments = TlsArguments & {
