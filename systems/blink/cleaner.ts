@@ -13,6 +13,8 @@ const LOG_BYTES_PER_SNAPSHOT_BYTE = 16;
 const INTERVALS_MAX = 3;
 /** How much faster than necessary the cleaner may advance. This bounds the work that one write waits for. */
 const PACE = 3;
+/** Victims are chosen this often between two checkpoints, which keeps their list short. */
+const ROUNDS_PER_INTERVAL = 8;
 
 type Victim = { readonly id: number; readonly base: number };
 
@@ -30,6 +32,7 @@ export class Cleaner {
   #checkpointedAt: number;
   #cleaning: Promise<void> | null = null;
   #checkpointing: Promise<void> | null = null;
+  #lastSnapshot: Uint8Array | undefined;
   #yieldedAt = 0;
 
   constructor(pages: Pages, traversal: Traversal, snapshotAddress: number, storedBytes: number) {
@@ -117,7 +120,7 @@ export class Cleaner {
   #chooseVictims(): void {
     const { table, log } = this.#pages;
     this.#floor = table.oldest(log.end);
-    const limit = this.#floor + this.#interval();
+    const limit = this.#floor + this.#interval() / ROUNDS_PER_INTERVAL;
     for (let id = 1; id < table.size; id++)
       if (table.head[id] !== 0 && table.base[id]! < limit) this.#victims.push({ id, base: table.base[id]! });
     this.#victims.sort((a, b) => b.base - a.base);
@@ -148,7 +151,8 @@ export class Cleaner {
     const { context, table, log } = this.#pages;
     const address = log.end;
     const oldest = table.oldest(address);
-    const bytes = encodeSnapshot(context, { table, address });
+    const bytes = encodeSnapshot(context, { table, address }, this.#lastSnapshot);
+    this.#lastSnapshot = bytes;
     try {
       await log.sync();
       context.reached("checkpoint");

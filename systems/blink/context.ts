@@ -2,6 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
 import type { Settings } from "./options.ts";
+import { Slab } from "./slab.ts";
 
 /** The parts of a `Host` that the database uses. */
 export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes">;
@@ -29,6 +30,7 @@ const PATHS = [
   "read-overtaken",
   "read-consolidates",
   "clean",
+  "close-compacts",
   "checkpoint",
   "segment-deleted",
   "stall",
@@ -37,7 +39,7 @@ const PATHS = [
   "recovered-split",
 ] as const;
 
-const SLAB_BYTES = 65_536;
+const SCRATCH_BYTES = 65_536;
 const YIELD_US_MAX = 200;
 /** Long enough for a checkpoint to pass. */
 const LONG_YIELD_US_MAX = 15_000;
@@ -46,9 +48,9 @@ export class Context {
   readonly host: BlinkHost;
   readonly directory: string;
   readonly settings: Settings;
+  /** For short-lived records and pages. */
+  readonly scratch: Slab = new Slab(SCRATCH_BYTES);
   readonly #crc32: Crc32;
-  #slab = new ArrayBuffer(0);
-  #slabFree = 0;
 
   constructor(host: BlinkHost, directory: string, settings: Settings, crc32: Crc32 = crc32OfRange) {
     this.host = host;
@@ -70,23 +72,6 @@ export class Context {
   /** The CRC-32 of everything after the first four bytes. */
   checksum(bytes: Uint8Array, seed: number): number {
     return this.#crc32(bytes, 4, bytes.length, seed);
-  }
-
-  /** Zeroed bytes for short-lived use. They are cut from a shared buffer, because allocating one is slow. */
-  allocate(length: number): Uint8Array {
-    if (length > SLAB_BYTES / 4) return new Uint8Array(length);
-    if (length > this.#slabFree) {
-      this.#slab = new ArrayBuffer(SLAB_BYTES);
-      this.#slabFree = SLAB_BYTES;
-    }
-    this.#slabFree -= length;
-    return new Uint8Array(this.#slab, this.#slabFree, length);
-  }
-
-  copy(bytes: Uint8Array): Uint8Array {
-    const copy = this.allocate(bytes.length);
-    copy.set(bytes);
-    return copy;
   }
 
   shouldYield(): boolean {

@@ -11,6 +11,7 @@ import { compareKeys, type Page } from "./page.ts";
 import { Pages } from "./pages.ts";
 import { HEADER_BYTES, IDS, keyOf, newRecord, pageOf, setPage, setU48 } from "./record.ts";
 import type { Recovered } from "./recovery.ts";
+import { Slab } from "./slab.ts";
 import { newPointer } from "./steps.ts";
 import { Subscribers } from "./subscribers.ts";
 import { at, type Place, Traversal } from "./traversal.ts";
@@ -21,11 +22,18 @@ export const CATALOGUE = 1;
 export const DEFAULT_TREE = 2;
 /** One sync reserves this many ids. */
 const IDS_PER_LEASE = 65_536;
+/** A value that the caller keeps holds on to at most this much memory. */
+const RESULT_BYTES = 8_192;
 
 export type Space = { readonly name: string; readonly root: number };
 
 /** A delta on its way to a leaf. `stamp` is the version of the leaf that covered its key, or 0. */
 export type Update = { readonly space: Space; readonly delta: Uint8Array; stamp: number };
+
+/** For optional work. Its error belongs to the operations that need what has failed. */
+function ignoreStorageError(error: unknown): void {
+  if (!(error instanceof StorageError)) throw error;
+}
 
 export class Engine {
   readonly context: Context;
@@ -34,6 +42,8 @@ export class Engine {
   readonly subscribers: Subscribers = new Subscribers();
   readonly #traversal: Traversal;
   readonly #commits: Channel<CommitRecord>;
+  readonly #results = new Slab(RESULT_BYTES);
+  readonly #openedAt: number;
   #flushTimer: Timer | null = null;
   #nextId: number;
   /** The ids below this are durably reserved. */
@@ -44,6 +54,7 @@ export class Engine {
     this.pages = new Pages(context, log, table);
     this.#traversal = new Traversal(this.pages);
     this.#commits = context.host.channel("storage-commit");
+    this.#openedAt = log.end;
     this.#nextId = table.idLimit;
     this.#leasedIds = table.idLimit;
     if (table.size <= DEFAULT_TREE)
@@ -54,12 +65,13 @@ export class Engine {
     this.cleaner = new Cleaner(this.pages, this.#traversal, snapshotAddress, snapshotBytes);
   }
 
-  /** Returns at once if the cache has the leaf. */
+  /** Returns at once if the cache has the leaf. The key need not be a copy. */
   get(tree: number, key: Uint8Array): Uint8Array | undefined | Promise<Uint8Array | undefined> {
     const id = this.#traversal.route(tree, key);
     const leaf = this.pages.peek(id);
-    if (leaf !== undefined) return copyOf(leaf.lookUp(key));
-    return this.readLeaf(tree, at(key), id).then((page) => copyOf(page.lookUp(key)));
+    if (leaf !== undefined) return this.#resultOf(leaf.lookUp(key));
+    const copy = this.context.scratch.copy(key);
+    return this.readLeaf(tree, at(copy), id).then((page) => this.#resultOf(page.lookUp(copy)));
   }
 
   /** Finds a leaf for a reader, who consolidates it if that saves later reads some work. */
@@ -71,8 +83,7 @@ export class Engine {
       await this.#traversal.reshape(leaf);
       if (this.cleaner.isDue) await this.cleaner.makeRoom();
     } catch (error) {
-      // The reader has its page. The error belongs to the operations that need what has failed.
-      if (!(error instanceof StorageError)) throw error;
+      ignoreStorageError(error);
     }
     return leaf;
   }
@@ -109,7 +120,7 @@ export class Engine {
       const current = leaf.lookUp(key);
       const isEqual =
         current === undefined || expected === undefined ? current === expected : compareKeys(current, expected) === 0;
-      if (!isEqual) return { isSwapped: false, current: copyOf(current) };
+      if (!isEqual) return { isSwapped: false, current: this.#resultOf(current) };
       if (!this.pages.isCurrent(leaf)) continue;
       setPage(update.delta, leaf.id);
       this.#commit([update]);
@@ -155,10 +166,20 @@ export class Engine {
     this.#flushTimer?.cancel();
     this.subscribers.end();
     try {
+      await this.#compactAfterWriting().catch(ignoreStorageError);
       await this.cleaner.checkpoint();
     } finally {
       await this.pages.log.close();
     }
+  }
+
+  /** Saves the next reader the deltas that are scattered over the log. It costs less than the writing did. */
+  async #compactAfterWriting(): Promise<void> {
+    const { log, table } = this.pages;
+    if (table.liveBytes > Math.min(log.end - this.#openedAt, this.context.settings.compactOnCloseBytes)) return;
+    this.context.reached("close-compacts");
+    await log.sync();
+    await this.cleaner.compact();
   }
 
   /** A version of the key's leaf with room for another delta. */
@@ -169,6 +190,10 @@ export class Engine {
       await this.#traversal.reshape(leaf);
       id = leaf.id;
     }
+  }
+
+  #resultOf(value: Uint8Array | undefined): Uint8Array | undefined {
+    return value === undefined ? undefined : this.#results.copy(value);
   }
 
   #commit(updates: readonly Update[]): void {
@@ -191,8 +216,4 @@ export class Engine {
       return this.pages.log.sync().catch(() => undefined);
     });
   }
-}
-
-function copyOf(value: Uint8Array | undefined): Uint8Array | undefined {
-  return value === undefined ? undefined : new Uint8Array(value);
 }

@@ -12,6 +12,7 @@ import type { Watermark } from "./watermark.ts";
 export const FIRST_ADDRESS = 1;
 /** Segments grow with the log, which bounds the number of open files. */
 const SEGMENTS_PER_LOG = 64;
+const SPARES_MAX = 4;
 
 /** The file is created by the first write. */
 export type Segment = { readonly start: number; file: File | null };
@@ -35,7 +36,8 @@ export class Log {
   readonly #chunks: Chunk[] = [];
   /** The last chunk, while it takes more records. */
   #open: Chunk | null = null;
-  #spare: Uint8Array | null = null;
+  /** Buffers of written chunks. They live too long to be cheap as garbage. */
+  readonly #spares: Uint8Array[] = [];
   #written: number;
   readonly #unsynced: Set<File> = new Set();
   #hasNewNames = false;
@@ -97,7 +99,7 @@ export class Log {
   async read(address: number, length: number): Promise<Uint8Array> {
     if (address >= this.#written) {
       const { start, buffer } = this.#chunks.findLast((chunk) => chunk.start <= address)!;
-      return this.#context.copy(buffer.subarray(address - start, address - start + length));
+      return this.#context.scratch.copy(buffer.subarray(address - start, address - start + length));
     }
     const segment = this.#segmentAt(address);
     if (segment === undefined) throw corruption(`${this.#context.directory} has no segment for address ${address}.`);
@@ -154,8 +156,8 @@ export class Log {
 
   #newChunk(lengthMin: number): Chunk {
     const { bufferBytes } = this.#context.settings;
-    const buffer = lengthMin > bufferBytes ? new Uint8Array(lengthMin) : (this.#spare ?? new Uint8Array(bufferBytes));
-    if (buffer === this.#spare) this.#spare = null;
+    const buffer =
+      lengthMin > bufferBytes ? new Uint8Array(lengthMin) : (this.#spares.pop() ?? new Uint8Array(bufferBytes));
     this.#open = { segment: this.#segments.at(-1)!, start: this.end, buffer, length: 0 };
     this.#chunks.push(this.#open);
     return this.#open;
@@ -178,7 +180,7 @@ export class Log {
     this.#unsynced.add(segment.file);
     this.#chunks.shift();
     this.#written = start + length;
-    if (buffer.length === context.settings.bufferBytes) this.#spare = buffer;
+    if (buffer.length === context.settings.bufferBytes && this.#spares.length < SPARES_MAX) this.#spares.push(buffer);
   }
 
   async #syncOnce(): Promise<void> {

@@ -8,14 +8,16 @@ export type BlinkOptions = {
   readonly pageBytes?: number;
   /** A page with this many deltas is consolidated before it gets another. Default: 16. */
   readonly deltasMax?: number;
-  /** The size of a log file, and the least distance between two checkpoints. Default: 8 MiB. */
+  /** The size of a log file, and the least distance between two checkpoints. Default: 4 MiB. */
   readonly segmentBytes?: number;
   /** The log is written in pieces of this size. Writers wait while two of them are queued. Default: 256 KiB. */
   readonly bufferBytes?: number;
-  /** The cleaner keeps the log at this percentage of the size of all base pages. Default: 150. */
+  /** The cleaner keeps the log at this percentage of the size of all base pages. Default: 130. */
   readonly spacePercent?: number;
   /** A write without `sync` is flushed after this time; 0 turns that off. Default: 500. */
   readonly flushEveryMs?: number;
+  /** `close` compacts a database of at most this size, if more than its size was written since `open`. Default: 256 MiB. */
+  readonly compactOnCloseBytes?: number;
   /** For tests: the probability that a page access or a step of a split or merge sleeps briefly. Default: 0. */
   readonly yieldPerMillion?: number;
 };
@@ -50,10 +52,11 @@ const RANGES: { readonly [Name in keyof Settings]: readonly [initial: number, mi
   cacheBytes: [32 * MIB, 256, 2047 * MIB],
   pageBytes: [4 * KIB, 32, MIB],
   deltasMax: [16, 1, 1000],
-  segmentBytes: [8 * MIB, 128, 1024 * MIB],
+  segmentBytes: [4 * MIB, 128, 1024 * MIB],
   bufferBytes: [256 * KIB, 32, 64 * MIB],
-  spacePercent: [150, 120, 1000],
+  spacePercent: [130, 120, 1000],
   flushEveryMs: [500, 0, 3_600_000],
+  compactOnCloseBytes: [256 * MIB, 0, Number.MAX_SAFE_INTEGER],
   yieldPerMillion: [0, 0, 900_000],
 };
 

@@ -80,7 +80,7 @@ export class Pages {
       const stamp = table.head[id] ?? 0;
       if (stamp === 0) return undefined;
       const base = table.base[id];
-      const chain = this.#cachedChain(id).map((record) => context.copy(record));
+      const chain = this.#cachedChain(id).map((record) => context.scratch.copy(record));
       const cachedCount = chain.length;
       try {
         if (cachedCount === 0) chain.push(await this.log.read(stamp, table.headBytes[id]!));

@@ -51,7 +51,7 @@ export function setU48(bytes: Uint8Array, at: number, value: number): void {
 }
 
 export function newRecord(context: Context, kind: number, page: number, length: number = HEADER_BYTES): Uint8Array {
-  const record = context.allocate(length);
+  const record = context.scratch.allocate(length);
   setU32(record, LENGTH_AT, length);
   record[KIND_AT] = kind;
   setPage(record, page);

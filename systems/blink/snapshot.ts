@@ -22,8 +22,11 @@ export function snapshotBytes(table: Table): number {
   return ROWS_AT + table.size * ROW_BYTES;
 }
 
-export function encodeSnapshot(context: Context, { table, address }: Snapshot): Uint8Array {
-  const bytes = new Uint8Array(snapshotBytes(table));
+/** Uses the buffer of `spare`, an earlier result, if that is large enough. */
+export function encodeSnapshot(context: Context, { table, address }: Snapshot, spare?: Uint8Array): Uint8Array {
+  const length = snapshotBytes(table);
+  const buffer = spare !== undefined && spare.buffer.byteLength >= length ? spare.buffer : new ArrayBuffer(2 * length);
+  const bytes = new Uint8Array(buffer, 0, length);
   setU32(bytes, 4, MAGIC);
   setU32(bytes, 8, FORMAT_VERSION);
   setU48(bytes, 12, address);

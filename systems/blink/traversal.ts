@@ -96,7 +96,7 @@ export class Traversal {
       const isFound = !isBeyond && page.level === level;
       const shouldHelp = needsLink(pages, page) && pages.log.failure === null;
       if (view !== undefined && (isFound || shouldHelp))
-        page = new Page(id, page.stamp, this.#context.copy(page.bytes));
+        page = new Page(id, page.stamp, this.#context.scratch.copy(page.bytes));
       if (shouldHelp && (await this.#completeSplit(page))) this.#context.reached("helped");
       if (isFound) return page;
       if (isBeyond) this.#context.reached("move-right");

@@ -27,10 +27,7 @@ export class TreeHandle implements Tree {
   async get(key: Data): Promise<Uint8Array | undefined> {
     this.#gate.enter();
     try {
-      const result = this.#engine.get(
-        this.#space.root,
-        this.#engine.context.copy(bytesOf(key, "A key", LIMITS.keyBytes)),
-      );
+      const result = this.#engine.get(this.#space.root, bytesOf(key, "A key", LIMITS.keyBytes));
       return result instanceof Uint8Array || result === undefined ? result : await result;
     } finally {
       this.#gate.leave();
@@ -54,7 +51,7 @@ export class TreeHandle implements Tree {
     const engine = this.#engine;
     const update = this.#updateOf({ key, value: value ?? null });
     const isAbsent = expected === null || expected === undefined;
-    const old = isAbsent ? undefined : engine.context.copy(bytesOf(expected, "A value", LIMITS.valueBytes));
+    const old = isAbsent ? undefined : engine.context.scratch.copy(bytesOf(expected, "A value", LIMITS.valueBytes));
     const isSync = options?.sync === true;
     const swap = async (): Promise<SwapResult> => {
       const result = await engine.swap(update, old);
