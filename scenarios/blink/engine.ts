@@ -6,6 +6,7 @@ import type { EngineUnderTest } from "../storage/engine.ts";
 import { drawAction, openDriver, SPACES } from "./driver.ts";
 import { type BlinkSpec, optionsOf, SETTINGS } from "./settings.ts";
 import { logBytesMax, spaceMonitor } from "./space.ts";
+import { SPECIFICATION } from "./specification.ts";
 import { watchTrust } from "./trust.ts";
 
 /** A page with one entry takes this much besides the value, and has its share of the index. */
@@ -30,6 +31,7 @@ export const BLINK: EngineUnderTest<BlinkSpec> = {
   marks: ["split", "split-index", "grow", "unlink", "merge", "checkpoint", "segment-deleted", "torn-tail"].map(
     (mark) => `blink.${mark}`,
   ),
+  specification: SPECIFICATION,
   monitors: (control, { nodes, settings }) => {
     const isTrusted = watchTrust(control, nodes[0]!);
     const structure = new StructureMonitor(isTrusted);
