@@ -1,6 +1,7 @@
 /** The bug catalogue. Each bug is a patch on the current sources: scenarios/<system>/bugs/<id>.patch. */
 import type { Bug } from "./bug.ts";
 import { BUGS as balancer } from "./balancer/bugs/index.ts";
+import { BUGS as blink } from "./blink/bugs/index.ts";
 import { BUGS as crdt } from "./crdt/bugs/index.ts";
 import { BUGS as etcd } from "./etcd/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
@@ -15,6 +16,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   membership,
   balancer,
   lsm,
+  blink,
 };
 
 export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();
