@@ -84,8 +84,10 @@ export class Pages {
       const cachedCount = chain.length;
       try {
         if (cachedCount === 0) chain.push(await this.log.read(stamp, table.headBytes[id]!));
-        for (let last = chain.at(-1)!; isDelta(last); chain.push(last))
+        for (let last = chain.at(-1)!; isDelta(last); chain.push(last)) {
+          if (context.shouldYield()) await context.sleep();
           last = await this.log.read(previousAddressOf(last), previousLengthOf(last));
+        }
       } catch (error) {
         if (table.base[id] === base) throw storageErrorOf(error);
         // The page has been rewritten meanwhile, so its old segments may have been deleted.

@@ -25,7 +25,8 @@ export type {
 /** Opens the database in a directory, or creates it. The directory is locked until `close`. */
 export async function open(directory: string, options: BlinkOptions = {}): Promise<Blink> {
   settingsOf(options);
-  const opened = await openDirectory(directory, { name: "blink", version: FORMAT_VERSION });
+  // The log awaits every operation that another depends on, so files need no order between them.
+  const opened = await openDirectory(directory, { name: "blink", version: FORMAT_VERSION }, false);
   try {
     return await openBlink(opened.host, "/", options, { crc32: nativeCrc32, release: () => opened.close() });
   } catch (error) {
