@@ -186,7 +186,7 @@ async function shrinkAfterwards(
   leftMs: number,
 ): Promise<readonly ShrunkFailure[]> {
   const wanted = failures.list().filter((kind) => isFailureOf(kind, running.failuresOf));
-  const kinds = wanted.length > 0 ? wanted : failures.list();
+  const kinds = wanted.length > 0 ? wanted.slice(0, 1) : failures.list();
   const budgetMs = Math.floor(Math.min(shrinking?.budgetMs ?? 0, leftMs));
   if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
   await onStep?.({ type: "shrinking", kinds: kinds.length });

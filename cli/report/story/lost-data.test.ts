@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { lostDataLines } from "./lost-data.ts";
+import { lastLossIn, lostDataLines } from "./lost-data.ts";
 
 const disk = (action, path) => ({ timeUs: 1000, host: "api", action: `disk.${action}`, data: { path, result: "ok" } });
 const told = (...before) =>
@@ -18,4 +18,10 @@ test("each change names the sync that it lacks", () => {
 test("the unsynced files of a database server are not blamed", () => {
   const query = { host: "c1", action: "net.write", data: { to: "api", protocol: "postgres", requests: ["COMMIT"] } };
   expect(told(query, WRITE)).toEqual([expect.stringMatching(/\(not synced: write of \/app\/new at 1.000 ms\) <- $/)]);
+});
+
+test("the last power loss that destroyed data is found without reruns", () => {
+  const strike = (timeUs) => ({ timeUs, action: "nemesis.strike", data: { kind: "power-loss" } });
+  const loss = (timeUs, namesLost) => ({ timeUs, action: "disk.power-loss", data: { sectorsKept: 1, namesLost } });
+  expect(lastLossIn([strike(1), loss(1, 2), strike(5), loss(5, 0)])).toEqual([strike(1)]);
 });

@@ -26,3 +26,20 @@ export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[]
   });
   return [...lines, { at, text: loss, mark: "" }];
 }
+
+/**
+ * In a run whose data is only in the programs' own files: the strike of the last power loss that destroyed any. It is
+ * told even if the reruns were too few to show that the failure needs it.
+ */
+export function lastLossIn(trace: readonly TraceRecord[]): TraceRecord[] {
+  if (trace.some(({ action, data }) => action === "net.write" && (data!["protocol"] ?? "http") !== "http")) return [];
+  const loss = trace.findLast(
+    ({ action, data }) =>
+      action === "disk.power-loss" &&
+      Object.entries(data ?? {}).some(([name, count]) => name !== "sectorsKept" && Number(count) > 0),
+  );
+  return trace.filter(
+    ({ action, data, timeUs }) =>
+      action === "nemesis.strike" && data!["kind"] === "power-loss" && timeUs === loss?.timeUs,
+  );
+}

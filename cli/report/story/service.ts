@@ -21,7 +21,7 @@ import {
 import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } from "./exchanges.ts";
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
-import { lostDataLines } from "./lost-data.ts";
+import { lastLossIn, lostDataLines } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -167,7 +167,8 @@ function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
   );
 }
 
-function faultLines({ trace, strikes, end }: ServiceFailure, near: readonly TraceRecord[]): Line[] {
+function faultLines({ trace, strikes: known, end }: ServiceFailure, near: readonly TraceRecord[]): Line[] {
+  const strikes = [...known, ...lastLossIn(trace.slice(0, end ?? trace.length))];
   const needed = new Set([...strikes, ...near].map(({ data }) => data!["fault"]));
   const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
   return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
