@@ -86,11 +86,12 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
   const revived = source === undefined ? [] : [source, revival!];
   const wrong = revived[1] ?? writes.findLast((each) => scoreOf(each, weights) >= bestOf(writes, weights));
   const marks = new Map(broken.map((each) => [each.first, unfinishedMark(each)]));
-  if (wrong !== undefined && marks.size === 0) marks.set(wrong, wrong.response === null ? UNANSWERED : WRONG_WRITE);
-  const chosen =
-    isTraced || broken.length === 0
-      ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
-      : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
+  const isByValue = isTraced || broken.length === 0;
+  if (wrong !== undefined && isByValue && !marks.has(wrong))
+    marks.set(wrong, wrong.response === null ? UNANSWERED : WRONG_WRITE);
+  const chosen = isByValue
+    ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
+    : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
   const suspects = [...marks.keys(), ...chosen.filter((each) => each.response === null && !isOfClient(each))];
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
   const values = [...tellingOf(weights).keys()];
