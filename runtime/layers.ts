@@ -52,7 +52,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
-  nodeLayerOf("etcd", "cli/report/histogram/*.ts"),
+  nodeLayerOf("etcd", "runtime/histogram/*.ts"),
   nodeLayerOf("kit"),
   nodeLayerOf("membership", "systems/kit/node"),
   nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
@@ -141,7 +141,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",
-  "seedbed/histogram": "cli/report/histogram",
+  "seedbed/histogram": "runtime/histogram",
   "seedbed/vitest": "cli/vitest",
   "seedbed/fast-check": "run/fast-check",
 };

@@ -2,7 +2,7 @@
 import type { Known, Looked, Missing, Spoken } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 
-const SERVER_NAMES = { postgres: "Postgres", redis: "Redis" };
+const SERVER_NAMES = { postgres: "Postgres", redis: "Redis", etcd: "etcd" };
 
 /** A 5xx status or no response, without any fault. */
 export function isFailing({ status }: Known): boolean {
@@ -74,7 +74,7 @@ export function troubleLines({ trouble, printed, missing }: Looked): readonly st
     missing.length === 0
       ? ["If it needs environment variables, put them in .env or pass them with --env NAME=value."]
       : [
-          `It could not connect to ${missing.map(({ address }) => address).join(", ")}. try provides only Postgres and Redis.`,
+          `It could not connect to ${missing.map(({ address }) => address).join(", ")}. try provides only Postgres, Redis and etcd.`,
         ];
   return [trouble, ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]), ...advice];
 }

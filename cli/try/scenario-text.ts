@@ -41,7 +41,7 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ...Object.entries(others).map(([field, value]) => member(field, literal(value))),
     ...block(
       "invariants: [",
-      [...servers].map((server) => comment(`${EXAMPLES[server]},`)),
+      [...servers].flatMap((server) => (server === "etcd" ? [] : [comment(`${EXAMPLES[server]},`)])),
       "],",
     ),
     ...(remembers === null ? [] : [`checks: [remembers(${literal(remembers)})],`]),

@@ -23,7 +23,7 @@ const RECOVERY_US = 180_000_000;
 const HERE = fileURLToPath(import.meta.url);
 
 /**
- * Returns the scenario that tests an application of unmodified programs together with its Postgres and Redis servers.
+ * Returns the scenario that tests an application of unmodified programs together with its Postgres, Redis or etcd.
  * File names are relative to the calling file. Throws a TypeError that names the first unknown or invalid field.
  */
 export function application(definition: Application): Scenario {

@@ -20,7 +20,11 @@ const at = z.array(z.string().refine((given) => /^[\w.-]+:[1-9]\d{0,4}$/.test(gi
 const anyFunction = z.custom((value) => typeof value === "function", "expected a function");
 const strings = z.record(text, z.string());
 
-const server = z.strictObject({ server: z.enum(["postgres", "redis"]), at: at.optional(), argv: texts.optional() });
+const server = z.strictObject({
+  server: z.enum(["postgres", "redis", "etcd"]),
+  at: at.optional(),
+  argv: texts.optional(),
+});
 const program = z.strictObject({
   entry: text,
   env: strings.optional(),

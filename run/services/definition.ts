@@ -14,7 +14,7 @@ export type Duration = string;
 
 /** One of Seedbed's emulators. */
 export type ServerHost = {
-  readonly server: "postgres" | "redis";
+  readonly server: "postgres" | "redis" | "etcd";
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
   readonly at?: readonly string[];
   /** More flags for the emulator (docs/guests-redis.md). */

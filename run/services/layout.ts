@@ -11,7 +11,11 @@ export type Node = {
   readonly port: number | null;
 };
 
-export const SERVER_PORTS: { readonly [server in ServerHost["server"]]: number } = { postgres: 5432, redis: 6379 };
+export const SERVER_PORTS: { readonly [server in ServerHost["server"]]: number } = {
+  postgres: 5432,
+  redis: 6379,
+  etcd: 2379,
+};
 /** Begins the name of a stand-in. No node can have such a name. */
 export const STAND_IN = "at ";
 const LOOPBACK = "localhost";

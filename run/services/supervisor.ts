@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
 import { bundleOf } from "../../runtime/guests/bundle/bundle.ts";
 import { GUEST_ROOT, guestPath } from "../../runtime/guests/bundle/places.ts";
-import { type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
+import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
@@ -166,6 +166,7 @@ function projectFolderOf(entry: string): string {
 
 function serverOf({ server, argv = [] }: ServerHost): Program {
   if (server === "postgres") return postgres({ argv });
+  if (server === "etcd") return etcd({ argv });
   const flags = Object.entries(REDIS_FLAGS).flatMap(([name, value]) => [`--${name}`, value]);
   return guest(redisServer, { argv: [...flags, ...argv] });
 }

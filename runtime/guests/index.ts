@@ -5,3 +5,4 @@ export { guest, guestClient } from "./guest.ts";
 export { redisServer } from "./emulators.ts";
 export { comesToRest } from "./rest.ts";
 export { postgres } from "./postgres.ts";
+export { type EtcdGuestOptions, etcd } from "./etcd.ts";

@@ -6,16 +6,18 @@ import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { ANY_NAME, decode, encode } from "./bindings/tls-handshake.ts";
 
 /** With Postgres, a client may also ask for TLS by a message of that protocol. */
-export type Terminated = "postgres" | "any";
+export type Terminated = "postgres" | "grpc" | "any";
 
 const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
-/** What a Postgres client that begins with the handshake must be offered. */
-const POSTGRES_ALPN = "postgresql";
+/** The application protocol that a client must be offered in the handshake. */
+const ALPN = { postgres: "postgresql", grpc: "h2", any: null };
 
-/** The same host, with TLS on every port that it listens on. */
-export function withTls(host: Host, protocol: Terminated): Host {
+/** The same host, with TLS on every port that it listens on, or only on `onlyPort`. */
+export function withTls(host: Host, protocol: Terminated, onlyPort?: number): Host {
   const listen: Host["net"]["listen"] = (port, accept, options) =>
-    host.net.listen(port, (connection) => terminate(connection, accept(connection), protocol), options);
+    port === (onlyPort ?? port)
+      ? host.net.listen(port, (connection) => terminate(connection, accept(connection), protocol), options)
+      : host.net.listen(port, accept, options);
   return Object.create(host, { net: { value: { ...host.net, listen } } }) as Host;
 }
 
@@ -40,7 +42,7 @@ function terminate(connection: Connection, server: ConnectionHandlers, protocol:
       input = rest;
       expected = message.type === "client-hello" ? "finished" : "data";
       if (message.type !== "client-hello") return true;
-      const chosen = protocol === "postgres" && message.protocols.includes(POSTGRES_ALPN) && POSTGRES_ALPN;
+      const chosen = message.protocols.find((offered) => offered === ALPN[protocol]) ?? false;
       connection.write(
         encode({ type: "server-hello", certificate: ANY_NAME, protocol: chosen, wantsCertificate: false }),
       );

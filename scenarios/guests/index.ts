@@ -68,6 +68,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     load: async () => (await import("./postgres.ts")).guestPostgres,
   },
+  {
+    name: "guest-etcd",
+    title: "three members of `serve etcd` on the production host, and clients with etcd3",
+    default: false,
+    load: async () => (await import("./etcd.ts")).guestEtcd,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -31,7 +31,7 @@ test.each(["syncsLate", "resends"])(
 
 test("every scenario holds on a seed with power losses, and another process comes to the same digests", () => {
   const { exitCode, said } = campaign("guest-*", "--all", "--seeds", "5..5", "--verify-determinism");
-  expect(said).toContain("held: 11 runs, 0 failed, 0 unknown");
+  expect(said).toContain("held: 12 runs, 0 failed, 0 unknown");
   expect(exitCode).toBe(0);
 }, 600_000);
 

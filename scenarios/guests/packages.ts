@@ -17,4 +17,5 @@ export const GUEST_PACKAGES: { readonly [scenario: string]: readonly string[] } 
   "guest-nedb": ["@seald-io/nedb", "express"],
   "guest-write-file-atomic": ["express", "write-file-atomic"],
   "guest-postgres": ["@electric-sql/pglite", "pg"],
+  "guest-etcd": ["@grpc/grpc-js", "etcd3"],
 };

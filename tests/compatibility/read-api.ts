@@ -190,7 +190,7 @@ class ApiReader {
     const args = this.#checker.getTypeArguments(type);
     if (target.isTupleType()) {
       const of = args.map((element) => this.#shape(element));
-      const min = target.elementFlags.filter((flags) => flags & ts.ElementFlags.Required).length;
+      const min = (target.elementFlags ?? []).filter((flags) => flags & ts.ElementFlags.Required).length;
       const rest = of.length > target.fixedLength ? { rest: { or: of.slice(target.fixedLength) } } : {};
       const tuple = { of: of.slice(0, target.fixedLength), min, ...rest };
       return { tuple, ...(target.readonly ? { isReadonly: true } : {}) };

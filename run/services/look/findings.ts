@@ -6,7 +6,7 @@ import type { LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
-const DEFAULT_NAMES = { postgres: "db", redis: "redis" };
+const DEFAULT_NAMES = { postgres: "db", redis: "redis", etcd: "etcd" };
 const TIMEOUTS_MAX = 4;
 /** Shorter ones are outlasted by ordinary faults. Longer ones would make runs too slow. */
 const EXPIRY_MS = { min: 200, max: 600_000 };
@@ -38,7 +38,7 @@ export class Findings {
       stray,
       protocol: protocolOf(stray.port, stray.sent),
     }));
-    const servers = found.filter(({ protocol }) => protocol === "postgres" || protocol === "redis");
+    const servers = found.filter(({ protocol }) => Object.hasOwn(SERVER_PORTS, protocol ?? ""));
     for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
     if (servers.length > 0) return true;
     for (const { address, stray, protocol } of found) {
@@ -64,6 +64,12 @@ export class Findings {
   }
 
   #addServer(address: string, server: ServerHost["server"]): void {
+    // Several addresses of etcd are the members of one cluster.
+    const cluster = [...this.#servers].find(([, other]) => server === "etcd" && other.server === server);
+    if (cluster !== undefined) {
+      this.#servers.set(cluster[0], { server, at: [...(cluster[1].at ?? []), address] });
+      return;
+    }
     const label = address.split(/[.:]/)[0]!;
     const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
     const fallbacks = [DEFAULT_NAMES[server], `${server}-${this.#servers.size + 1}`];

@@ -6,6 +6,7 @@ import { isRedis } from "../../traffic/redis.ts";
 const BY_PORT: { readonly [port: number]: string } = {
   1433: "SQL Server",
   1883: "MQTT",
+  2379: "etcd",
   3306: "MySQL",
   4222: "NATS",
   5432: "postgres",
@@ -16,7 +17,7 @@ const BY_PORT: { readonly [port: number]: string } = {
   27017: "MongoDB",
 };
 
-/** "postgres", "redis", the name of another protocol, or null. */
+/** "postgres", "redis", "etcd", the name of another protocol, or null. */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
   if (isPostgres(bytes)) return "postgres";

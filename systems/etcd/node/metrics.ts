@@ -1,5 +1,5 @@
 /** The text of /metrics, in Prometheus's format, under etcd's names. */
-import { Histogram } from "../../../cli/report/histogram/histogram.ts";
+import { Histogram } from "../../../runtime/histogram/histogram.ts";
 import type { RunningMember } from "../open/member.ts";
 
 type Calls = { readonly labels: string; readonly latenciesUs: Histogram; readonly byCode: number[] };

@@ -4,7 +4,7 @@
  */
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import { Histogram } from "../../histogram/histogram.ts";
+import { Histogram } from "../../../../runtime/histogram/histogram.ts";
 import type { PageOperation } from "../page-data.ts";
 import { colorsNow, useDark, useWidth } from "./canvas.ts";
 import { milliseconds, type RunModel, type Span } from "./model.ts";

@@ -1,0 +1,47 @@
+/** Seedbed's etcd as a guest: the served program, on the production host, over simulated sockets and files. */
+import { fileURLToPath } from "node:url";
+import type { Program } from "../../sim/host.ts";
+import { quoted, UsageError } from "../errors.ts";
+import { runAs } from "../guards.ts";
+import { requirePackages } from "../packages.ts";
+import type { GuestOptions } from "./boot.ts";
+import { bundleOf } from "./bundle/bundle.ts";
+import { firstBasesOf } from "./bundle/optional.ts";
+import { etcdServer } from "./emulators.ts";
+import { requireOptions } from "./options.ts";
+import { bootGuest } from "./realm.ts";
+import { withTls } from "./tls-terminator.ts";
+
+const CLIENT_PORT = 2379;
+
+export type EtcdGuestOptions = GuestOptions & {
+  /** The hosts that form the cluster. Default: each host is a cluster of one. */
+  readonly members?: readonly string[];
+};
+
+/**
+ * An etcd member that serves clients on port 2379. Pass further flags of `seedbed serve etcd` in `argv`. Throws
+ * UsageError without `@grpc/grpc-js`.
+ */
+export function etcd({ members, ...options }: EtcdGuestOptions = {}): Program {
+  if (members !== undefined && !(Array.isArray(members) && members.every((name) => typeof name === "string")))
+    throw new UsageError(`etcd(): members must be a list of host names, not ${quoted(members)}.`);
+  requireOptions(options);
+  const entry = fileURLToPath(etcdServer);
+  runAs(null, () => requirePackages("etcd()", ["@grpc/grpc-js"], firstBasesOf(entry)));
+  const bundle = bundleOf(entry);
+  return (host) => {
+    const flags = {
+      name: host.name,
+      "listen-client-urls": `http://0.0.0.0:${CLIENT_PORT}`,
+      "advertise-client-urls": `http://${host.name}:${CLIENT_PORT}`,
+      "listen-peer-urls": "http://0.0.0.0:2380",
+      "initial-cluster": (members ?? [host.name]).map((name) => `${name}=http://${name}:2380`).join(),
+      // The first election ends before a run's first fault.
+      "heartbeat-interval": "40",
+      "election-timeout": "200",
+    };
+    const argv = [...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]), ...(options.argv ?? [])];
+    bootGuest(withTls(host, "grpc", CLIENT_PORT), bundle, { ...options, argv }, "service");
+  };
+}
