@@ -83,7 +83,7 @@ export const COMMON_SETTINGS = {
 type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly of: readonly (infer V)[] }
   ? V extends number
     ? number
-    : V | (S extends { readonly others: readonly (infer Other)[] } ? Other : never)
+    : V
   : S extends { readonly kind: "boolean" }
     ? boolean
     : number;

@@ -54,7 +54,7 @@ const OWN_SETTINGS = {
   },
   engine: {
     kind: "choice",
-    of: ["memory"],
+    of: ["memory"] as readonly ("memory" | "lsm" | "blink")[],
     others: ["lsm", "blink"],
     about: "storage engine of each member: memory unless set to lsm or blink",
   },
