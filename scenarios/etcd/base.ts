@@ -44,6 +44,8 @@ export type EtcdVariant = {
   /** The longest time to live of the workload's leases. Default: 1 s. */
   readonly ttlUsMax?: number;
   readonly plan?: EtcdScenario["plan"];
+  /** Instead of etcdServer. Its runs are not validated against the specification. */
+  readonly node?: EtcdScenario["node"];
   /** Instead of watchEtcd; to call it, and watch more. */
   readonly watch?: EtcdScenario["watch"];
 };
@@ -57,7 +59,8 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     hasProductionLimits: true,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },
-    node: (_name, context) =>
+    node: (name, context) =>
+      variant.node?.(name, context) ??
       etcdServer({
         members: membersOf(context),
         settings: serverSettings(context.settings),
@@ -115,7 +118,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     targets: RAFT_TARGETS,
     watch: variant.watch ?? watchEtcd,
     checks: [etcdLinearizable(), etcdWatches(), etcdLeases(), etcdMembersAgree(), ...(variant.checks ?? [])],
-    specification: etcdSpecification(variant.founders),
+    ...(variant.node === undefined ? { specification: etcdSpecification(variant.founders) } : {}),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(40),
   });

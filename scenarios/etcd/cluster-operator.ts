@@ -15,6 +15,10 @@ import type { EtcdContext } from "./settings.ts";
 
 /** The size of the group between two replacements. */
 export const VOTERS = 3;
+/** On which the hosts of an open cluster also accept other members. */
+export const OTHER_PEER_PORTS: readonly number[] = [7100, 7101];
+const CLOSED_PORT = 7199;
+const MOVES_PER_MILLION = 250_000;
 const PAUSE_US_MAX = 150_000;
 const PROBE = { attemptTimeoutUs: 150_000, requestTimeoutUs: 150_000, backoffUsMax: 100_000 };
 /** A member that has not answered for this long is lost. A new one may have to boot first. */
@@ -44,7 +48,12 @@ export class ClusterOperator {
   #quietFromUs: number | null;
   readonly #lists = new MemberLists();
 
-  constructor(host: Host, context: EtcdContext) {
+  readonly #movesMembers: boolean;
+  /** The lists of peer URLs that each moved member may have. */
+  readonly #urls: Map<Id, Set<string>> = new Map();
+
+  constructor(host: Host, context: EtcdContext, movesMembers: boolean) {
+    this.#movesMembers = movesMembers;
     const options = clientOptions(context);
     this.#host = host;
     this.#hosts = membersOf(context);
@@ -82,7 +91,9 @@ export class ClusterOperator {
     if (!members.some(({ ID }) => ID === this.#leaving)) this.#leaving = null;
     for (const id of this.#leftToGroup) if (id !== learner?.ID) this.#leftToGroup.delete(id);
     if (this.#isQuiet()) return;
-    if (isRestless && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
+    if (this.#movesMembers && clock.monotonicUs() < this.#chaosUs && random.chance(MOVES_PER_MILLION))
+      await this.#move(random.pick(members), members);
+    else if (isRestless && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
       await this.#host.timers.sleep(random.between(PAUSE_US_MAX, LINGER_US_MAX));
     else if (learner !== undefined) {
       // The group has to refuse this: the host has a member, or there is a learner already.
@@ -116,6 +127,29 @@ export class ClusterOperator {
     if (outcome.kind === "answered" && !isLearner) this.#leftToGroup.add(outcome.response.member?.ID ?? "");
   }
 
+  /** The new list may begin with a URL that nobody listens on. Another member's URL has to be refused. */
+  async #move(member: Member, members: readonly Member[]): Promise<void> {
+    const { random } = this.#host;
+    const { ID } = member;
+    const other = random.pick(members);
+    const isMistake = other !== member && random.chance(MISTAKES_PER_MILLION) && !this.#isUncertain(other);
+    const ports = [...(random.chance(300_000) ? [CLOSED_PORT] : []), random.pick(OTHER_PEER_PORTS)];
+    const peerURLs = isMistake ? other.peerURLs : ports.map((port) => `http://${this.#hostOf(member).host}:${port}`);
+    const possible = this.#urls.get(ID) ?? new Set([member.peerURLs.join()]);
+    const outcome = await this.#client.call("cluster/member/update", { ID, peerURLs });
+    if (outcome.kind === "refused") return;
+    if (outcome.kind === "answered" && !this.#isUncertain(member)) possible.clear();
+    this.#urls.set(ID, possible.add(peerURLs.join()));
+    if (outcome.kind !== "answered") return;
+    this.#host.mark("etcd.operator.cluster/member/update");
+    this.#judge(outcome.response.members);
+  }
+
+  /** An update without a response may happen at any later time. */
+  #isUncertain({ ID }: Member): boolean {
+    return (this.#urls.get(ID)?.size ?? 0) > 1;
+  }
+
   async #remove(wanted: Id): Promise<void> {
     const ID = this.#leaving ?? wanted;
     this.#lists.removing(ID);
@@ -135,11 +169,16 @@ export class ClusterOperator {
   }
 
   #judge(members: readonly Member[]): void {
-    const objection = this.#lists.judge(members);
+    const urls = members.flatMap(({ peerURLs }) => peerURLs);
+    const stray = members.find(({ ID, peerURLs }) => this.#urls.get(ID)?.has(peerURLs.join()) === false);
+    const objection =
+      this.#lists.judge(members) ??
+      (stray === undefined ? null : `member ${stray.ID} has the URLs ${stray.peerURLs}, which are not its latest`) ??
+      (new Set(urls).size < urls.length ? "two members have the same URL" : null);
     this.#host.always(objection === null, "etcd.members", () => ({ objection }));
   }
 
   #hostOf({ peerURLs }: Member): EtcdMember {
-    return this.#hosts.find((host) => peerUrlOf(host) === peerURLs[0])!; // no other URL is accepted
+    return this.#hosts.find((host) => peerURLs[0]?.startsWith(`http://${host.host}:`))!; // no other URL is accepted
   }
 }

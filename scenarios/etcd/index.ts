@@ -45,6 +45,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./operator.ts")).kvOperator,
   },
   {
+    name: "kv-open-cluster",
+    title: "etcd store as served: members are added, moved and removed by URL, through any member",
+    default: false,
+    load: async () => (await import("./open-cluster.ts")).kvOpenCluster,
+  },
+  {
     name: "kv-repair",
     title: "etcd store: a member repairs its corrupt log from its peers",
     default: false,

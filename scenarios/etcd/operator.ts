@@ -6,8 +6,9 @@ import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts
 import { listenTo } from "../../run/monitors.ts";
 import type { Eventually, Scenario } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
+import type { Listing } from "../listed.ts";
 import { listed } from "./index.ts";
-import { etcdScenario } from "./base.ts";
+import { type EtcdVariant, etcdScenario } from "./base.ts";
 import { ClusterOperator, VOTERS } from "./cluster-operator.ts";
 import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
@@ -15,31 +16,35 @@ import { etcdOperations } from "./workload.ts";
 /** The operator's patience with the lost voter and with a few learners, and a snapshot in small pieces. */
 const REPLACED_US_MAX = 30_000_000;
 
-export const kvOperator: Scenario = etcdScenario({
-  ...listed("kv-operator"),
-  settings: {
-    nodes: { kind: "choice", of: [5], about: "hosts, three of which form the initial group" },
-    hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
-    hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
-    healing: {
-      kind: "choice",
-      of: ["all"],
-      about: "all hosts are healed, because a majority of hosts may not be a majority of the group",
+export const kvOperator: Scenario = etcdScenario({ ...listed("kv-operator"), ...operatedVariant({ isOpen: false }) });
+
+/** `isOpen`: members are known by their URLs, which the operator changes too. */
+export function operatedVariant({ isOpen }: { readonly isOpen: boolean }): Omit<EtcdVariant, keyof Listing> {
+  return {
+    settings: {
+      nodes: { kind: "choice", of: [5], about: "hosts, three of which form the initial group" },
+      hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
+      hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
+      healing: {
+        kind: "choice",
+        of: ["all"],
+        about: "all hosts are healed, because a majority of hosts may not be a majority of the group",
+      },
     },
-  },
-  founders: VOTERS,
-  operations: etcdOperations,
-  operate: (host, context) => {
-    if (host.name !== context.clients[0]) return null;
-    const operator = new ClusterOperator(host, context);
-    host.spawn("operator", () => operator.run());
-    return () => operator.notice();
-  },
-  watch: (control, context, options) => {
-    const watch = watchEtcd(control, context, options, VOTERS);
-    return { ...watch, eventually: [votersReplaced(control), ...(watch.eventually ?? [])] };
-  },
-});
+    founders: VOTERS,
+    operations: etcdOperations,
+    operate: (host, context) => {
+      if (host.name !== context.clients[0]) return null;
+      const operator = new ClusterOperator(host, context, isOpen);
+      host.spawn("operator", () => operator.run());
+      return () => operator.notice();
+    },
+    watch: (control, context, options) => {
+      const watch = watchEtcd(control, context, options, VOTERS, !isOpen);
+      return { ...watch, eventually: [votersReplaced(control), ...(watch.eventually ?? [])] };
+    },
+  };
+}
 
 function votersReplaced(control: Control): Eventually {
   const members = new Map<number, RaftStateRecord>();

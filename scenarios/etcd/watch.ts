@@ -27,12 +27,13 @@ const EXPIRED_US_MAX = 20_000_000;
 /** Seconds. A run does not wait for the end of longer leases. */
 const AWAITED_TTL_MAX = 1;
 
-/** `founders`: where members come and go. */
+/** `founders`: where members come and go. `hasListedHosts`: ids name hosts, which the monitors of calls rely on. */
 export function watchEtcd(
   control: Control,
   context: EtcdContext,
   options: WatchOptions,
   founders: number | null = null,
+  hasListedHosts: boolean = true,
 ): Watch {
   const spares = new Set<string>();
   if (founders !== null) {
@@ -45,8 +46,9 @@ export function watchEtcd(
   const ofLog = new EtcdLogMonitor();
   const store = new EtcdCommandsMonitor(ofLog, serverSettings(context.settings).ttlMin);
   // The model decides how long the silence lasts, so it follows the log in runs without monitors, too.
+  const ofCalls = options.hasMonitors && hasListedHosts ? monitorsOfCalls(control, context, store) : [];
   const all = options.hasMonitors
-    ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...monitorsOfCalls(control, context, store)]
+    ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...ofCalls]
     : [ofLog, store];
   const { monitors } = watchMonitors<EtcdRecords & RaftRecords>(control, context.nodes, options, all);
   const watch: Watch = {

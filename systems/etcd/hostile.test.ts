@@ -153,3 +153,12 @@ test("a refusal leaves other errors their stacks", () => {
   void new EtcdError("timeout");
   expect(Error.stackTraceLimit).toBeGreaterThan(0);
 });
+
+test("a member of a list of hosts can be given only the URL of its own host", async () => {
+  const member = new TestMember();
+  const [own] = (await member.call("cluster/member/list", {})).members[0]!.peerURLs;
+  const update = (ID: string, url: string) => outcomeOf(member.call("cluster/member/update", { ID, peerURLs: [url] }));
+  expect(await update("1", own!)).toBe("done");
+  expect(await update("1", "http://n2:2380")).toBe("bad-urls");
+  expect(await update("9", own!)).toBe("member-not-found");
+});

@@ -8,7 +8,7 @@ import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.t
 import { DecodeError } from "../../kit/decode-error.ts";
 import { type DiskHost, listFolder, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
 import { UntrustedDiskError } from "../../raft/recovery.ts";
-import { verifyStorage } from "../../raft/storage.ts";
+import { discardStorage, verifyStorage } from "../../raft/storage.ts";
 import type { Message } from "../messages.ts";
 import { decode, encode } from "../protobuf.ts";
 
@@ -54,6 +54,14 @@ export async function writeIdentity(host: DiskHost, identity: Identity): Promise
   writer.raw(encode("Identity", identity));
   await makeFolder(host, PLACE.folder);
   await replaceFile(host, PLACE, sealChecksum(writer.finish()));
+}
+
+/** Leaves a disk on which a new member can start. If it is interrupted, the disk is a damaged one. */
+export async function eraseMember(host: DiskHost): Promise<void> {
+  await discardStorage(host, RAFT_DIRECTORY);
+  if ((await listFolder(host.disk, RAFT_DIRECTORY)) !== null) await host.disk.rmdir(RAFT_DIRECTORY);
+  await host.disk.syncDir("/");
+  await discardStorage(host, PLACE.folder);
 }
 
 /** Reads all that a boot would rely on, and writes nothing. Rejects with MemberError or DiskError. */

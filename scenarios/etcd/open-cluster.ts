@@ -1,0 +1,90 @@
+/**
+ * The member that `seedbed serve etcd` runs, while an operator replaces members and changes their URLs. No member has a
+ * list of the hosts, and followers pass renewals and changes of the members on to the leader.
+ */
+import type { Scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import { peerUrlOf } from "../../systems/etcd/cluster.ts";
+import { eraseMember, MemberError, verifyDisk } from "../../systems/etcd/open/identity.ts";
+import { startMember } from "../../systems/etcd/open/member.ts";
+import { orExit } from "../../systems/kit/files.ts";
+import { etcdScenario } from "./base.ts";
+import { OTHER_PEER_PORTS, VOTERS } from "./cluster-operator.ts";
+import { listed } from "./index.ts";
+import { operatedVariant } from "./operator.ts";
+import { membersOf, serverSettings } from "./options-of.ts";
+import type { EtcdContext } from "./settings.ts";
+
+const ASK_EVERY_US = 250_000;
+/** A few of the workload's larger values. */
+const SNAPSHOT_BYTES = 6_000;
+
+const operated = operatedVariant({ isOpen: true });
+
+export const kvOpenCluster: Scenario = etcdScenario({
+  ...listed("kv-open-cluster"),
+  ...operated,
+  settings: {
+    ...operated.settings,
+    transport: { kind: "choice", of: ["connections"], about: "members share one port for Raft and for calls" },
+    hasForwarding: { kind: "choice", of: [true], about: "followers forward writes to the leader" },
+    hasRepair: { kind: "choice", of: [false], about: "a member with a damaged disk is replaced" },
+    engineUsMax: { kind: "choice", of: [0], about: "the store is in memory" },
+    hasInputChecks: { kind: "choice", of: [false], about: "the checks of Raft's inputs do not model commit notices" },
+  },
+  node: (_name, context) => (host) => runHost(host, context),
+});
+
+/** Follows docs/serve-etcd.md: a host whose member is lost or removed erases its disk, and waits to be added. */
+async function runHost(host: Host, context: EtcdContext): Promise<void> {
+  const hosts = membersOf(context);
+  const self = hosts.find((each) => each.host === host.name)!; // it is a node
+  const isJoining = !host.boot.isClusterFirst || self.id > VOTERS;
+  const listedHosts = isJoining ? hosts : hosts.slice(0, VOTERS);
+  const settings = serverSettings(context.settings);
+  const options = {
+    name: host.name,
+    peerPort: self.raftPort,
+    clientURLs: [`http://${self.host}:${self.clientPort}`],
+    initialCluster: listedHosts.map((each) => ({ name: each.host, peerURLs: [peerUrlOf(each)] })),
+    isJoining,
+    settings: {
+      ...settings,
+      raft: { ...settings.raft, hasCommitNotices: true, snapshotThresholdBytes: SNAPSHOT_BYTES },
+    },
+  };
+  if ((await orExit(host, () => orNull(verifyDisk(host.disk).then(() => true)))) === null)
+    await orExit(host, () => eraseMember(host));
+  for (;;) {
+    const member = await orNull(startMember(withOtherPorts(host, self.raftPort), options));
+    if (member !== null) {
+      const clients = member.server.portOf(member.gateway);
+      host.net.listen(self.clientPort, (connection) => clients.accept(connection));
+      const { message } = await member.dismissed;
+      await orExit(host, () => eraseMember(host));
+      host.mark("etcd.made-way");
+      return host.exit(message);
+    }
+    await host.timers.sleep(ASK_EVERY_US);
+  }
+}
+
+function orNull<T>(work: Promise<T>): Promise<T | null> {
+  return work.catch((error: unknown) => (error instanceof MemberError ? null : Promise.reject(error)));
+}
+
+/** As behind forwarded ports: the operator can change a member's URL without a restart. */
+function withOtherPorts(host: Host, peerPort: number): Host {
+  const { net } = host;
+  const listen: typeof net.listen = (port, accept, options) => {
+    if (port === peerPort) for (const other of OTHER_PEER_PORTS) net.listen(other, accept, options);
+    return net.listen(port, accept, options);
+  };
+  const own = { listen, open: net.open.bind(net), connect: net.connect.bind(net) };
+  return new Proxy(host, {
+    get: (_, name) => {
+      const value: unknown = name === "net" ? own : Reflect.get(host, name);
+      return typeof value === "function" ? value.bind(host) : value;
+    },
+  });
+}
