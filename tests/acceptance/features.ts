@@ -9,6 +9,7 @@ import { expect, onTestFinished } from "vitest";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
+import { lastingPort, until } from "../etcd/servers.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
 import { libraryExamples, serveExample } from "./servers.ts";
@@ -64,6 +65,7 @@ export type FeatureName =
   | "level"
   | "serve"
   | "membershipAndBalancer"
+  | "serveEtcd"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -109,6 +111,22 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const { stdout, output } = await project.run("node library.cjs");
     expect(stdout, output).toBe("2 runs, exit 1, shrunk, explained\n");
     for (const page of ["merged/report.html", "smallest.html"]) expect(project.read(page)).toMatch(/^<!doctype html>/);
+  },
+  // The example of serve-etcd.md, on ports that no other etcd has.
+  serveEtcd: async (project) => {
+    const [client, peer] = [await lastingPort(), await lastingPort()].map((port) => `http://127.0.0.1:${port}`);
+    const { text } = blocksOf(readPage("docs/serve-etcd.md"))[0]!;
+    const [start, ...commands] = text.trimEnd().split("\n");
+    const server = start!.replace(/^npx | &.*/g, "");
+    const ended = project.run(`echo $$ > pid; exec ${server} --listen-client-urls ${client} --listen-peer-urls ${peer}`);
+    try {
+      await until("it is healthy", async () => (await fetch(`${client}/health`)).ok);
+      const script = `export ETCDCTL_ENDPOINTS=${client} ETCDCTL_DIAL_TIMEOUT=60s; ${commands.join(" && ")}`;
+      expect(await project.expect(script)).toBe("OK\ngreeting\nhello\n");
+    } finally {
+      await project.run("kill $(cat pid)");
+    }
+    expect([(await ended).code, project.has("default.etcd")]).toEqual([0, true]);
   },
   level: async (project) => {
     const { text } = blocksOf(readPage("docs/engines.md")).find(({ info }) => info === "js level.mjs")!;

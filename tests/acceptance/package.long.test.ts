@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { collectParts } from "../../cli/report/collect-parts.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
+import { lastingPort } from "../etcd/servers.ts";
 import { plainEnv, repository } from "../package/pack.ts";
 import { FEATURES } from "./features.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
@@ -139,6 +140,15 @@ test("the examples of the library page pass against the package", () => {
   const { exitCode, stdout, stderr } = run(process.execPath, "--test", "--test-reporter=tap", ...names);
   expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
   expect(stdout).toContain("# pass 5");
+});
+
+test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package that it lacks", async () => {
+  const { text } = blocksOf(readPage("docs/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
+  const [peer, client] = [`${await lastingPort()}`, `${await lastingPort()}`];
+  project.write({ "etcd.mjs": text.replaceAll("23800", peer).replaceAll("23790", client) });
+  expect(await project.run("node etcd.mjs")).toMatchObject({ code: 0, stdout: "hello\n" });
+  expect(await project.expect("seedbed serve etcd", 64)).toContain("npm install --save-dev @grpc/grpc-js@1");
+  expect(project.has("default.etcd")).toBe(false);
 });
 
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));

@@ -13,6 +13,7 @@ import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
 import { benchScheduler } from "./scheduler.ts";
+import { benchServe } from "./serve.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
 import { benchTry } from "./try.ts";
@@ -34,6 +35,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
   ["try", benchTry],
+  ["serve", benchServe],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
