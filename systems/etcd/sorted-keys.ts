@@ -1,54 +1,78 @@
-/** A set of byte strings in their order. */
+/** A set of byte strings in their order. It is kept in blocks, so that a change moves few keys however many there are. */
 import type { Bytes } from "./bytes.ts";
 
-export class SortedKeys {
-  // Invariant: ascending, each once.
-  readonly #keys: Bytes[] = [];
+const BLOCK_KEYS_MAX = 512;
 
+export class SortedKeys {
+  // Invariant: no block is empty; keys ascend within and across blocks, each once.
+  readonly #blocks: Bytes[][] = [];
+
+  /** A copy. */
   get all(): readonly Bytes[] {
-    return this.#keys;
+    return this.from("");
   }
 
   add(key: Bytes): void {
-    // Most keys of an engine are revisions, which only grow.
-    const last = this.#keys.at(-1);
-    if (last === undefined || last < key) {
-      this.#keys.push(key);
+    const at = Math.min(this.#blockOf(key), this.#blocks.length - 1);
+    const block = this.#blocks[at];
+    if (block === undefined) {
+      this.#blocks.push([key]);
       return;
     }
-    const place = this.#placeOf(key);
-    if (this.#keys[place] !== key) this.#keys.splice(place, 0, key);
+    const place = placeIn(block, key);
+    if (block[place] === key) return;
+    block.splice(place, 0, key);
+    if (block.length > BLOCK_KEYS_MAX) this.#blocks.splice(at + 1, 0, block.splice(BLOCK_KEYS_MAX / 2));
   }
 
   delete(key: Bytes): void {
-    const place = this.#placeOf(key);
-    if (this.#keys[place] === key) this.#keys.splice(place, 1);
+    const at = this.#blockOf(key);
+    const block = this.#blocks[at] ?? [];
+    const place = placeIn(block, key);
+    if (block[place] !== key) return;
+    block.splice(place, 1);
+    if (block.length === 0) this.#blocks.splice(at, 1);
   }
 
   clear(): void {
-    this.#keys.length = 0;
+    this.#blocks.length = 0;
   }
 
-  /** Those from `from` on and before `to`, at most `limit`. */
-  between(from: Bytes, to: Bytes, limit: number = Number.POSITIVE_INFINITY): readonly Bytes[] {
-    const start = this.#placeOf(from);
-    return this.#keys.slice(start, Math.min(this.#placeOf(to), start + limit));
+  /** Those from `from` on and before `to`, at most `limit`. Without `to` the range has no end. */
+  between(from: Bytes, to: Bytes | null, limit: number = Number.POSITIVE_INFINITY): readonly Bytes[] {
+    const found: Bytes[] = [];
+    for (let at = this.#blockOf(from); at < this.#blocks.length; at++) {
+      const block = this.#blocks[at]!;
+      const end = to === null ? block.length : placeIn(block, to);
+      for (let place = placeIn(block, from); place < end && found.length < limit; place++) found.push(block[place]!);
+      if (end < block.length || found.length >= limit) break;
+    }
+    return found;
   }
 
   from(from: Bytes): readonly Bytes[] {
-    return this.#keys.slice(this.#placeOf(from));
+    return this.between(from, null);
   }
 
-  /** Of the first key that is not before this one. */
-  #placeOf(key: Bytes): number {
-    let low = 0;
-    let high = this.#keys.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#keys[middle]! < key)
-        low = middle + 1; // middle is below the length
-      else high = middle;
-    }
-    return low;
+  /** The first block whose last key is not before this one. */
+  #blockOf(key: Bytes): number {
+    return firstNot(this.#blocks.length, (at) => this.#blocks[at]!.at(-1)! < key);
   }
+}
+
+/** Of the first key that is not before this one. */
+function placeIn(block: readonly Bytes[], key: Bytes): number {
+  return firstNot(block.length, (place) => block[place]! < key);
+}
+
+/** `isBefore` holds for a prefix of 0 to length - 1; returns the length of that prefix. */
+function firstNot(length: number, isBefore: (place: number) => boolean): number {
+  let low = 0;
+  let high = length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
