@@ -118,7 +118,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const { text } = blocksOf(readPage("docs/serve-etcd.md"))[0]!;
     const [start, ...commands] = text.trimEnd().split("\n");
     const server = start!.replace(/^npx | &.*/g, "");
-    const ended = project.run(`echo $$ > pid; exec ${server} --listen-client-urls ${client} --listen-peer-urls ${peer}`);
+    const ended = project.run(
+      `echo $$ > pid; exec ${server} --listen-client-urls ${client} --listen-peer-urls ${peer}`,
+    );
     try {
       await until("it is healthy", async () => (await fetch(`${client}/health`)).ok);
       const script = `export ETCDCTL_ENDPOINTS=${client} ETCDCTL_DIAL_TIMEOUT=60s; ${commands.join(" && ")}`;

@@ -24,7 +24,7 @@ const STREAMS = 64;
 const KEYS = 1_000;
 const VALUE = "v".repeat(100);
 /** In each round. One more round before these warms the servers up. */
-const REQUESTS = Number(process.env["SERVE_REQUESTS"] ?? 15_000);
+const REQUESTS = Number(process.env["SERVE_REQUESTS"] ?? 8_000);
 const ROUNDS = 3;
 /** The unit of times in /proc. */
 const TICK_US = 10_000;

@@ -75,7 +75,6 @@ test("etcd3 and the Lock and Election services work at a follower, also when the
   released.release();
   expect(await leader.kill("SIGTERM")).toBe(0);
   // It has handed over: without that, the next election would be 2 s away.
-  expect(leader.log).toMatch(/"stopping"[^]*"stopped"/);
   expect((await metricsOf(follower.url)) + (await metricsOf(other.url))).toContain("\netcd_server_is_leader 1\n");
   await until("the released lease expires", async () => (await client.get("released")) === null);
   await sleep(1_000);

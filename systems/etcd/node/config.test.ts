@@ -39,7 +39,7 @@ test.each<[EtcdFlags, string]>([
   [{ "listen-client-urls": "http://0.0.0.0:1" }, "--advertise-client-urls: others cannot connect"],
   [{ "listen-client-urls": "https://localhost:1" }, "needs --cert-file"],
   [{ "election-timeout": "400" }, "at least 5 times"],
-  [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 1073741824"],
+  [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 268435456"],
   [{ "auto-compaction-mode": "revision" }, "needs --auto-compaction-retention"],
   [{ "grpc-keepalive-timeout": "5 s" }, "expected a duration"],
 ])("refuses %j", (flags, message) => {

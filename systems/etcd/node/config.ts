@@ -139,7 +139,7 @@ function settingsOf(flags: EtcdFlags): EtcdServerSettings {
     heartbeatUs,
     electionTimeoutUs,
     snapshotCount: count("snapshot-count", DEFAULT_TUNING.snapshotCount, 1, 1_000_000),
-    quotaBytes: count("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 1_024 * MIB),
+    quotaBytes: count("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 256 * MIB),
     requestBytesMax: count("max-request-bytes", DEFAULT_TUNING.requestBytesMax, 1_024, 10 * MIB),
     operationsMax: count("max-txn-ops", DEFAULT_TUNING.operationsMax, 1, 10_000),
   });

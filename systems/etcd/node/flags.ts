@@ -14,7 +14,7 @@ export const ETCD_FLAGS = {
   "heartbeat-interval": "milliseconds between heartbeats (default: 100)",
   "election-timeout": "milliseconds without a leader before an election (default: 1000)",
   "snapshot-count": "log entries between snapshots (default: 100000)",
-  "quota-backend-bytes": "the size of the store at which writes are refused (default: 64 MiB; at most 1 GiB)",
+  "quota-backend-bytes": "the size of the store at which writes are refused (default: 32 MiB; at most 256 MiB)",
   "max-request-bytes": "the largest request (default: 1.5 MiB; at most 10 MiB)",
   "max-txn-ops": "the most operations in a transaction (default: 128)",
   "auto-compaction-mode": "periodic (default) or revision",

@@ -22,7 +22,7 @@ export const DEFAULT_TUNING: Tuning = {
   heartbeatUs: 100_000,
   electionTimeoutUs: SECOND_US,
   snapshotCount: 100_000,
-  quotaBytes: 64 * MIB,
+  quotaBytes: 32 * MIB,
   requestBytesMax: 1.5 * MIB,
   operationsMax: 128,
 };
