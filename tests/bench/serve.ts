@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { Histogram } from "../../cli/report/histogram/index.ts";
+import { Histogram } from "../../runtime/histogram/index.ts";
 import { takeImage } from "../../systems/etcd/backup.ts";
 import { runNow } from "../../systems/etcd/engine.ts";
 import { MemoryEngine } from "../../systems/etcd/memory-engine.ts";
