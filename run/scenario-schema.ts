@@ -5,14 +5,12 @@
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { EVERY_KIND } from "../nemesis/kinds/registry.ts";
+import { COMMON_RULES, HOSTS_MAX, US_MAX } from "./setting-rules.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
 const SEE = "docs/scenarios.md lists the fields.";
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
-/** Hosts of one kind; the largest scenario that comes with the tool has a thousand. */
-export const HOSTS_MAX = 10_000;
-const US_MAX = 1_000_000_000_000;
 
 const anyFunction = z.custom<(...args: never) => unknown>((value) => typeof value === "function");
 const text = z.string().min(1);
@@ -273,30 +271,3 @@ function requireSetting(name: string, spec: SettingShape, complain: Complain): v
       "docs/scenarios.md describes the common settings.",
     );
 }
-
-type Rule = { readonly expected: string; readonly fits: (value: unknown) => boolean; readonly isBoolean?: true };
-
-const integerRule = (min: number, max: number): Rule => ({
-  expected: `integers from ${min} to ${max}`,
-  fits: (value) => typeof value === "number" && Number.isInteger(value) && value >= min && value <= max,
-});
-const wordRule = (words: readonly string[]): Rule => ({
-  expected: `a choice of ${words.join(", ")}`,
-  fits: (value) => words.includes(String(value)),
-});
-const BOOLEAN: Rule = { expected: "true or false", fits: (value) => typeof value === "boolean", isBoolean: true };
-
-/** What the values of the settings that every run has must be, whatever a scenario or --set makes of them. */
-export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
-  nodes: integerRule(1, HOSTS_MAX),
-  clients: integerRule(1, HOSTS_MAX),
-  chaosUs: integerRule(1, US_MAX),
-  latencyUs: integerRule(1, US_MAX),
-  hasFaults: BOOLEAN,
-  healing: wordRule(["all", "core"]),
-  ties: wordRule(["random", "pct"]),
-  isBuggified: BOOLEAN,
-  isSteady: BOOLEAN,
-  isSliced: BOOLEAN,
-  isFifo: BOOLEAN,
-};

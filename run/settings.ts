@@ -1,7 +1,7 @@
 /** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
-import { COMMON_RULES } from "./scenario-schema.ts";
+import { COMMON_RULES } from "./setting-rules.ts";
 
 export type SettingValue = number | boolean | string;
 
