@@ -79,16 +79,16 @@ await measure("fill", KEYS, async () => void (await write(engine, KEYS, (i) => i
 await measure("overwrite", OVERWRITES, async () => {
   latencies = await write(engine, OVERWRITES, (i) => mix(i) % KEYS);
 });
-await engine.close();
-await measure("reopen", 1, async () => {
-  engine = await CONTENDERS[name]!(directory);
-  await engine.get(bytesOf(0, KEY_BYTES));
-});
 await measure("uncached get", GETS, () => read(engine, KEYS, 1e7));
 await read(engine, Math.min(KEYS, HOT_KEYS), 2e7);
 await measure("cached get", GETS, () => read(engine, Math.min(KEYS, HOT_KEYS), 3e7));
 await measure("scan", KEYS, async () => {
   if ((await engine.scan()) !== KEYS * VALUE_BYTES) throw new Error(`${name}: the scan missed entries`);
+});
+await measure("reopen", 1, async () => {
+  await engine.close();
+  engine = await CONTENDERS[name]!(directory);
+  await engine.get(bytesOf(0, KEY_BYTES));
 });
 await engine.close();
 const files = fs
