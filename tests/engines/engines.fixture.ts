@@ -12,8 +12,8 @@ export const SMALL = {
   blink: { pageBytes: 512, segmentBytes: 16_384, bufferBytes: 2_048, cacheBytes: 16_384 },
 };
 
-export function freshDirectory(): string {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-store-"));
+export function freshDirectory(parent: string = os.tmpdir()): string {
+  const folder = fs.mkdtempSync(path.join(parent, "seedbed-store-"));
   onTestFinished(() => fs.rmSync(folder, { recursive: true, force: true }));
   return path.join(folder, "data");
 }

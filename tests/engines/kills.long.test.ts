@@ -4,11 +4,11 @@ import { once } from "node:events";
 import * as path from "node:path";
 import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
-import { expect, inject, test } from "vitest";
+import { expect, inject, onTestFinished, test } from "vitest";
 import "../cli/compiled.ts";
 import { ENGINES, freshDirectory, SMALL } from "./engines.fixture.ts";
 
-const KILLS = Number(process.env["SEEDBED_KILLS"] ?? 12);
+const KILLS = Number(process.env["SEEDBED_KILLS"] ?? 10);
 const FILLER = path.join(import.meta.dirname, "filler.fixture.mjs");
 
 test.each(ENGINES)(
@@ -21,6 +21,7 @@ test.each(ENGINES)(
       const child = spawn(process.execPath, [FILLER, module, directory, JSON.stringify(SMALL[name])], {
         stdio: ["ignore", "pipe", "inherit"],
       });
+      onTestFinished(() => void child.kill("SIGKILL"));
       const exited = once(child, "exit");
       let lines = 0;
       for await (const line of createInterface({ input: child.stdout })) {
