@@ -80,7 +80,8 @@ test("every top-level folder with source code is a layer, and ARCHITECTURE.md ha
     );
   expect(folders.map(({ name }) => name).sort()).toEqual([...SOURCE_FOLDERS].sort());
   const page = read("ARCHITECTURE.md");
-  for (const layer of LAYERS) expect(page).toContain(`| \`${layer.path}/\` |`);
+  for (const layer of LAYERS)
+    expect(page).toContain(`| \`${layer.path.replace(/^systems\/[^/]+\/node$/, "systems/*/node")}/\` |`);
 });
 
 test("the package exports the entry points", () => {
