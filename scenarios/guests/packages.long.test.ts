@@ -44,6 +44,7 @@ test.each([
   ["postgres", "1050", "faults stopped every transfer"],
   ["bullmq", "431", "a power loss left zeros in the name of a command"],
   ["yjs", "1474", "each segment that a partition had taken waited for a timeout of its own"],
+  ["etcd", "HOST-5/0/3", "an HTTP/2 session of a client wrote while its socket shut down"],
   ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
   ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
 ])("guest-%s holds on seed %s, where %s", (name, seed) => {

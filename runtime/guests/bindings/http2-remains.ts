@@ -40,7 +40,7 @@ function empty(object: object): void {
 }
 
 /** What Node's library keeps under a symbol of its own. */
-function hidden(owner: object | undefined, description: string): Internal | undefined {
+export function hidden(owner: object | undefined, description: string): Internal | undefined {
   const key = Object.getOwnPropertySymbols(owner ?? {}).find((symbol) => symbol.description === description);
   return key === undefined ? undefined : Reflect.get(owner!, key);
 }

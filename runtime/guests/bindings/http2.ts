@@ -3,11 +3,12 @@
  * JavaScript streams. runtime/event-hooks.ts says how their native immediates become part of an event.
  */
 import type { Socket } from "node:net";
+import { constants } from "node:os";
 import { eventHooks, resumeEvent } from "../../event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
-import { remains } from "./http2-remains.ts";
+import { hidden, remains } from "./http2-remains.ts";
 
 type Callback = (this: unknown, ...args: unknown[]) => unknown;
 type NativeSession = {
@@ -130,7 +131,7 @@ const SOCKET_METHODS: readonly string[] =
 const TLS_FIELDS: readonly string[] = "encrypted alpnProtocol servername authorized authorizationError".split(" ");
 
 /** The adapter knows only streams. A session also needs the socket's addresses, and to wait until it is connected. */
-function forSockets(Adapter: new (socket: Socket) => Socket): object {
+function forSockets(Adapter: new (socket: Socket) => Socket & { doWrite(...args: unknown[]): number }): object {
   return class extends Adapter {
     constructor(socket: Socket & Internal) {
       super(socket);
@@ -142,6 +143,11 @@ function forSockets(Adapter: new (socket: Socket) => Socket): object {
       socket.once(socket["encrypted"] ? "secureConnect" : "connect", () =>
         Object.assign(this, { connecting: false }).emit("connect"),
       );
+    }
+
+    /** A closing session may write while its socket shuts down. TCP answers EPIPE, where the adapter would assert. */
+    override doWrite(...args: unknown[]): number {
+      return hidden(this, "kCurrentShutdownRequest") ? -constants.errno.EPIPE : super.doWrite(...args);
     }
   };
 }
