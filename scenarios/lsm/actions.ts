@@ -1,4 +1,4 @@
-/** The actions that only the LSM tree has: long-lived snapshots, manual compactions and checkpoints. */
+/** The actions that only the LSM tree has: long-lived snapshots, manual compactions, checkpoints and bad calls. */
 import { DiskError, type Host } from "../../sim/host.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
@@ -7,19 +7,21 @@ import type { Calls } from "../storage/calls.ts";
 import type { Draw, ScanSpec } from "../storage/draw.ts";
 import type { Action } from "../storage/engine.ts";
 import { EXPIRING, FAMILIES, readerOf } from "./families.ts";
+import { REFUSALS } from "./refusals.ts";
 
 type SnapshotRead = { readonly pauseUs: number; readonly keys: readonly string[]; readonly scan: ScanSpec };
 
 export type LsmAction =
   | { readonly do: "snapshot"; readonly reads: readonly SnapshotRead[]; readonly watchesFilter: boolean }
   | { readonly do: "compact" }
+  | { readonly do: "refusal"; readonly number: number }
   | { readonly do: "checkpoint"; readonly name: number };
 
 export function drawAction(draw: Draw): Action {
   const { random } = draw;
   if (random.chance(25_000)) return { do: "compact" };
   if (random.chance(20_000)) return { do: "checkpoint", name: random.below(1_000_000_000) };
-  if (random.chance(700_000)) return { do: "get", space: draw.space(), key: draw.key() };
+  if (random.chance(700_000)) return { do: "refusal", number: random.below(REFUSALS.length) };
   const reads = Array.from({ length: random.between(1, 2) }, () => ({
     pauseUs: random.logarithmic(1_000, 60_000),
     keys: [draw.key(), draw.key()],

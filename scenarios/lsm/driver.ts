@@ -2,13 +2,14 @@
 import type { Change } from "../../checkers/storage/record.ts";
 import type { Host, Timer } from "../../sim/host.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
-import type { Lsm } from "../../systems/lsm/types.ts";
+import type { Lsm, LsmWrite } from "../../systems/lsm/types.ts";
 import { type Cursor, type KeyRange, StorageError } from "../../systems/storage/store.ts";
 import type { Calls } from "../storage/calls.ts";
 import type { Action, Driver, Reader } from "../storage/engine.ts";
 import { checkCheckpoint, type LsmAction, readSnapshot } from "./actions.ts";
 import { readerOf, withModelledCommits, writeOf } from "./families.ts";
 import type { QuietRecord } from "./files-monitor.ts";
+import { AFTER_CLOSE, checkRefusal, REFUSALS } from "./refusals.ts";
 import { type LsmSettings, optionsOf } from "./settings.ts";
 import { DiskTap } from "./tap.ts";
 
@@ -68,7 +69,7 @@ class LsmDriver implements Driver {
     const sequence = (this.#submitted += changes.length);
     const hadStopped = this.#hasStopped;
     const writes = changes.map(writeOf);
-    const writing = this.#counted(this.#lsm.write(writes, { sync: isSynced }));
+    const writing = this.#counted(submit(this.#lsm, writes, isSynced));
     for (const write of writes)
       for (const field of Object.values(write)) if (field instanceof Uint8Array) field.fill(0x3f);
     try {
@@ -90,11 +91,13 @@ class LsmDriver implements Driver {
     this.#idle.cancel();
     await this.#madeDurable(this.#lsm.close());
     this.#host.always(this.#tap.openFiles === 0, "close-releases-all-files");
+    for (const refusal of AFTER_CLOSE) await checkRefusal(refusal, this.#lsm, this.#host);
   }
 
   perform(given: Action, calls: Calls): Promise<void> {
     const action = given as LsmAction;
     const lsm = this.#lsm;
+    if (action.do === "refusal") return this.#counted(checkRefusal(REFUSALS[action.number]!, lsm, this.#host));
     if (action.do === "snapshot") return this.#counted(readSnapshot(lsm, action, calls));
     return this.#counted(action.do === "compact" ? lsm.compact() : checkCheckpoint(lsm, action.name, calls));
   }
@@ -140,4 +143,15 @@ class LsmDriver implements Driver {
       }
     });
   }
+}
+
+/** A single change goes through the method of its family. */
+function submit(lsm: Lsm, writes: readonly LsmWrite[], sync: boolean): Promise<void> {
+  if (writes.length !== 1) return lsm.write(writes, { sync });
+  const [write] = writes as [LsmWrite];
+  const family = lsm.family(write.family!);
+  const options = sync ? { sync } : undefined;
+  if (write.type === "merge") return family.merge(write.key, write.value, options);
+  if (write.type === "delete-range") return family.deleteRange(write.key, write.end, options);
+  return write.value === null ? family.delete(write.key, options) : family.put(write.key, write.value, options);
 }

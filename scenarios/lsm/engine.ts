@@ -2,6 +2,7 @@
 import type { EngineUnderTest } from "../storage/engine.ts";
 import { drawAction } from "./actions.ts";
 import { openDriver } from "./driver.ts";
+import { DurableMonitor } from "./durable-monitor.ts";
 import { FAMILIES } from "./families.ts";
 import { FilesMonitor } from "./files-monitor.ts";
 import { type LsmSpec, SETTINGS } from "./settings.ts";
@@ -31,6 +32,9 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
     "lsm.compaction-started",
     "lsm.logs-replayed",
   ],
-  monitors: (control, { nodes, settings }) => [new FilesMonitor(control.host(nodes[0]!).disk, settings) as never],
+  monitors(control, { nodes, settings }) {
+    const { disk } = control.host(nodes[0]!);
+    return [new FilesMonitor(disk, settings) as never, new DurableMonitor(disk) as never];
+  },
   specification: LSM_SPECIFICATION,
 };

@@ -10,7 +10,7 @@ import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { concatenate } from "../../systems/kit/bytes.ts";
 import type { LsmHost } from "../../systems/lsm/files.ts";
 import type { FamilyOptions, Lsm, LsmWrite, ReadOptions } from "../../systems/lsm/types.ts";
-import type { Cursor, Entry } from "../../systems/storage/store.ts";
+import type { Cursor, Data, Entry } from "../../systems/storage/store.ts";
 import type { Reader } from "../storage/engine.ts";
 
 export const EXPIRING = "expiring";
@@ -33,12 +33,17 @@ export const FAMILIES: { readonly [name: string]: FamilyOptions } = {
   [EXPIRING]: { merge: append, filter: (_key, value) => !isExpired(value) && (value.length % 2 === 0 || value) },
 };
 
+/** ASCII is its own UTF-8, so it can be passed as a string. */
+function dataOf(bytes: string): Data {
+  return bytes.length % 3 === 0 && [...bytes].every((byte) => byte < "\x80") ? bytes : arrayOfBytes(bytes);
+}
+
 export function writeOf(change: Change): LsmWrite {
-  const place = { family: change.space, key: arrayOfBytes(change.key) };
-  if (change.type === "put") return { ...place, value: arrayOfBytes(change.value) };
-  if (change.type === "merge") return { type: "merge", ...place, value: arrayOfBytes(change.value) };
-  if (change.type === "delete-range") return { type: "delete-range", ...place, end: arrayOfBytes(change.end) };
-  return { ...place, value: change.space === EXPIRING ? arrayOfBytes(EXPIRED) : null };
+  const place = { family: change.space, key: dataOf(change.key) };
+  if (change.type === "put") return { ...place, value: dataOf(change.value) };
+  if (change.type === "merge") return { type: "merge", ...place, value: dataOf(change.value) };
+  if (change.type === "delete-range") return { type: "delete-range", ...place, end: dataOf(change.end) };
+  return { ...place, value: change.space === EXPIRING ? dataOf(EXPIRED) : null };
 }
 
 /** The host with another disk, on which commit records show a delete instead of the value EXPIRED. */
@@ -64,10 +69,10 @@ export function withModelledCommits(host: LsmHost, disk: Disk): LsmHost {
 export function readerOf(lsm: Lsm, options: ReadOptions = {}): Reader {
   return {
     async get(space, key) {
-      const [family, bytes] = [lsm.family(space), arrayOfBytes(key)];
+      const [family, bytes] = [lsm.family(space), dataOf(key)];
       const cached = key.length % 2 === 0 ? family.getCached(bytes, options) : null;
       const reading = cached === null ? family.get(bytes, options) : cached;
-      bytes.fill(0x3f);
+      if (typeof bytes !== "string") bytes.fill(0x3f);
       const value = await reading;
       if (value === undefined || isExpired(value)) return null;
       const text = bytesOfArray(value);

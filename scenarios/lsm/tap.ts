@@ -155,7 +155,7 @@ export class DiskTap {
 }
 
 /** In the intact frames from `start` on; 0 if there is none. */
-function lastSequenceIn(bytes: Uint8Array, start: number, log: number): number {
+export function lastSequenceIn(bytes: Uint8Array, start: number, log: number): number {
   let last = 0;
   for (let at = start; ; ) {
     const frame = frameAt(bytes, at, log, crc32OfRange);

@@ -63,6 +63,7 @@ export type FeatureName =
   | "entries"
   | "library"
   | "level"
+  | "lsm"
   | "serve"
   | "membershipAndBalancer"
   | "serveEtcd"
@@ -129,6 +130,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
       await project.run("kill $(cat pid)");
     }
     expect([(await ended).code, project.has("default.etcd")]).toEqual([0, true]);
+  },
+  lsm: async (project) => {
+    project.write({ "lsm.mjs": blocksOf(readPage("docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text });
+    expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 2\n");
+    expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 4\n");
   },
   level: async (project) => {
     const { text } = blocksOf(readPage("docs/engines.md")).find(({ info }) => info === "js level.mjs")!;

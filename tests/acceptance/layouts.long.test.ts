@@ -24,6 +24,7 @@ const COVERAGE =
 const WITH_PACKAGES: readonly FeatureName[] = [
   "entries",
   "level",
+  "lsm",
   "lua",
   "postgres",
   "builtInGuest",

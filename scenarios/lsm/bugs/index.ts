@@ -7,6 +7,7 @@ const DURABILITY: Bug["checks"] = [
   "recovers-a-prefix",
   "storage-model",
   "errors-have-a-cause",
+  "lsm-durable",
   "specification",
 ];
 const READS: Bug["checks"] = [

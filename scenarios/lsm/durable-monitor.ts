@@ -1,0 +1,81 @@
+/**
+ * Checks what the disk guarantees at the moments when the engine relies on it, so that a missing sync is found without
+ * a power loss at just that time.
+ */
+import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
+import type { CallRecord } from "../../checkers/storage/record.ts";
+import { MANIFEST, numberedFiles, numberedPath } from "../../systems/lsm/files.ts";
+import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
+import { LOG_HEADER } from "../../systems/lsm/log/header.ts";
+import { decodeManifest } from "../../systems/lsm/manifest.ts";
+import { directoryOf } from "../storage/application.ts";
+import { lastSequenceIn, type Step, type StepRecord } from "./tap.ts";
+
+type Records = { readonly "lsm-step": StepRecord; readonly "storage-call": CallRecord };
+
+export type DurableDisk = {
+  durableFiles(): readonly { readonly path: string; readonly bytes: Uint8Array }[];
+  readonly lastingHarm: readonly { readonly kind: string }[];
+};
+
+export class DurableMonitor implements Monitor<Records> {
+  readonly name = "lsm-durable";
+  readonly violations: Violation[] = [];
+  readonly #disk: DurableDisk;
+  #directory = directoryOf(1);
+  #acknowledged = 0;
+  /** The tables of the latest manifest that was written. */
+  #drafted: ReadonlySet<number> = new Set();
+  #judged = 0;
+
+  readonly listens: Listeners<Records> = {
+    "lsm-step": (record, { host, timeUs }) => {
+      if (record.type === "started" || record.step === null) return;
+      if (this.#disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync")) return;
+      const message = this.#problemAfter(record.step);
+      if (message !== null) this.violations.push({ message, host, timeUs });
+    },
+    "storage-call": (record) => {
+      if (record.type === "replaced") [this.#directory, this.#acknowledged] = [record.directory, 0];
+    },
+  };
+
+  constructor(disk: DurableDisk) {
+    this.#disk = disk;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  #problemAfter({ event, args = [] }: Step): string | null {
+    if (event === "WriteDraft") this.#drafted = args[2] as ReadonlySet<number>;
+    if (event === "RenameDraft") {
+      const paths = new Set(this.#disk.durableFiles().map(({ path }) => path));
+      const missing = [...this.#drafted].find((number) => !paths.has(numberedPath(this.#directory, number, "table")));
+      return missing === undefined ? null : `the manifest was renamed before the name of table ${missing} was durable.`;
+    }
+    if (event === "Acknowledge" && (args[0] as number) > this.#acknowledged) this.#acknowledged = args[0] as number;
+    else if (event !== "RemoveLog") return null;
+    this.#judged += 1;
+    const durable = this.#durableSequence();
+    if (durable >= this.#acknowledged) return null;
+    return `change ${this.#acknowledged} was reported as durable, but a power loss may leave only ${durable} changes.`;
+  }
+
+  #durableSequence(): number {
+    const prefix = `${this.#directory}/`;
+    const files = this.#disk.durableFiles().filter(({ path }) => path.startsWith(prefix));
+    const bytes = files.find(({ path }) => path === prefix + MANIFEST)?.bytes;
+    if (bytes === undefined || bytes.length === 0) return 0;
+    const { flushedSequence, logNumber } = decodeManifest(MANIFEST, bytes);
+    let sequence = flushedSequence;
+    for (const file of files.filter(({ path }) => /\.(log|new)$/.test(path))) {
+      const { number } = numberedFiles([file.path.slice(prefix.length)])[0]!;
+      const frames = file.bytes.subarray(LOG_HEADER);
+      if (number >= logNumber && firstSequenceOf(frames) === sequence + 1)
+        sequence = Math.max(sequence, lastSequenceIn(frames, 0, number));
+    }
+    return sequence;
+  }
+}

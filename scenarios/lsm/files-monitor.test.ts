@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import type { FileSize } from "../../sim/disk/file-sizes.ts";
+import { settingsOf } from "../../systems/lsm/options.ts";
+import { FilesMonitor, type QuietRecord } from "./files-monitor.ts";
+
+const MOMENT = { timeUs: 0, host: "n1", incarnation: 1, isQuarantined: false };
+const file = (name: string, durableBytes = 100): FileSize => ({ path: `/db/${name}`, bytes: 100, durableBytes });
+const FILES = [file("MANIFEST"), file("000001.table"), file("000002.log")];
+const levelsWith = (level: number) =>
+  [0, 1, 2, 3].map((each) => (each === level ? { tables: 1, bytes: 100 } : { tables: 0, bytes: 0 }));
+const STATISTICS = {
+  levels: levelsWith(2),
+  memtables: 1,
+  rangeDeletes: 0,
+  openTables: 1,
+  indexBytes: 50,
+  isBusy: false,
+  hasStopped: false,
+};
+const QUIET: QuietRecord = { directory: "/db", statistics: STATISTICS, sizeOnDisk: 200, openFiles: 2 };
+
+function monitorOf(files: FileSize[]): FilesMonitor {
+  const tuning = settingsOf({ level0Tables: 1, level1Bytes: 64, indexBytes: 50, rangeDeletes: 1 });
+  return new FilesMonitor({ fileSizes: () => files, lastingHarm: [] }, tuning);
+}
+
+test.each([
+  [undefined, FILES, {}, {}],
+  ["tables in use", [...FILES, file("000003.table")], {}, {}],
+  ["2 logs", [...FILES, file("000003.new")], { sizeOnDisk: 300 }, {}],
+  ["files besides", [...FILES, file("MANIFEST.tmp")], {}, {}],
+  ["bytes on the disk", FILES, { sizeOnDisk: 201 }, {}],
+  ["open files", FILES, { openFiles: 3 }, {}],
+  ["open tables", FILES, { openFiles: 3 }, { openTables: 2 }],
+  ["bytes of indexes", FILES, {}, { indexBytes: 51 }],
+  ["memtables", FILES, {}, { memtables: 2 }],
+  ["range deletes", FILES, {}, { rangeDeletes: 100 }],
+  ["level 0", FILES, {}, { levels: levelsWith(0) }],
+  ["level 1", FILES, {}, { levels: levelsWith(1) }],
+])("a quiet database: %s", (problem, files, record, statistics) => {
+  const monitor = monitorOf(files);
+  monitor.listens["lsm-quiet"]!({ ...QUIET, ...record, statistics: { ...STATISTICS, ...statistics } }, MOMENT);
+  expect(monitor.violations.map(({ message }) => message)).toEqual(problem ? [expect.stringContaining(problem)] : []);
+});
+
+test("every file of a checkpoint must be durable", () => {
+  const monitors = [monitorOf(FILES), monitorOf([...FILES, file("000003.table", 99)])];
+  for (const monitor of monitors) monitor.listens["lsm-checkpoint"]!("/db", MOMENT);
+  expect(monitors.map(({ violations }) => violations.length)).toEqual([0, 1]);
+});
