@@ -15,6 +15,7 @@ type Records = { readonly "lsm-step": StepRecord; readonly "storage-call": CallR
 
 export type DurableDisk = {
   durableFiles(): readonly { readonly path: string; readonly bytes: Uint8Array }[];
+  readonly hasFalseClaims: boolean;
   readonly lastingHarm: readonly { readonly kind: string }[];
 };
 
@@ -33,7 +34,7 @@ export class DurableMonitor implements Monitor<Records> {
       if (record.type === "started" || record.step === null) return;
       if (this.#disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync")) return;
       const message = this.#problemAfter(record.step);
-      if (message !== null) this.violations.push({ message, host, timeUs });
+      if (message !== null && !this.#disk.hasFalseClaims) this.violations.push({ message, host, timeUs });
     },
     "storage-call": (record) => {
       if (record.type === "replaced") [this.#directory, this.#acknowledged] = [record.directory, 0];

@@ -21,7 +21,7 @@ const QUIET: QuietRecord = { directory: "/db", statistics: STATISTICS, sizeOnDis
 
 function monitorOf(files: FileSize[]): FilesMonitor {
   const tuning = settingsOf({ level0Tables: 1, level1Bytes: 64, indexBytes: 50, rangeDeletes: 1 });
-  return new FilesMonitor({ fileSizes: () => files, lastingHarm: [] }, tuning);
+  return new FilesMonitor({ fileSizes: () => files, hasFalseClaims: false, lastingHarm: [] }, tuning);
 }
 
 test.each([

@@ -16,6 +16,7 @@ type Records = { readonly "lsm-quiet": QuietRecord; readonly "lsm-checkpoint": s
 
 export type FilesDisk = {
   fileSizes(): readonly FileSize[];
+  readonly hasFalseClaims: boolean;
   readonly lastingHarm: readonly { readonly kind: string }[];
 };
 
@@ -50,7 +51,7 @@ export class FilesMonitor implements Monitor<Records> {
       return;
     this.#judged += 1;
     const message = problemOf(this.#disk.fileSizes().filter(({ path }) => path.startsWith(`${directory}/`)));
-    if (message !== null) this.violations.push({ message, host, timeUs });
+    if (message !== null && !this.#disk.hasFalseClaims) this.violations.push({ message, host, timeUs });
   }
 
   #quietProblem({ statistics, sizeOnDisk, openFiles }: QuietRecord, files: readonly FileSize[]): string | null {
