@@ -62,7 +62,7 @@ export async function checkCheckpoint(lsm: Lsm, name: number, calls: Calls): Pro
   const { host } = calls;
   const id = calls.begin();
   const directory = `/copy-${name}/${host.boot.incarnation}-${id}`;
-  await lsm.checkpoint(directory);
+  await lsm.checkpoint(directory + "/".repeat(name % 3));
   calls.publish({ type: "pinned", id });
   host.observe("lsm-checkpoint", () => directory);
   const copy = await openLsm(host, directory, { families: FAMILIES, cacheBytes: 0, level0Tables: 32 });

@@ -7,7 +7,7 @@ import { type Cursor, type KeyRange, StorageError } from "../../systems/storage/
 import type { Calls } from "../storage/calls.ts";
 import type { Action, Driver, Reader } from "../storage/engine.ts";
 import { checkCheckpoint, type LsmAction, readSnapshot } from "./actions.ts";
-import { readerOf, withModelledCommits, writeOf } from "./families.ts";
+import { FAMILIES, readerOf, withModelledCommits, writeOf } from "./families.ts";
 import type { QuietRecord } from "./files-monitor.ts";
 import { AFTER_CLOSE, checkRefusal, REFUSALS } from "./refusals.ts";
 import { type LsmSettings, optionsOf } from "./settings.ts";
@@ -19,6 +19,7 @@ const IDLE_US = 600_000;
 export async function openDriver(host: Host, directory: string, settings: LsmSettings): Promise<Driver> {
   const tap = new DiskTap(host, directory);
   const lsm = await openLsm(withModelledCommits(host, tap.disk), directory, optionsOf(settings));
+  host.always(lsm.familyNames().join() === Object.keys(FAMILIES).join(), "families-are-as-declared");
   return new LsmDriver(host, directory, settings, tap, lsm);
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { FileSize } from "../../sim/disk/file-sizes.ts";
+import { encodeManifest } from "../../systems/lsm/manifest.ts";
 import { settingsOf } from "../../systems/lsm/options.ts";
 import { FilesMonitor, type QuietRecord } from "./files-monitor.ts";
 
@@ -19,9 +20,12 @@ const STATISTICS = {
 };
 const QUIET: QuietRecord = { directory: "/db", statistics: STATISTICS, sizeOnDisk: 200, openFiles: 2 };
 
-function monitorOf(files: FileSize[]): FilesMonitor {
+function monitorOf(files: FileSize[], manifest: Uint8Array | null = null): FilesMonitor {
   const tuning = settingsOf({ level0Tables: 1, level1Bytes: 64, indexBytes: 50, rangeDeletes: 1 });
-  return new FilesMonitor({ fileSizes: () => files, hasFalseClaims: false, lastingHarm: [] }, tuning);
+  return new FilesMonitor(
+    { fileSizes: () => files, durableFile: () => manifest, hasFalseClaims: false, lastingHarm: [] },
+    tuning,
+  );
 }
 
 test.each([
@@ -47,4 +51,32 @@ test("every file of a checkpoint must be durable", () => {
   const monitors = [monitorOf(FILES), monitorOf([...FILES, file("000003.table", 99)])];
   for (const monitor of monitors) monitor.listens["lsm-checkpoint"]!("/db", MOMENT);
   expect(monitors.map(({ violations }) => violations.length)).toEqual([0, 1]);
+});
+
+const [A, B, C] = [1, 2, 3].map((byte) => Uint8Array.of(byte));
+const TABLE = {
+  number: 1,
+  bytes: 100,
+  indexStart: 50,
+  indexChecksum: 0,
+  firstKey: A,
+  lastKey: B,
+  sequenceMin: 1,
+  sequenceMax: 2,
+  sweptSequence: 0,
+};
+
+test.each([
+  [undefined, [TABLE], [{ start: A, end: B, sequence: 3 }]],
+  ["hides completely", [TABLE], [{ start: A, end: C, sequence: 3 }]],
+  ["overlapping", [TABLE, { ...TABLE, firstKey: B, lastKey: C }], []],
+  ["in its manifest", [TABLE], [3, 4].map((sequence) => ({ start: A, end: B, sequence }))],
+])("the manifest of a quiet database: %s", (problem, tables, rangeDeletes) => {
+  const levels = [[], [], tables, [], [], [], []];
+  const monitor = monitorOf(
+    FILES,
+    encodeManifest({ flushedSequence: 4, logNumber: 2, families: [], levels, rangeDeletes }),
+  );
+  monitor.listens["lsm-quiet"]!(QUIET, MOMENT);
+  expect(monitor.violations.map(({ message }) => message)).toEqual(problem ? [expect.stringContaining(problem)] : []);
 });

@@ -1,6 +1,9 @@
 /** Compares the disk with what the database reports: no file is leaked, the levels are in shape, a checkpoint is durable. */
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import type { FileSize } from "../../sim/disk/file-sizes.ts";
+import { compareKeys } from "../../systems/lsm/bytes.ts";
+import { MANIFEST } from "../../systems/lsm/files.ts";
+import { decodeManifest, type Manifest } from "../../systems/lsm/manifest.ts";
 import type { Tuning } from "../../systems/lsm/options.ts";
 import type { LsmStatistics } from "../../systems/lsm/types.ts";
 
@@ -12,10 +15,13 @@ export type QuietRecord = {
   readonly openFiles: number;
 };
 
+type Rule = [what: string, actual: number, min: number, max: number];
+
 type Records = { readonly "lsm-quiet": QuietRecord; readonly "lsm-checkpoint": string };
 
 export type FilesDisk = {
   fileSizes(): readonly FileSize[];
+  durableFile(path: string): Uint8Array | null;
   readonly hasFalseClaims: boolean;
   readonly lastingHarm: readonly { readonly kind: string }[];
 };
@@ -54,14 +60,17 @@ export class FilesMonitor implements Monitor<Records> {
     if (message !== null && !this.#disk.hasFalseClaims) this.violations.push({ message, host, timeUs });
   }
 
-  #quietProblem({ statistics, sizeOnDisk, openFiles }: QuietRecord, files: readonly FileSize[]): string | null {
+  #quietProblem(
+    { directory, statistics, sizeOnDisk, openFiles }: QuietRecord,
+    files: readonly FileSize[],
+  ): string | null {
     const { levels, openTables, indexBytes, memtables, rangeDeletes } = statistics;
     const tuning = this.#tuning;
     const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
     const tables = files.filter(({ path }) => path.endsWith(".table"));
     const logs = files.filter(({ path }) => /\.(log|new)$/.test(path));
     const tableBytes = sum(tables.map(({ bytes }) => bytes));
-    const rules: [what: string, actual: number, min: number, max: number][] = [
+    const rules: Rule[] = [
       ["tables in use", sum(levels.map((level) => level.tables)), tables.length, tables.length],
       ["bytes of tables in use", sum(levels.map((level) => level.bytes)), tableBytes, tableBytes],
       ["bytes on the disk besides its logs", sizeOnDisk - sum(logs.map(({ bytes }) => bytes)), tableBytes, tableBytes],
@@ -77,9 +86,31 @@ export class FilesMonitor implements Monitor<Records> {
     ];
     for (let level = 1, target = tuning.level1Bytes; level < levels.length - 1; level++, target *= tuning.levelRatio)
       rules.push([`bytes in level ${level}`, levels[level]!.bytes, 0, target]);
+    const manifest = this.#disk.lastingHarm.length === 0 ? this.#disk.durableFile(`${directory}/${MANIFEST}`) : null;
+    if (manifest !== null) rules.push(...manifestRules(decodeManifest(MANIFEST, manifest), tuning));
     const broken = rules.find(([, actual, min, max]) => !(actual >= min && actual <= max));
     if (broken === undefined) return null;
     const [what, actual, min, max] = broken;
     return `a quiet database has ${actual} ${what}; expected ${min === max ? min : `${min} to ${max}`}.`;
   }
+}
+
+/** Without a snapshot, nothing keeps range deletes from being applied. */
+function manifestRules({ levels, rangeDeletes }: Manifest, tuning: Tuning): Rule[] {
+  const hidden = levels
+    .flat()
+    .filter(({ firstKey, lastKey, sequenceMax }) =>
+      rangeDeletes.some(
+        ({ start, end, sequence }) =>
+          sequenceMax < sequence && compareKeys(firstKey, start) >= 0 && compareKeys(lastKey, end) < 0,
+      ),
+    );
+  const overlapping = levels
+    .slice(1)
+    .flatMap((level) => level.filter(({ firstKey }, i) => i > 0 && compareKeys(level[i - 1]!.lastKey, firstKey) >= 0));
+  return [
+    ["tables that a range delete hides completely", hidden.length, 0, 0],
+    ["overlapping tables below level 0", overlapping.length, 0, 0],
+    ["range deletes in its manifest", rangeDeletes.length, 0, tuning.rangeDeletes],
+  ];
 }

@@ -160,3 +160,16 @@ test("a cursor keeps its memtable and tables while they are replaced", async () 
   await settle();
   expect(lsm.sizeOnDisk()).toBeLessThan(size);
 });
+
+test("a long scan reads ahead, and leaves only its first block in the cache", async () => {
+  const disk = new MemoryDisk();
+  const lsm = await open({ blockBytes: 64 }, disk);
+  const keys = Array.from({ length: 200 }, (_, i) => `${100 + i}`);
+  await lsm.write(keys.map((key) => ({ key, value: LARGE })));
+  await lsm.compact();
+  let reads = 0;
+  disk.before = (operation) => operation === "read" && reads++;
+  expect(await entriesOf(lsm.iterator())).toHaveLength(200);
+  expect(reads).toBeLessThan(12);
+  expect(keys.filter((key) => lsm.getCached(key) !== null)).toEqual(["100"]);
+});
