@@ -18,7 +18,7 @@ const PACKAGES = [
 ];
 const SAMPLE_MS = 100;
 /** Each phase begins with this word on stderr. */
-const PHASES = ["probing", "injecting", "shrinking", "explaining"];
+const PHASES = ["probing", "injecting", "explaining"];
 
 type Usage = { readonly isWorker: boolean; readonly processorMs: number; readonly peakBytes: number };
 
