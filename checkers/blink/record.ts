@@ -56,4 +56,7 @@ export type ExtraRecord =
   /** The subscriber has waited for an event in vain, or the database was closed. */
   | { readonly type: "drained"; readonly id: number };
 
-export type ExtraRecords = { readonly "blink-call": ExtraRecord };
+/** What a database says of itself when it has been closed. */
+export type CloseRecord = { readonly sizeOnDisk: number; readonly pages: number; readonly liveBytes: number };
+
+export type ExtraRecords = { readonly "blink-call": ExtraRecord; readonly "blink-close": CloseRecord };

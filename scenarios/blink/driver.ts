@@ -1,5 +1,5 @@
 /** Performs the actions of a scenario on a B-link tree. */
-import type { ExtraRecord } from "../../checkers/blink/record.ts";
+import type { CloseRecord, ExtraRecord } from "../../checkers/blink/record.ts";
 import type { Host } from "../../sim/host.ts";
 import { openBlink } from "../../systems/blink/database.ts";
 import type { BlinkOptions } from "../../systems/blink/options.ts";
@@ -132,10 +132,15 @@ export async function openDriver(host: Host, directory: string, options: BlinkOp
           key: arrayOf(change.key),
           value: change.type === "put" ? arrayOf(change.value) : null,
         }));
-        return database.write(batch, { sync: isSynced });
+        if (batch.length > 1) return database.write(batch, { sync: isSynced });
+        const { tree, key, value } = batch[0]!;
+        return value === null ? tree.remove(key, { sync: isSynced }) : tree.insert(key, value, { sync: isSynced });
       }),
     flush: () => database.flush(),
-    close: () => database.close(),
+    close: async () => {
+      await database.close();
+      host.observe("blink-close", (): CloseRecord => ({ sizeOnDisk: database.sizeOnDisk(), ...database.statistics() }));
+    },
     perform: async (given: Action, calls) => {
       const action = given as OwnAction;
       if (action.do === "swap") return await swap(trees.get(action.change.space)!, action, driver, calls);

@@ -3,7 +3,7 @@
  * as used until their page is consolidated, and the cleaner catches up gradually: the bound follows the peak.
  */
 import type { Mirror } from "../../checkers/blink/mirror.ts";
-import type { BlinkRecords } from "../../checkers/blink/record.ts";
+import type { BlinkRecords, ExtraRecords } from "../../checkers/blink/record.ts";
 import type { Monitor, Violation } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import type { BlinkOptions } from "../../systems/blink/options.ts";
@@ -26,11 +26,18 @@ export function spaceMonitor(
   mirror: Mirror,
   options: Required<BlinkOptions>,
   isTrusted: () => boolean,
-): Monitor<BlinkRecords> {
+): Monitor<BlinkRecords & ExtraRecords> {
   const violations: Violation[] = [];
   const peak = { baseBytes: 0, pages: 0, groupBytes: 0 };
   let steps = 0;
   let lastEnd = 0;
+  const bytesOf = (isCounted: (path: string) => boolean): number =>
+    disk
+      .fileSizes()
+      .reduce(
+        (sum, { path, bytes }) => sum + (path.startsWith(`${mirror.directory}/`) && isCounted(path) ? bytes : 0),
+        0,
+      );
   return {
     name: "log-is-bounded",
     violations,
@@ -39,16 +46,22 @@ export function spaceMonitor(
       "blink-open": ({ end }) => {
         lastEnd = end;
       },
+      "blink-close": ({ sizeOnDisk, pages, liveBytes }, { host, timeUs }) => {
+        const [told, actual] = [
+          [sizeOnDisk, pages, liveBytes].join(", "),
+          [bytesOf(() => true), mirror.pages.size, mirror.baseBytes].join(", "),
+        ];
+        if (told === actual || !isTrusted()) return;
+        const message = `the size on disk, the pages and their bytes are given as ${told}, but are ${actual}.`;
+        violations.push({ property: "sizes-are-exact", message, host, timeUs });
+      },
       "blink-step": ({ end }, { host, timeUs }) => {
         peak.baseBytes = Math.max(peak.baseBytes, mirror.baseBytes);
         peak.pages = Math.max(peak.pages, mirror.pages.size);
         peak.groupBytes = Math.max(peak.groupBytes, end - lastEnd);
         lastEnd = end;
         if (++steps % STEPS_PER_CHECK !== 0 || !isTrusted()) return;
-        const segments = disk
-          .fileSizes()
-          .filter(({ path }) => path.startsWith(`${mirror.directory}/`) && path.endsWith(".log"));
-        const bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
+        const bytes = bytesOf((path) => path.endsWith(".log"));
         const bytesMax = logBytesMax(peak, options);
         if (bytes <= bytesMax) return;
         const message = `the log takes up ${bytes} bytes for at most ${peak.baseBytes} bytes of pages; the bound is ${bytesMax}.`;

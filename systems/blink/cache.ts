@@ -9,7 +9,7 @@ import { lengthAt } from "./record.ts";
 const LINK_BYTES = 4;
 
 export class Cache {
-  readonly #buffer: ArrayBuffer;
+  readonly buffer: ArrayBuffer;
   readonly #ring: Uint8Array;
   readonly #capacity: number;
   /** The position of the ring's first byte in the current lap. */
@@ -17,8 +17,8 @@ export class Cache {
   #end: number;
 
   constructor(capacity: number) {
-    this.#buffer = new ArrayBuffer(capacity);
-    this.#ring = new Uint8Array(this.#buffer);
+    this.buffer = new ArrayBuffer(capacity);
+    this.#ring = new Uint8Array(this.buffer);
     this.#capacity = capacity;
     this.#lap = 2 * capacity;
     this.#end = this.#lap;
@@ -36,7 +36,7 @@ export class Cache {
   /** A view of a record, which the next `add` may overwrite. */
   get(position: number): Uint8Array {
     const at = this.#offset(position) + LINK_BYTES;
-    return new Uint8Array(this.#buffer, at, lengthAt(this.#ring, at));
+    return new Uint8Array(this.buffer, at, lengthAt(this.#ring, at));
   }
 
   previous(position: number): number {

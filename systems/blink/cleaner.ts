@@ -21,6 +21,8 @@ type Victim = { readonly id: number; readonly base: number };
 export class Cleaner {
   /** The size of the stored snapshot. */
   snapshotBytes: number;
+  /** The next checkpoint reuses its buffer. */
+  lastSnapshot: Uint8Array | undefined;
   readonly #pages: Pages;
   readonly #traversal: Traversal;
   /** No page needs a record below this address. */
@@ -32,7 +34,6 @@ export class Cleaner {
   #checkpointedAt: number;
   #cleaning: Promise<void> | null = null;
   #checkpointing: Promise<void> | null = null;
-  #lastSnapshot: Uint8Array | undefined;
   #yieldedAt = 0;
 
   constructor(pages: Pages, traversal: Traversal, snapshotAddress: number, storedBytes: number) {
@@ -151,8 +152,8 @@ export class Cleaner {
     const { context, table, log } = this.#pages;
     const address = log.end;
     const oldest = table.oldest(address);
-    const bytes = encodeSnapshot(context, { table, address }, this.#lastSnapshot);
-    this.#lastSnapshot = bytes;
+    const bytes = encodeSnapshot(context, { table, address }, this.lastSnapshot);
+    this.lastSnapshot = bytes;
     try {
       await log.sync();
       context.reached("checkpoint");

@@ -19,8 +19,8 @@ const DECODER = new TextDecoder("utf-8", { ignoreBOM: true });
 export type Platform = {
   /** A faster implementation. */
   readonly crc32?: Crc32 | undefined;
-  /** Called once, when the database has been closed. */
-  readonly release?: () => unknown;
+  /** Called once, when the database has been closed, with the large buffers that it has used. */
+  readonly release?: (buffers: ArrayBuffer[]) => unknown;
 };
 
 /** Opens or creates the database in a directory, given as an absolute path. Nothing else may use it meanwhile. */
@@ -105,7 +105,7 @@ class Database extends TreeHandle implements Blink {
     this.#closing ??= this.#gate
       .close()
       .then(() => this.#engine.close())
-      .finally(this.#platform.release);
+      .finally(() => this.#platform.release?.(this.#engine.buffers()));
     return this.#closing;
   }
 }

@@ -65,10 +65,10 @@ export class Engine {
     this.cleaner = new Cleaner(this.pages, this.#traversal, snapshotAddress, snapshotBytes);
   }
 
-  /** Returns at once if the cache has the leaf. The key need not be a copy. */
+  /** Returns at once if the cache has the leaf, and that needs no consolidation. The key need not be a copy. */
   get(tree: number, key: Uint8Array): Uint8Array | undefined | Promise<Uint8Array | undefined> {
     const id = this.#traversal.route(tree, key);
-    const leaf = this.pages.peek(id);
+    const leaf = this.#traversal.isFull(id) ? undefined : this.pages.peek(id);
     if (leaf !== undefined) return this.#resultOf(leaf.lookUp(key));
     const copy = this.context.scratch.copy(key);
     return this.readLeaf(tree, at(copy), id).then((page) => this.#resultOf(page.lookUp(copy)));
@@ -171,6 +171,11 @@ export class Engine {
     } finally {
       await this.pages.log.close();
     }
+  }
+
+  buffers(): ArrayBuffer[] {
+    const snapshot = this.cleaner.lastSnapshot?.buffer as ArrayBuffer | undefined;
+    return snapshot === undefined ? [this.pages.cacheBuffer] : [this.pages.cacheBuffer, snapshot];
   }
 
   /** Saves the next reader the deltas that are scattered over the log. It costs less than the writing did. */

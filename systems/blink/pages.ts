@@ -35,6 +35,10 @@ export class Pages {
     if (table.isUnlinked.includes(1)) context.reached("recovered-split");
   }
 
+  get cacheBuffer(): ArrayBuffer {
+    return this.#cache.buffer;
+  }
+
   isCurrent(page: Page): boolean {
     return this.table.head[page.id] === page.stamp;
   }

@@ -27,8 +27,13 @@ export async function open(directory: string, options: BlinkOptions = {}): Promi
   settingsOf(options);
   // The log awaits every operation that another depends on, so files need no order between them.
   const opened = await openDirectory(directory, { name: "blink", version: FORMAT_VERSION }, false);
+  const release = (buffers: ArrayBuffer[]): Promise<unknown> => {
+    // The new owners of the memory are young garbage, which is collected long before the database would be.
+    structuredClone(buffers, { transfer: buffers });
+    return opened.close();
+  };
   try {
-    return await openBlink(opened.host, "/", options, { crc32: nativeCrc32, release: () => opened.close() });
+    return await openBlink(opened.host, "/", options, { crc32: nativeCrc32, release });
   } catch (error) {
     await opened.close();
     throw error;
