@@ -20,8 +20,8 @@ import type { SwapResult } from "./types.ts";
 /** The tree that maps the names of the others to their roots. */
 export const CATALOGUE = 1;
 export const DEFAULT_TREE = 2;
-/** One sync reserves this many ids. */
-const IDS_PER_LEASE = 65_536;
+/** One sync reserves twice as many ids as the last, up to this number. */
+const LEASE_MAX = 65_536;
 /** A value that the caller keeps holds on to at most this much memory. */
 const RESULT_BYTES = 8_192;
 
@@ -48,6 +48,7 @@ export class Engine {
   #nextId: number;
   /** The ids below this are durably reserved. */
   #leasedIds: number;
+  #lease = 1;
 
   constructor(context: Context, { log, table, snapshotAddress, snapshotBytes }: Recovered) {
     this.context = context;
@@ -151,7 +152,8 @@ export class Engine {
     while (this.#nextId >= this.#leasedIds) {
       if (table.idLimit === this.#leasedIds) {
         const record = newRecord(this.context, IDS, 0, HEADER_BYTES + 6);
-        setU48(record, HEADER_BYTES, table.idLimit + IDS_PER_LEASE);
+        setU48(record, HEADER_BYTES, table.idLimit + this.#lease);
+        this.#lease = Math.min(2 * this.#lease, LEASE_MAX);
         this.pages.commit("ids", [record]);
       }
       const limit = table.idLimit;

@@ -1,15 +1,8 @@
 /** Catalogued bugs of the B-link tree. */
 import type { Bug } from "../../bug.ts";
 
-const STRUCTURE: Bug["checks"] = [
-  "keys-stay-reachable",
-  "steps-keep-contents",
-  "reads-are-current",
-  "scans-are-ordered",
-  "errors-have-a-cause",
-  "specification",
-];
-const DURABILITY: Bug["checks"] = ["synced-writes-survive", "recovers-a-prefix", "errors-have-a-cause"];
+const STRUCTURE: Bug["checks"] = ["tree-structure", "storage-model", "specification"];
+const DURABILITY: Bug["checks"] = ["storage-model", "tree-structure", "log-is-bounded"];
 const SYNCED = "a synced write survives a power loss, and the database opens";
 
 export const BUGS: readonly Bug[] = [
@@ -43,7 +36,7 @@ export const BUGS: readonly Bug[] = [
       "The pages of a split are logged one by one, the left one first. A crash between them leaves a link to a page that is not there.",
     invariant: "a right link leads to a page of the same level that begins where the left one ends",
     scenario: "blink",
-    checks: [...STRUCTURE, ...DURABILITY],
+    checks: DURABILITY,
     difficulty: "medium",
   },
   {
@@ -105,7 +98,7 @@ export const BUGS: readonly Bug[] = [
     mechanism: "A crash loses the record that reserves a range of ids. The next boot reserves the same range.",
     invariant: "a generated id is above all earlier ones",
     scenario: "blink",
-    checks: ["ids-never-repeat"],
+    checks: ["ids-and-subscribers"],
     difficulty: "medium",
   },
   {
