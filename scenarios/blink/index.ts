@@ -5,8 +5,14 @@ export const SCENARIOS: readonly Listed[] = [
   {
     name: "blink",
     title: "B-link tree with racing splits and merges, under crashes and disk errors",
-    default: true,
+    default: false,
     load: async () => (await import("./blink.ts")).blink,
+  },
+  {
+    name: "blink-brief",
+    title: "B-link tree with few keys, two clients and half a second of faults",
+    default: true,
+    load: async () => (await import("./blink.ts")).blinkBrief,
   },
   {
     name: "blink-damage",

@@ -62,6 +62,7 @@ export type FeatureName =
   | "coverage"
   | "entries"
   | "library"
+  | "blink"
   | "level"
   | "lsm"
   | "serve"
@@ -135,6 +136,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({ "lsm.mjs": blocksOf(readPage("docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text });
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 2\n");
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 4\n");
+  },
+  blink: async (project) => {
+    const { text } = blocksOf(readPage("docs/blink.md")).find(({ info }) => info === "js blink.mjs")!;
+    project.write({ "blink.mjs": text });
+    expect(await project.expect("node blink.mjs")).toBe("fruit/apple 2\nfruit/pear 0\ntrue 3\n");
   },
   level: async (project) => {
     const { text } = blocksOf(readPage("docs/engines.md")).find(({ info }) => info === "js level.mjs")!;

@@ -23,6 +23,7 @@ const COVERAGE =
   "acorn@8 ast-v8-to-istanbul@1 istanbul-lib-coverage@3 istanbul-lib-report@3 istanbul-reports@3 tinyglobby@0.2";
 const WITH_PACKAGES: readonly FeatureName[] = [
   "entries",
+  "blink",
   "level",
   "lsm",
   "lua",
