@@ -150,25 +150,6 @@ test(
   }),
 );
 
-test(
-  "closing compacts after heavy writing, unless the database is too large",
-  staged(async (stage) => {
-    const sizes = [];
-    for (const compactOnCloseBytes of [0, 1_000_000]) {
-      const database = await stage.open({
-        pageBytes: 1_000,
-        segmentBytes: 512,
-        spacePercent: 400,
-        compactOnCloseBytes,
-      });
-      await fill(database, upTo(200));
-      await database.close();
-      sizes.push(database.sizeOnDisk());
-    }
-    expect(sizes[1]).toBeLessThan(sizes[0]! / 2);
-  }),
-);
-
 test("ranks keep the order of keys when a gap runs out", () => {
   const ranks = new Ranks();
   const keys = upTo(80).map(keyOf);

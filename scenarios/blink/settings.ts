@@ -19,7 +19,6 @@ const OPTIONS: { readonly [Name in keyof Options]: Drawn } = {
   bufferBytes: { kind: "choice", of: [256, 1_024, 8_192], about: "size of a write to the log" },
   spacePercent: { kind: "choice", of: [130, 200, 400], about: "size of the log, relative to the base pages" },
   flushEveryMs: { kind: "choice", of: [0, 20, 500], about: "delay of the automatic flush" },
-  compactOnCloseBytes: { kind: "choice", of: [0, 3_000], about: "size up to which closing compacts" },
   yieldPerMillion: { kind: "choice", of: [0, 30_000, 100_000, 300_000], about: "share of page accesses that sleep" },
 };
 

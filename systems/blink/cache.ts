@@ -3,10 +3,11 @@
  * and its size is exact. A position counts the bytes written so far, so an overwritten item is recognized; 0 is none.
  */
 import { getU32, setU32 } from "../kit/bytes.ts";
-import { lengthAt } from "./record.ts";
+import { isDelta, lengthAt } from "./record.ts";
 
 /** Each record is preceded by the distance to the item that it follows in its chain, or 0. */
 const LINK_BYTES = 4;
+const ADMIT_EVERY = 16;
 
 export class Cache {
   readonly buffer: ArrayBuffer;
@@ -14,13 +15,17 @@ export class Cache {
   readonly #capacity: number;
   /** The position of the ring's first byte in the current lap. */
   #lap: number;
+  readonly #firstLap: number;
   #end: number;
+  #lastDelta = 0;
+  #refusals = 0;
 
   constructor(capacity: number) {
     this.buffer = new ArrayBuffer(capacity);
     this.#ring = new Uint8Array(this.buffer);
     this.#capacity = capacity;
     this.#lap = 2 * capacity;
+    this.#firstLap = this.#lap;
     this.#end = this.#lap;
   }
 
@@ -31,6 +36,14 @@ export class Cache {
   /** Whether the item will be overwritten soon. */
   isOld(position: number): boolean {
     return this.#end - position > 0.75 * this.#capacity;
+  }
+
+  /**
+   * Whether a leaf that was read from the log should be added. While that would push out deltas, each of which costs a
+   * read of its own, only every few are: a leaf that is in demand still gets in soon.
+   */
+  admitsLeaf(): boolean {
+    return this.#lap === this.#firstLap || !this.has(this.#lastDelta) || ++this.#refusals % ADMIT_EVERY === 0;
   }
 
   /** A view of a record, which the next `add` may overwrite. */
@@ -55,6 +68,7 @@ export class Cache {
     const position = this.#end;
     const at = position - this.#lap;
     this.#end += length;
+    if (isDelta(record)) this.#lastDelta = position;
     this.#ring.set(record, at + LINK_BYTES);
     setU32(this.#ring, at, this.has(previous) ? position - previous : 0);
     return position;

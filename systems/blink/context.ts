@@ -30,7 +30,6 @@ const PATHS = [
   "read-overtaken",
   "read-consolidates",
   "clean",
-  "close-compacts",
   "checkpoint",
   "segment-deleted",
   "stall",

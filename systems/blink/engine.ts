@@ -30,11 +30,6 @@ export type Space = { readonly name: string; readonly root: number };
 /** A delta on its way to a leaf. `stamp` is the version of the leaf that covered its key, or 0. */
 export type Update = { readonly space: Space; readonly delta: Uint8Array; stamp: number };
 
-/** For optional work. Its error belongs to the operations that need what has failed. */
-function ignoreStorageError(error: unknown): void {
-  if (!(error instanceof StorageError)) throw error;
-}
-
 export class Engine {
   readonly context: Context;
   readonly pages: Pages;
@@ -43,7 +38,6 @@ export class Engine {
   readonly #traversal: Traversal;
   readonly #commits: Channel<CommitRecord>;
   readonly #results = new Slab(RESULT_BYTES);
-  readonly #openedAt: number;
   #flushTimer: Timer | null = null;
   #nextId: number;
   /** The ids below this are durably reserved. */
@@ -55,7 +49,6 @@ export class Engine {
     this.pages = new Pages(context, log, table);
     this.#traversal = new Traversal(this.pages);
     this.#commits = context.host.channel("storage-commit");
-    this.#openedAt = log.end;
     this.#nextId = table.idLimit;
     this.#leasedIds = table.idLimit;
     if (table.size <= DEFAULT_TREE)
@@ -81,10 +74,11 @@ export class Engine {
     if (!this.#traversal.isUntidy(leaf) || this.pages.log.failure !== null) return leaf;
     this.context.reached("read-consolidates");
     try {
-      await this.#traversal.reshape(leaf);
+      await this.#traversal.reshape(leaf, false);
       if (this.cleaner.isDue) await this.cleaner.makeRoom();
     } catch (error) {
-      ignoreStorageError(error);
+      // The reader has its page. The error belongs to the operations that need what has failed.
+      if (!(error instanceof StorageError)) throw error;
     }
     return leaf;
   }
@@ -168,7 +162,6 @@ export class Engine {
     this.#flushTimer?.cancel();
     this.subscribers.end();
     try {
-      await this.#compactAfterWriting().catch(ignoreStorageError);
       await this.cleaner.checkpoint();
     } finally {
       await this.pages.log.close();
@@ -178,15 +171,6 @@ export class Engine {
   buffers(): ArrayBuffer[] {
     const snapshot = this.cleaner.lastSnapshot?.buffer as ArrayBuffer | undefined;
     return snapshot === undefined ? [this.pages.cacheBuffer] : [this.pages.cacheBuffer, snapshot];
-  }
-
-  /** Saves the next reader the deltas that are scattered over the log. It costs less than the writing did. */
-  async #compactAfterWriting(): Promise<void> {
-    const { log, table } = this.pages;
-    if (table.liveBytes > Math.min(log.end - this.#openedAt, this.context.settings.compactOnCloseBytes)) return;
-    this.context.reached("close-compacts");
-    await log.sync();
-    await this.cleaner.compact();
   }
 
   /** A version of the key's leaf with room for another delta. */

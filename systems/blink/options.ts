@@ -16,8 +16,6 @@ export type BlinkOptions = {
   readonly spacePercent?: number;
   /** A write without `sync` is flushed after this time; 0 turns that off. Default: 500. */
   readonly flushEveryMs?: number;
-  /** `close` compacts a database of at most this size, if more than its size was written since `open`. Default: 256 MiB. */
-  readonly compactOnCloseBytes?: number;
   /** For tests: the probability that a page access or a step of a split or merge sleeps briefly. Default: 0. */
   readonly yieldPerMillion?: number;
 };
@@ -56,7 +54,6 @@ const RANGES: { readonly [Name in keyof Settings]: readonly [initial: number, mi
   bufferBytes: [256 * KIB, 32, 64 * MIB],
   spacePercent: [130, 120, 1000],
   flushEveryMs: [500, 0, 3_600_000],
-  compactOnCloseBytes: [256 * MIB, 0, Number.MAX_SAFE_INTEGER],
   yieldPerMillion: [0, 0, 900_000],
 };
 

@@ -40,6 +40,18 @@ test("a page with deltas agrees with a map, and its separators divide its keys",
   }
 });
 
+test("the cache rations leaves only while they would push out deltas", () => {
+  const cache = new Cache(1_000);
+  const admitted = (): number => Array.from({ length: 32 }).filter(() => cache.admitsLeaf()).length;
+  const add = (record: Uint8Array): void => {
+    for (let i = 0; i < 50; i++) cache.add(record, 0);
+  };
+  add(newDelta(context, 1, arrayOfBytes("key"), null));
+  expect(admitted()).toBe(2);
+  add(buildPage(context, rootShape(1, 0), []));
+  expect(admitted()).toBe(32);
+});
+
 test("the cache returns a record unchanged for as long as it says that it has it", () => {
   const random = new Random("1", "cache");
   const cache = new Cache(1_000);

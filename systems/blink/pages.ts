@@ -101,7 +101,8 @@ export class Pages {
       if (kindOf(chain.at(-1)!) !== BASE || chain.some((record) => pageOf(record) !== id))
         throw corruption(`The log in ${context.directory} has a foreign record in the chain of page ${id}.`);
       const isNew = chain.length > 1 || cachedCount === 0;
-      const page = this.#assemble(id, stamp, chain, chain.length - cachedCount, shouldCache && isNew);
+      const isWanted = shouldCache && isNew && (chain.at(-1)![LEVEL_AT]! > 0 || this.#cache.admitsLeaf());
+      const page = this.#assemble(id, stamp, chain, chain.length - cachedCount, isWanted);
       if (context.shouldYield()) await context.sleep();
       return page;
     }
