@@ -14,6 +14,7 @@ test("a setting that no cluster could run with is named", () => {
   expect(() => checkRaftOptions({ ...RAFT_DEFAULTS, electionTimeoutUsMax: 100 })).toThrow(
     "Raft option electionTimeoutUsMax",
   );
+  expect(() => checkRaftOptions({ ...RAFT_DEFAULTS, snapshotThresholdBytes: 0 })).toThrow("ThresholdBytes is 0");
   expect(() => checkRaftOptions({ ...RAFT_DEFAULTS, heartbeatUs: 150_000 })).toThrow("Raft option heartbeatUs");
   expect(() => checkRaftOptions({ ...RAFT_DEFAULTS, clockDriftPpmMax: -1 })).toThrow(
     "Raft option clockDriftPpmMax is -1",

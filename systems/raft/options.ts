@@ -119,6 +119,9 @@ export function checkRaftOptions(options: RaftOptions): void {
       `Raft option snapshotKeepEntries is ${options.snapshotKeepEntries}: it has to be an integer from 0.`,
     );
   }
+  const { snapshotThresholdBytes: bytes = 1 } = options;
+  if (!Number.isSafeInteger(bytes) || bytes < 1)
+    throw new RangeError(`Raft option snapshotThresholdBytes is ${bytes}: it has to be an integer from 1.`);
   const { clockDriftPpmMax: drift } = options;
   if (!Number.isSafeInteger(drift) || drift < 0 || drift >= MILLION)
     throw new RangeError(

@@ -76,7 +76,6 @@ export function etcdMember(options: MemberOptions & { readonly clientPort: numbe
       throw await dismissed;
     } catch (error) {
       if (!(error instanceof MemberError)) throw error;
-      host.observe("etcd.gave-up", () => ({ host: host.name, reason: error.message }));
       host.exit(error.message);
     }
   };
