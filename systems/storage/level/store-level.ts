@@ -131,11 +131,13 @@ export class StoreLevel<S extends Store, K, V> extends AbstractLevel<string | Bu
   }
 
   _iterator(options: RangeOptions): object {
-    const cursor = this.#cursor(options);
+    // With a closed snapshot, the first call must fail and not this one.
+    let opened = options.snapshot === undefined ? this.#cursor(options) : undefined;
+    const cursor = (): Cursor => (opened ??= this.#cursor(options));
     return new StoreIterator(this, options, {
-      nextMany: (count) => cursor.nextMany(count).catch(translate),
-      seek: (key) => cursor.seek(key),
-      close: () => cursor.close(),
+      nextMany: (count) => cursor().nextMany(count).catch(translate),
+      seek: (key) => cursor().seek(key),
+      close: () => opened?.close(),
     });
   }
 
