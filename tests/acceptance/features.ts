@@ -65,6 +65,7 @@ export type FeatureName =
   | "blink"
   | "level"
   | "lsm"
+  | "crashCheck"
   | "serve"
   | "membershipAndBalancer"
   | "serveEtcd"
@@ -83,6 +84,14 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(
       await project.expect("npx --no-install seedbed campaign kv --seeds 5 --base acceptance --workers 1"),
     ).toMatch(/held/);
+  },
+  crashCheck: async (project) => {
+    const own = project.at("crashes");
+    own.write({
+      "save.cjs": 'require("node:fs").writeFileSync("note", "text"); console.log("saved");',
+      "verify.cjs": 'const fs = require("node:fs"); if (fs.readFileSync(0).length > 0) fs.readFileSync("note");',
+    });
+    expect(await own.expect("seedbed crash-check save.cjs --verify verify.cjs", 1)).toMatch(/LOST +create/);
   },
   coverage: async (project) => {
     const own = project.at("measured");

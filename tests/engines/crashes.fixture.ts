@@ -3,10 +3,13 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { type Importers, overlay, readImporters } from "../../campaign/bugs/overlay.fixture.ts";
-import type { CrashCheckOptions } from "../../run/crash/check-every-crash.ts";
+import { type CrashCheckOptions, checkEveryCrash } from "../../run/crash/check-every-crash.ts";
 import type { CrashReport } from "../../run/crash/report.ts";
 import { resolveSettings } from "../../run/settings.ts";
+import { BLINK } from "../../scenarios/blink/engine.ts";
 import type { Bug } from "../../scenarios/bug.ts";
+import { LSM_ENGINE } from "../../scenarios/lsm/engine.ts";
+import { engineCrashCheck } from "../../scenarios/storage/crashes.ts";
 import { load } from "../../scenarios/witness.fixture.ts";
 
 /** `tiny` fixes the limits that make a few kilobytes reach every mark in `marks`. The seed draws the other settings. */
@@ -27,15 +30,15 @@ export type EngineName = keyof typeof ENGINES;
 
 export type EngineCheck = CrashCheckOptions & { readonly seed: string; readonly rounds: number };
 
-/** Imports a file, named from the root of the repository. */
-type Import = (file: string) => Promise<Record<string, never>>;
+/** Returns the exports of a file, named from the root of the repository. */
+type Import = (file: string) => Promise<typeof SOURCES>;
 
-const fromSources: Import = (file) => import(new URL(`../../${file}`, import.meta.url).href);
+const SOURCES = { checkEveryCrash, engineCrashCheck, LSM_ENGINE, BLINK };
 
 export async function checkEngine(
   name: EngineName,
   { rounds, ...options }: EngineCheck,
-  from: Import = fromSources,
+  from: Import = async () => SOURCES,
 ): Promise<CrashReport & { readonly marks: ReadonlySet<string> }> {
   const { checkEveryCrash } = await from("run/crash/check-every-crash.ts");
   const { engineCrashCheck } = await from("scenarios/storage/crashes.ts");

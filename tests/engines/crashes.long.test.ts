@@ -1,6 +1,7 @@
 /** A short version of `npm run bench -- crash-states crash-bugs`. */
 import { expect, test } from "vitest";
-import { checkEngine, ENGINES } from "./crashes.fixture.ts";
+import { bugById } from "../../scenarios/bugs.ts";
+import { checkEngine, ENGINES, findBug } from "./crashes.fixture.ts";
 
 test.each(["lsm", "blink"] as const)("%s recovers at every crash point of a workload", async (name) => {
   const report = await checkEngine(name, { seed: "1", rounds: 20, checksMax: 1_000, recoveryChecksMax: 400 });
@@ -9,4 +10,17 @@ test.each(["lsm", "blink"] as const)("%s recovers at every crash point of a work
   expect(report.workload.crashPointsVisited).toBe(report.workload.crashPoints);
   expect(report.recovery.checks).toBeGreaterThan(100);
   expect(report.states).toBeGreaterThan(1_000);
+});
+
+test.each([
+  ["lsm", "PUB-29"],
+  ["lsm", "PUB-32"],
+  ["lsm", "LSM-1"],
+  ["lsm", "LSM-2"],
+  ["lsm", "LSM-4"],
+  ["lsm", "LSM-6"],
+] as const)("crash checking finds the %s bug %s", async (name, id) => {
+  const found = await findBug(name, bugById(id), ["1", "2", "3"]);
+  // Each of them needs an operation that did not reach the disk.
+  expect(found?.report.text).toMatch(/^ {2}(?:LOST|PARTIAL|TORN) /m);
 });
