@@ -150,6 +150,57 @@ test(
   }),
 );
 
+test(
+  "a reader completes a split that a crash has interrupted",
+  staged(async (stage) => {
+    const database = await stage.open();
+    await database.write(upTo(8).map((i) => ({ key: keyOf(i), value: "value" })));
+    await database.flush();
+    const before = stage.durable();
+    const { steps } = stage;
+    await database.get("");
+    await database.flush();
+    const { end } = steps.find(({ step }) => step === "grow")!;
+    const [name] = segmentsOf(before) as [string];
+    const recovered = await stage.open(
+      {},
+      before.set(
+        name,
+        stage
+          .durable()
+          .get(name)!
+          .slice(0, end - 1),
+      ),
+    );
+    steps.length = 0;
+    expect(textOf(await recovered.get(keyOf(0)))).toBe("value");
+    expect(steps.map(({ step }) => step)).toEqual(["link"]);
+  }),
+);
+
+test(
+  "pages and deltas that were just written are read from the cache",
+  staged(async (stage) => {
+    const database = await stage.open({ deltasMax: 3 });
+    await fill(database, upTo(20));
+    await database.flush();
+    stage.fault({ kind: "disk-eio", operations: ["read"], perMillion: 1_000_000 });
+    for (const i of upTo(20)) expect(textOf(await database.get(keyOf(i)))).toBe("value");
+  }),
+);
+
+test(
+  "checkpoints bound the log that recovery replays, even if nothing needs cleaning",
+  staged(async (stage) => {
+    const options = { pageBytes: 1_000, deltasMax: 16, segmentBytes: 2_048, bufferBytes: 65_536, spacePercent: 1_000 };
+    const database = await stage.open(options);
+    const { length } = stage.durable().get("snapshot")!;
+    await fill(database, upTo(200));
+    await stage.host.timers.sleep(100_000);
+    expect(stage.durable().get("snapshot")!.length).toBeGreaterThan(length);
+  }),
+);
+
 test("ranks keep the order of keys when a gap runs out", () => {
   const ranks = new Ranks();
   const keys = upTo(80).map(keyOf);

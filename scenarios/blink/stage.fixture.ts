@@ -1,4 +1,5 @@
 /** Scripts on a simulated disk that choose what a crash keeps, and where another operation comes in between. */
+import type { StepRecord } from "../../checkers/blink/record.ts";
 import type { Control } from "../../sim/control.ts";
 import type { DiskFaultSpec } from "../../sim/disk/faults.ts";
 import type { Host } from "../../sim/host.ts";
@@ -39,6 +40,7 @@ export class Stage {
   readonly host: Host;
   /** Of the database that was opened last. */
   directory = "";
+  readonly steps: StepRecord[] = [];
   readonly #modules: Modules;
   readonly #disk: ReturnType<Control["host"]>["disk"];
   #count = 0;
@@ -49,6 +51,7 @@ export class Stage {
     this.#modules = modules;
     this.#disk = control.host("n1").disk;
     this.host = host;
+    control.world.onObservation("blink-step", (_host, _boot, record) => void this.steps.push(record as StepRecord));
   }
 
   /** Opens a new directory that holds these files. */
