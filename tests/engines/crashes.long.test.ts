@@ -18,9 +18,10 @@ test.each([
   ["lsm", "LSM-1"],
   ["lsm", "LSM-2"],
   ["lsm", "LSM-4"],
-  ["lsm", "LSM-6"],
+  ["blink", "BLINK-1"],
+  ["blink", "BLINK-4"],
+  ["blink", "BLINK-8"],
 ] as const)("crash checking finds the %s bug %s", async (name, id) => {
   const found = await findBug(name, bugById(id), ["1", "2", "3"]);
-  // Each of them needs an operation that did not reach the disk.
-  expect(found?.report.text).toMatch(/^ {2}(?:LOST|PARTIAL|TORN) /m);
+  expect(found?.report.text).toMatch(/^failed after .*\nA (?:kill|power loss) after these operations:/s);
 });
