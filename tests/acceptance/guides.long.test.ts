@@ -4,11 +4,11 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const { dependencies } = JSON.parse(readPage("scenarios/guests/programs/package.json"));
-const names = ["bullmq", "express", "ioredis", "knex", "pg"];
+const names = ["bullmq", "express", "ioredis", "pg"];
 const project = Project.create({ dependencies: Object.fromEntries(names.map((name) => [name, dependencies[name]])) });
 beforeAll(async () => {
   project.write({ "package-lock.json": readPage("scenarios/guests/programs/package-lock.json") });
-  await project.expect(`${NPM_INSTALL} ${tarball()} @electric-sql/pglite@0.6.3`);
+  await project.expect(`${NPM_INSTALL} ${tarball()} @electric-sql/pglite@0.6.3 knex@3.3.0`);
 }, 600_000);
 afterAll(() => project.remove(), 120_000);
 
