@@ -83,7 +83,7 @@ export const CHECKING: CommandGroup = {
     }),
     command({
       name: "crash-check",
-      summary: "verify every state in which a crash can leave a script's files",
+      summary: "verify a script's files in every state after a crash",
       positionals: { script: required("a Node script that writes files, and prints a line for each completed step") },
       flags: {
         verify: text("a script that reads those lines from stdin after a crash, and exits non-zero if data is lost"),

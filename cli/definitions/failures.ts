@@ -100,7 +100,7 @@ export const DEBUGGING: CommandGroup = {
     }),
     command({
       name: "export",
-      summary: "convert a run for Perfetto, ShiViz, Jepsen and other tools",
+      summary: "convert a run for Perfetto, ShiViz, Jepsen and others",
       positionals: { target: TARGET },
       flags: {
         scenario: SCENARIO_FILE,
