@@ -1,7 +1,8 @@
 /** Reads a range, one leaf at a time. Each leaf is found by its key, so splits and merges in between do not matter. */
+import { checkRange } from "../storage/arguments.ts";
 import { type Cursor, type Data, type Entry, type KeyRange, StorageError } from "../storage/store.ts";
 import type { Gate } from "./gate.ts";
-import { checkInteger, invalid } from "./options.ts";
+import { checkInteger } from "./options.ts";
 import { bytesOf } from "./arguments.ts";
 import type { Engine } from "./engine.ts";
 import { NO_BYTES } from "./page-builder.ts";
@@ -43,7 +44,7 @@ export class TreeCursor implements Cursor {
   #isClosed = false;
 
   constructor(engine: Engine, gate: Gate, tree: number, range: KeyRange) {
-    if (typeof range !== "object" || range === null) throw invalid("A range must be an object.");
+    checkRange(range);
     this.#engine = engine;
     this.#gate = gate;
     this.#tree = tree;

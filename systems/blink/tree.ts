@@ -1,4 +1,5 @@
 /** One named tree: checks and copies the arguments of its callers. */
+import { asksForSync, checkFields } from "../storage/arguments.ts";
 import type { Cursor, Data, KeyRange, WriteOptions } from "../storage/store.ts";
 import { bytesOf } from "./arguments.ts";
 import { TreeCursor } from "./cursor.ts";
@@ -10,6 +11,7 @@ import type { SubscribeOptions, Subscriber, SwapResult, Tree, TreeWrite } from "
 
 /** What a waiting call counts, besides its deltas. */
 const CALL_BYTES = 512;
+const WRITE_FIELDS = ["key", "value", "tree"];
 
 export class TreeHandle implements Tree {
   readonly name: string;
@@ -52,7 +54,7 @@ export class TreeHandle implements Tree {
     const update = this.#updateOf({ key, value: value ?? null });
     const isAbsent = expected === null || expected === undefined;
     const old = isAbsent ? undefined : engine.context.scratch.copy(bytesOf(expected, "A value", LIMITS.valueBytes));
-    const isSync = options?.sync === true;
+    const isSync = asksForSync(options);
     const swap = async (): Promise<SwapResult> => {
       const result = await engine.swap(update, old);
       if (isSync) await engine.pages.log.sync();
@@ -72,7 +74,7 @@ export class TreeHandle implements Tree {
       bytes += update.delta.length - KEY_AT;
       if (bytes > LIMITS.batchBytes) throw invalid(`A batch holds at most ${LIMITS.batchBytes} bytes.`);
     }
-    const isSync = options?.sync === true;
+    const isSync = asksForSync(options);
     const held = CALL_BYTES + bytes + KEY_AT * updates.length;
     this.#gate.enter(held);
     try {
@@ -90,12 +92,13 @@ export class TreeHandle implements Tree {
 
   subscribe(prefix: Data = "", options: SubscribeOptions = {}): Subscriber {
     this.#gate.check();
+    checkFields(options, ["queueBytes"], "The options of a subscriber");
     const bytes = new Uint8Array(bytesOf(prefix, "A prefix", LIMITS.keyBytes));
     return this.#engine.subscribers.add(this.#space.root, bytes, options);
   }
 
   #updateOf(write: TreeWrite): Update {
-    if (typeof write !== "object" || write === null) throw invalid("A write must be an object with a key and a value.");
+    checkFields(write, WRITE_FIELDS, "A write");
     const { key, value, tree = this } = write;
     if (!(tree instanceof TreeHandle) || tree.#engine !== this.#engine)
       throw invalid("A write names a tree that is not of this database.");

@@ -1,4 +1,5 @@
 /** The reads and writes of one column family. */
+import { checkFields, checkRange, asksForSync } from "../storage/arguments.ts";
 import type { WriteOptions } from "../storage/store.ts";
 import { storedKey } from "./keys.ts";
 import type { BatchEncoder } from "./log/batch.ts";
@@ -10,9 +11,12 @@ import type { SnapshotState } from "./snapshots.ts";
 import type { Tree } from "./tree.ts";
 import type { Family, LsmWrite, ReadOptions } from "./types.ts";
 
+const READ_OPTIONS = ["snapshot"];
+
 export function familyOf(tree: Tree, writer: Writer, encoder: BatchEncoder, number: number): Family {
   const snapshotOf = (options: ReadOptions | undefined): SnapshotState | null => {
     tree.checkOpen();
+    if (options !== undefined) checkFields(options, READ_OPTIONS, "The options of a read");
     return options?.snapshot === undefined ? null : tree.snapshots.stateOf(options.snapshot);
   };
 
@@ -24,8 +28,7 @@ export function familyOf(tree: Tree, writer: Writer, encoder: BatchEncoder, numb
   const write = (writes: readonly LsmWrite[], options?: WriteOptions): Promise<void> => {
     try {
       tree.checkOpen();
-      const sync = options?.sync ?? false;
-      if (typeof sync !== "boolean") throw invalid("The option sync must be a boolean.");
+      const sync = asksForSync(options);
       const batch = encoder.encode(writes, number);
       return writer.submit(batch.changes > 0 ? batch : null, sync ? "sync" : "nothing");
     } catch (error) {
@@ -50,6 +53,7 @@ export function familyOf(tree: Tree, writer: Writer, encoder: BatchEncoder, numb
     },
     iterator(range = {}, options = undefined) {
       const snapshot = snapshotOf(options);
+      checkRange(range);
       const sequence = snapshot?.sequence ?? tree.memtable.lastSequence;
       return new LsmCursor(tree, snapshot?.view ?? tree.view, sequence, number, range);
     },
@@ -58,6 +62,9 @@ export function familyOf(tree: Tree, writer: Writer, encoder: BatchEncoder, numb
       value === null ? Promise.reject(invalid("A value must not be null.")) : write([{ key, value }], options),
     delete: (key, options) => write([{ key, value: null }], options),
     merge: (key, value, options) => write([{ type: "merge", key, value }], options),
-    deleteRange: (key, end, options) => write([{ type: "delete-range", key, end }], options),
+    deleteRange: (key, ...rest) =>
+      rest.length < 1
+        ? Promise.reject(invalid("deleteRange needs an end. Pass undefined to delete to the end of the family."))
+        : write([{ type: "delete-range", key, end: rest[0] }], rest[1]),
   };
 }

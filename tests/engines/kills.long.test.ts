@@ -1,5 +1,5 @@
 /** Real processes are killed while they fill a store. SEEDBED_KILLS sets the number of kills. */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as path from "node:path";
 import { createInterface } from "node:readline";
@@ -11,10 +11,23 @@ import { ENGINES, freshDirectory, SMALL } from "./engines.fixture.ts";
 const KILLS = Number(process.env["SEEDBED_KILLS"] ?? 10);
 const FILLER = path.join(import.meta.dirname, "filler.fixture.mjs");
 
+function moduleOf(name: string): string {
+  return pathToFileURL(path.resolve(inject("compiledMain"), `../../systems/${name}/node/index.js`)).href;
+}
+
+test.each(ENGINES)("%s keeps the writes of a program that ends without closing it", (name) => {
+  const script = `const db = await (await import(process.argv[1])).open(process.argv[2]);
+    const runs = (await db.get("runs"))?.length ?? 0;
+    await db.write([{ key: "runs", value: "x".repeat(runs + 1) }]);
+    console.log(runs);`;
+  const words = ["--input-type=module", "-e", script, moduleOf(name), freshDirectory()];
+  expect([0, 1].map(() => execFileSync(process.execPath, words, { encoding: "utf8" }))).toEqual(["0\n", "1\n"]);
+});
+
 test.each(ENGINES)(
   "%s loses nothing that was synced when its process is killed",
   async (name) => {
-    const module = pathToFileURL(path.resolve(inject("compiledMain"), `../../systems/${name}/node/index.js`)).href;
+    const module = moduleOf(name);
     const directory = freshDirectory();
     let synced = 0;
     for (let round = 0; round <= KILLS; round++) {

@@ -99,6 +99,32 @@ describe.each(ENGINES)("%s", (name) => {
     await expect(store.write([{ key: "k", value: "v" }])).rejects.toMatchObject({ code: "CLOSED" });
   });
 
+  test("refuses options and fields that it would otherwise ignore", async () => {
+    const store = await open(freshDirectory());
+    const refused = { code: "INVALID_ARGUMENT" };
+    for (const options of [true, { sync: 1 }, { synch: true }])
+      await expect(store.write([{ key: "k", value: "v" }], options)).rejects.toMatchObject(refused);
+    for (const write of [
+      { key: "k", value: "v", ttl: 5 },
+      { type: "delete-range", key: "a", lt: "b" },
+    ])
+      await expect(store.write([write])).rejects.toMatchObject(refused);
+    for (const range of [{ limit: 1 }, { prefix: "b" }, { reverse: 1 }])
+      await expect(entries(store, range)).rejects.toMatchObject(refused);
+    await store.close();
+  });
+
+  test("does not take a store whose files were deleted for a new one", async () => {
+    const directory = freshDirectory();
+    await (await open(directory)).close();
+    fs.rmSync(`${directory}/data`, { recursive: true });
+    for (let attempt = 0; attempt < 2; attempt++)
+      await expect(open(directory)).rejects.toMatchObject({
+        code: "CORRUPTION",
+        message: expect.stringContaining(directory),
+      });
+  });
+
   test("refuses a directory that is open, or that belongs to the other engine", async () => {
     const directory = freshDirectory();
     const store = await open(directory);

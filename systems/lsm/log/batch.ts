@@ -7,6 +7,7 @@
  *
  * The value of a range delete is the stored key at which it ends.
  */
+import { checkFields } from "../../storage/arguments.ts";
 import type { Change } from "../../../checkers/storage/record.ts";
 import { bytesOfArray } from "../../kit/byte-string.ts";
 import { getU32, setU32 } from "../../kit/bytes.ts";
@@ -23,6 +24,8 @@ export const CHANGE_HEADER = 7;
 const U32_RADIX = 4_294_967_296;
 /** The encoder does not keep a larger buffer between batches. */
 const KEPT_BYTES_MAX = 1_048_576;
+const WRITE_FIELDS = ["key", "value", "family", "type"];
+const RANGE_DELETE_FIELDS = ["key", "end", "family", "type"];
 /** As the end of a range in a commit record, it is greater than every byte string. */
 const AFTER_ALL_KEYS = "\u0100";
 
@@ -76,7 +79,7 @@ export class BatchEncoder {
   }
 
   #append(write: LsmWrite, defaultFamily: number): number {
-    if (typeof write !== "object" || write === null) throw invalid("Each change of a batch must be an object.");
+    checkFields(write, write?.type === "delete-range" ? RANGE_DELETE_FIELDS : WRITE_FIELDS, "This change of a batch");
     const family = write.family === undefined ? defaultFamily : this.#families.numberOf(write.family);
     const buffer = this.#buffer;
     const at = buffer.length;

@@ -1,6 +1,6 @@
 /** `seedbed/lsm`: an LSM tree on the real disk. See docs/lsm.md. */
 import { readdirSync } from "node:fs";
-import { nativeCrc32, openDirectory } from "../../storage/node/directory.ts";
+import { nativeCrc32, openDirectory, openStore } from "../../storage/node/directory.ts";
 import type { Destination } from "../checkpoint.ts";
 import { FORMAT_VERSION } from "../files.ts";
 import { openLsm } from "../lsm.ts";
@@ -29,16 +29,11 @@ const FORMAT = { name: "lsm", version: FORMAT_VERSION };
 /** Opens the database in a directory, or creates it. The directory is locked until `close`. */
 export async function open(directory: string, options: LsmOptions = {}): Promise<Lsm> {
   settingsOf(options);
-  // The engine awaits every operation that it depends on, so a write to the log need not wait for the sync of a table.
-  const opened = await openDirectory(directory, FORMAT, false);
-  try {
+  return await openStore(directory, FORMAT, async (opened) => {
     const lsm = await openLsm(opened.host, "/", options, { checksum: nativeCrc32, openDestination });
     let closing: Promise<void> | null = null;
     return { ...lsm, close: () => (closing ??= lsm.close().finally(() => opened.close())) };
-  } catch (error) {
-    await opened.close();
-    throw error;
-  }
+  });
 }
 
 async function openDestination(directory: string): Promise<Destination> {

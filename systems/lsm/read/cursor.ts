@@ -118,9 +118,7 @@ export class LsmCursor implements Cursor {
 }
 
 function spanOf(family: number, range: KeyRange): Span {
-  if (typeof range !== "object" || range === null) throw invalid("A range must be an object.");
   const { gt, gte, lt, lte, reverse = false } = range;
-  if (typeof reverse !== "boolean") throw invalid("The option reverse must be a boolean.");
   let start: Uint8Array = Uint8Array.of(family);
   if (gte !== undefined) start = storedKey(family, gte);
   else if (gt !== undefined) start = successorOf(storedKey(family, gt));

@@ -1,0 +1,29 @@
+/** Flushes the databases that are still open when a program runs out of work, so that a forgotten `close` loses nothing. */
+import type { Blink } from "../types.ts";
+
+/** Each with the bytes that it had written after its last flush from here. */
+const OPEN: Map<Blink, number> = new Map();
+
+/** Node emits the event again after the flush, so only a database that has changed may be flushed. */
+function flushAll(): void {
+  for (const [database, flushedBytes] of OPEN) {
+    if (database.statistics().writtenBytes === flushedBytes) continue;
+    database.flush().then(
+      () => OPEN.has(database) && OPEN.set(database, database.statistics().writtenBytes),
+      (error: Error) => {
+        forget(database);
+        process.emitWarning(`A database that was not closed could not be flushed: ${error.message}`);
+      },
+    );
+  }
+}
+
+export function flushAtExit(database: Blink): void {
+  if (OPEN.size === 0) process.on("beforeExit", flushAll);
+  OPEN.set(database, database.statistics().writtenBytes);
+}
+
+export function forget(database: Blink): void {
+  OPEN.delete(database);
+  if (OPEN.size === 0) process.off("beforeExit", flushAll);
+}

@@ -1,0 +1,33 @@
+/** Checks the objects that callers pass to a store. A misspelt option must not pass for an absent one. */
+import { type KeyRange, StorageError, type WriteOptions } from "./store.ts";
+
+const WRITE_OPTIONS = ["sync"];
+const RANGE_FIELDS = ["gt", "gte", "lt", "lte", "reverse"];
+
+function refuse(message: string): never {
+  throw new StorageError("INVALID_ARGUMENT", message);
+}
+
+/** `what` is the subject of the message. A field that is undefined counts as absent. */
+export function checkFields(object: object, known: readonly string[], what: string): void {
+  if (typeof object !== "object" || object === null) refuse(`${what} must be an object.`);
+  for (const name in object)
+    if (!known.includes(name) && object[name as keyof object] !== undefined)
+      refuse(`${what} cannot have the field ${JSON.stringify(name)}. Known: ${known.join(", ")}.`);
+}
+
+function flagOf(name: string, value: boolean | undefined): boolean {
+  if (value !== undefined && typeof value !== "boolean") refuse(`The option ${name} must be a boolean.`);
+  return value === true;
+}
+
+export function asksForSync(options: WriteOptions | undefined): boolean {
+  if (options === undefined) return false;
+  checkFields(options, WRITE_OPTIONS, "The options of a write");
+  return flagOf("sync", options.sync);
+}
+
+export function checkRange(range: KeyRange): void {
+  checkFields(range, RANGE_FIELDS, "A range");
+  flagOf("reverse", range.reverse);
+}
