@@ -23,7 +23,7 @@ test.each([
   await lsm.put("b", "2", { sync: true });
   await lsm.put("c", "3");
   const files = [...disk.afterPowerLoss().files].map(([path, { bytes }]) => ({ path, bytes }));
-  const monitor = new DurableMonitor({ durableFiles: () => files, hasFalseClaims: false, lastingHarm: [] });
+  const monitor = new DurableMonitor({ durableFiles: () => files, hasFalseClaims: true, lastingHarm: [] }, false);
   for (const step of steps) monitor.listens["lsm-step"]!({ type: "ended", started: null, step }, MOMENT);
   expect(monitor.violations.map(({ message }) => message)).toEqual(messages);
 });

@@ -8,6 +8,7 @@ import { MANIFEST, numberedFiles, numberedPath } from "../../systems/lsm/files.t
 import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
 import { LOG_HEADER } from "../../systems/lsm/log/header.ts";
 import { decodeManifest } from "../../systems/lsm/manifest.ts";
+import { StorageError } from "../../systems/storage/store.ts";
 import { directoryOf } from "../storage/application.ts";
 import { lastSequenceIn, type Step, type StepRecord } from "./tap.ts";
 
@@ -23,6 +24,7 @@ export class DurableMonitor implements Monitor<Records> {
   readonly name = "lsm-durable";
   readonly violations: Violation[] = [];
   readonly #disk: DurableDisk;
+  readonly #canLie: boolean;
   #directory = directoryOf(1);
   #acknowledged = 0;
   /** The tables of the latest manifest that was written. */
@@ -33,16 +35,25 @@ export class DurableMonitor implements Monitor<Records> {
     "lsm-step": (record, { host, timeUs }) => {
       if (record.type === "started" || record.step === null) return;
       if (this.#disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync")) return;
-      const message = this.#problemAfter(record.step);
-      if (message !== null && !this.#disk.hasFalseClaims) this.violations.push({ message, host, timeUs });
+      let message: string | null;
+      try {
+        message = this.#problemAfter(record.step);
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error;
+        message = `after a power loss, ${error.message}`;
+      }
+      if (message !== null && !(this.#canLie && this.#disk.hasFalseClaims))
+        this.violations.push({ message, host, timeUs });
     },
     "storage-call": (record) => {
       if (record.type === "replaced") [this.#directory, this.#acknowledged] = [record.directory, 0];
     },
   };
 
-  constructor(disk: DurableDisk) {
+  /** Unless the disk can lie, a false claim comes from a sync that was repeated after a failure, and excuses nothing. */
+  constructor(disk: DurableDisk, canLie: boolean) {
     this.#disk = disk;
+    this.#canLie = canLie;
   }
 
   judged(): number {

@@ -32,9 +32,14 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
     "lsm.compaction-started",
     "lsm.logs-replayed",
   ],
-  monitors(control, { nodes, settings }) {
-    const { disk } = control.host(nodes[0]!);
-    return [new FilesMonitor(disk, settings) as never, new DurableMonitor(disk) as never];
-  },
+  monitors: monitorsOf(false),
   specification: LSM_SPECIFICATION,
 };
+
+/** `canLie`: the scenario has syncs that report success without persisting anything. */
+export function monitorsOf(canLie: boolean): NonNullable<EngineUnderTest<LsmSpec>["monitors"]> {
+  return (control, { nodes, settings }) => {
+    const { disk } = control.host(nodes[0]!);
+    return [new FilesMonitor(disk, settings) as never, new DurableMonitor(disk, canLie) as never];
+  };
+}
