@@ -6,6 +6,7 @@ import { MANIFEST } from "../../systems/lsm/files.ts";
 import { decodeManifest, type Manifest } from "../../systems/lsm/manifest.ts";
 import type { Tuning } from "../../systems/lsm/options.ts";
 import type { LsmStatistics } from "../../systems/lsm/types.ts";
+import { StorageError } from "../../systems/storage/store.ts";
 
 /** The state of a database in which no call and no background work is in progress. */
 export type QuietRecord = {
@@ -56,7 +57,13 @@ export class FilesMonitor implements Monitor<Records> {
     if (this.#disk.lastingHarm.some(({ kind }) => !["disk-failed-sync", "disk-rot", "disk-latent"].includes(kind)))
       return;
     this.#judged += 1;
-    const message = problemOf(this.#disk.fileSizes().filter(({ path }) => path.startsWith(`${directory}/`)));
+    let message: string | null;
+    try {
+      message = problemOf(this.#disk.fileSizes().filter(({ path }) => path.startsWith(`${directory}/`)));
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      message = `after a power loss, ${error.message}`;
+    }
     if (message !== null && !this.#disk.hasFalseClaims) this.violations.push({ message, host, timeUs });
   }
 
