@@ -1,7 +1,7 @@
 /** Calls that must be refused, and must change nothing. The commit model notices one that does. */
 import type { Host } from "../../sim/host.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
-import { KEY_BYTES_MAX } from "../../systems/lsm/options.ts";
+import { KEY_BYTES_MAX, RANGE_DELETES_MAX } from "../../systems/lsm/options.ts";
 import type { Lsm } from "../../systems/lsm/types.ts";
 import { StorageError, type StorageErrorCode } from "../../systems/storage/store.ts";
 
@@ -52,6 +52,7 @@ export const REFUSALS: readonly Refusal[] = [
   ].map(badOptions),
   invalid((_, host) => openLsm(host, "relative")),
   invalid((lsm) => lsm.write("batch" as never)),
+  invalid((lsm) => lsm.write(Array(RANGE_DELETES_MAX + 1).fill({ type: "delete-range", key: "a", end: "b" }))),
   invalid((lsm) => lsm.put("a", null as never)),
   invalid((lsm) => lsm.put("a", "refused", { sync: 1 as never })),
   invalid((lsm) => lsm.get(new Uint8Array(KEY_BYTES_MAX + 1))),
