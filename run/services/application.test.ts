@@ -113,3 +113,20 @@ test("a service is at rest even if the last requests end after the bound of that
   const { properties } = await calm(scenario);
   expect(properties.find(({ name }) => name === "at-rest")).toMatchObject({ verdict: "valid" });
 });
+
+test("a start that hangs on its server is repeated, and an invariant asks the database of the URL", async () => {
+  const started = (name, value, more) => ({
+    name,
+    redis: ["GET", "started"],
+    holds: ({ reply }) => reply === value,
+    ...more,
+  });
+  const hosts = {
+    cache: { server: "redis", at: ["localhost:6379"] },
+    api: { entry: "./fixtures/stuck.cjs", port: 80, env: { REDIS_URL: "redis://localhost:6379/2" } },
+  };
+  const result = await calm(
+    counter({ hosts, invariants: [started("in 2", "yes"), started("not in 0", null, { database: 0 })] }),
+  );
+  expect([failures(result), result.restarts]).toEqual([[], { api: 1 }]);
+});

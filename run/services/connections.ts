@@ -30,6 +30,10 @@ export class Connections {
     this.net = { ...host.net, connect };
   }
 
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** Whether an unreachable host explains that the program ends now, with this uncaught error or none. */
   explains(error?: unknown): boolean {
     const isLost = this.#host.clock.monotonicUs() - this.#lostUs <= REACTION_US;
@@ -38,7 +42,7 @@ export class Connections {
     // fetch reports network errors as a TypeError with a cause.
     if (PROGRAMMING_ERRORS.includes(String(name)) && cause === undefined) return false;
     const isTimeout = /time.?out|timed out/i.test(`${name} ${message}`);
-    return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.#waiting.size > 0);
+    return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.isWaiting);
   }
 
   #watch(token: object, connection: Connection, make: Parameters<Net["connect"]>[1]): ConnectionHandlers {

@@ -49,6 +49,7 @@ const invariant = z.strictObject({
   name: text,
   sql: text.optional(),
   redis: z.array(z.string()).min(1).optional(),
+  database: z.int().min(0).optional(),
   on: text.optional(),
   holds: anyFunction.optional(),
 });
@@ -151,11 +152,12 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
       complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
   };
   if (setup.some((file) => file.endsWith(".sql"))) demand("setup", "postgres");
-  invariants.forEach(({ sql, redis, on, holds }, i) => {
+  invariants.forEach(({ sql, redis, database, on, holds }, i) => {
     const path = `invariants[${i}]`;
     const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];
     if (kinds.length === 0) complain(path, "needs sql or redis.");
     for (const kind of kinds) demand(path, kind);
+    if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
     if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
     if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
       complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);

@@ -75,6 +75,8 @@ export type Invariant = {
   readonly sql?: string;
   /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
   readonly redis?: readonly string[];
+  /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
+  readonly database?: number;
   /** The server to ask. Default: the first one of its kind. */
   readonly on?: string;
   /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */

@@ -6,7 +6,7 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import type { FinalState, Invariant, Row } from "./definition.ts";
+import type { FinalState, Invariant, ProgramHost, Row } from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { askRedis } from "./redis-query.ts";
@@ -22,7 +22,7 @@ const ROWS_MAX = 10_000;
 const ROWS_SHOWN = 5;
 const LINE_MAX = 300;
 
-export async function query(host: Host, layout: Layout, { sql, redis, on }: Invariant): Promise<Queried> {
+export async function query(host: Host, layout: Layout, { sql, redis, on, database }: Invariant): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
   if (sql !== undefined) {
     const answer = await askPostgres(host, layout.server("postgres", on), statementsFor(sql));
@@ -32,12 +32,19 @@ export async function query(host: Host, layout: Layout, { sql, redis, on }: Inva
     Object.assign(found, { rows, seen: rowsScanned(plan[0].Plan) });
   }
   if (redis !== undefined) {
-    const answer = await askRedis(host, layout.server("redis", on), redis);
+    const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
     if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
     const { reply } = answer;
     Object.assign(found, { reply, seen: found.seen + [reply].flat().filter((value) => value !== null).length });
   }
   return found;
+}
+
+/** The number in the first Redis URL among the programs' variables. */
+function databaseOf({ programs }: Layout): number {
+  const values = programs.flatMap(({ definition }) => Object.values((definition as ProgramHost).env ?? {}));
+  const url = values.find((value) => /^rediss?:\/\//.test(value));
+  return Number(/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "")?.[1] ?? 0);
 }
 
 /** A query for violations returns nothing from an empty table either. Its plan, with sequential scans, tells which it is. */

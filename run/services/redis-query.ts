@@ -5,9 +5,26 @@ import { exchange } from "./exchange.ts";
 
 export type RedisAnswer = { readonly reply: PlainJson } | { readonly error: string };
 
-export function askRedis(host: Host, to: Address, words: readonly string[]): Promise<RedisAnswer> {
-  const request = `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
-  return exchange(host, to, Buffer.from(request), parseRedisAnswer);
+const SELECTED = "+OK\r\n";
+
+function commandOf(words: readonly string[]): string {
+  return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
+}
+
+export function askRedis(
+  host: Host,
+  to: Address,
+  words: readonly string[],
+  database: number = 0,
+): Promise<RedisAnswer> {
+  if (database === 0) return exchange(host, to, Buffer.from(commandOf(words)), parseRedisAnswer);
+  const request = Buffer.from(commandOf(["SELECT", `${database}`]) + commandOf(words));
+  return exchange(host, to, request, (bytes) => {
+    const selection = parseRedisAnswer(bytes);
+    return selection === undefined || "error" in selection
+      ? selection
+      : parseRedisAnswer(bytes.subarray(SELECTED.length));
+  });
 }
 
 /** Undefined while the reply is incomplete. */

@@ -1,6 +1,7 @@
 /**
  * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
- * program that ends because another host is unreachable is restarted, each time later; any other end fails the run.
+ * program that ends because another host is unreachable is restarted, each time later; any other end fails the run. So is
+ * one that is still waiting for a server, and not listening, long after its start.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -9,7 +10,7 @@ import { bundleOf } from "../../runtime/guests/bundle/bundle.ts";
 import { GUEST_ROOT, guestPath } from "../../runtime/guests/bundle/places.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
-import type { Host, Net, Program } from "../../sim/host.ts";
+import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
 import { Connections, hostWith } from "./connections.ts";
 import { isServer, type ProgramHost, type ServerHost } from "./definition.ts";
@@ -18,6 +19,8 @@ import { askPostgres } from "./postgres-query.ts";
 
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
+/** As a startup probe would. Without it, a half-open connection blocks a program without timeouts forever. */
+const START_US_MAX = 30_000_000;
 const SETUP_BYTES_MAX = 4 * MIB;
 /** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
 const REDIS_FLAGS = {
@@ -104,11 +107,14 @@ export class Supervisor {
     };
   }
 
-  #listening({ name, port }: Node, net: Net): Net {
+  #listening({ name, port }: Node, net: Net, onReady?: () => void): Net {
     return {
       ...net,
       listen: (wanted, accept, options) => {
-        if (wanted === port) this.#ready.add(name);
+        if (wanted === port) {
+          this.#ready.add(name);
+          onReady?.();
+        }
         return net.listen(wanted, accept, options);
       },
     };
@@ -126,8 +132,14 @@ export class Supervisor {
       this.#backingOff.add(node.name);
       host.exit(reason);
     };
+    const probeLater = (): Timer =>
+      host.timers.after(START_US_MAX, () => {
+        if (connections.isWaiting) restartLater("it waited too long for its server while starting");
+        else probe = probeLater();
+      });
+    let probe = node.port === null || isSetup ? null : probeLater();
     return hostWith(host, {
-      net: this.#listening(node, connections.net),
+      net: this.#listening(node, connections.net, () => probe?.cancel()),
       onStop: (handler) =>
         host.onStop(() => {
           isStopping = true;
