@@ -20,6 +20,7 @@ test.each([
   ["PGPASSWORD", "1234", "placeholder"],
   ["SIGNING_KEY", "ffffffffffffffffff", "0123456789abcdef01"],
   ["TOKEN_TTL", "3600", "3600"],
+  ["REDIS_PW", "hunter2", "placeholder"],
   ["AUTH_REQUIRED", "false", "false"],
   ["PORT", "3000", "3000"],
 ])("%s=%s becomes %s", (name, value, expected) => {
