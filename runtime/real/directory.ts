@@ -93,7 +93,10 @@ function nextBoot(directory: string, options: DirectoryOptions): Boot {
   const advice = "give an incarnation above every earlier boot of this host.";
   if (hasData) throw refuse("damaged", `is damaged: ${IDENTITY} is missing. Restore it, or ${advice}`);
   if (!isClusterFirst)
-    throw refuse("empty", `is empty, but this is not the first start of the cluster. If its data was lost, ${advice}`);
+    throw refuse(
+      "empty",
+      `is empty, but this is not the first start of the cluster (isClusterFirst). If its data was lost, ${advice}`,
+    );
   return { incarnation: 1, isClusterFirst };
 }
 

@@ -3,6 +3,8 @@ import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
 import { type Disk, DiskError, type Host } from "../../../sim/host.ts";
+import { EtcdError } from "../errors.ts";
+import { make } from "../messages.ts";
 import { MemberError, verifyDisk } from "../open/identity.ts";
 import { type MemberOptions, type RunningMember, startMember } from "../open/member.ts";
 import { compactRegularly } from "./auto-compaction.ts";
@@ -17,6 +19,7 @@ import { stallInterceptor } from "./stalls.ts";
 type Front = { readonly grpc: typeof Grpc; readonly config: EtcdConfig; readonly listeners: Listeners };
 
 const FORMAT = { name: "etcd", version: 1 };
+const CATCH_UP_RETRY_US = 200_000;
 /** As in etcd: a request that is a little too large gets the store's own refusal. */
 const OVERHEAD_BYTES = 524_288;
 /** On one connection. */
@@ -67,6 +70,18 @@ async function verify(disk: Disk, { directory, backupFile }: EtcdConfig): Promis
   }
 }
 
+/** Until its first linearizable read, a member needs a quorum even for a serializable one. */
+async function catchUp(host: Host, { server }: RunningMember): Promise<void> {
+  for (;;) {
+    try {
+      return void (await server.handler.handle("kv/range", make("RangeRequest", { key: "\0", count_only: true })));
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      await host.timers.sleep(CATCH_UP_RETRY_US);
+    }
+  }
+}
+
 async function run(host: Host, options: MemberOptions, front: Front): Promise<void> {
   try {
     const member = await startMember(host, options);
@@ -75,6 +90,7 @@ async function run(host: Host, options: MemberOptions, front: Front): Promise<vo
     if (retention !== null) host.spawn("compaction", () => compactRegularly(host, member, retention));
     host.spawn("ready", async () => {
       await member.published;
+      await catchUp(host, member);
       host.log("ready to serve client requests", () => ({ id: member.node.id, clientURLs: options.clientURLs }));
     });
     throw await member.dismissed;
