@@ -38,7 +38,7 @@ async function echo(port: number): Promise<number | null> {
 async function hold(port: number) {
   const socket = connect(port);
   await once(socket, "readable");
-  return { socket, backend: Number.parseInt(String(socket.read())) };
+  return { socket, backend: Number.parseInt(String(socket.read()), 10) };
 }
 
 const backendsAt = async (node: Node) => (await node.get("/services")).services[0].backends;

@@ -55,13 +55,11 @@ function servicesRoute(
 ): Route {
   const shown = (service: string): unknown => {
     const [listen, proxy] = [listens.get(service), proxies.get(service)];
-    const backends = directory
-      .backendsOf(service)
-      .map(({ host, port, ...rest }) => ({
-        address: addressText({ host, port }),
-        ...rest,
-        ...proxy?.statusOf({ host, port }),
-      }));
+    const backends = directory.backendsOf(service).map(({ host, port, ...rest }) => ({
+      address: addressText({ host, port }),
+      ...rest,
+      ...proxy?.statusOf({ host, port }),
+    }));
     const listening = listen === undefined ? null : addressText(listen);
     return { service, listen: listening, connections: proxy?.connections() ?? 0, backends };
   };
