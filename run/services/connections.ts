@@ -13,6 +13,8 @@ export class Connections {
   readonly #host: Host;
   /** Those that wait for a response, or to be established. */
   readonly #waiting: Set<object> = new Set();
+  readonly #open: Set<object> = new Set();
+  #heardUs = Number.NEGATIVE_INFINITY;
   #lostUs = Number.NEGATIVE_INFINITY;
 
   constructor(host: Host, layout: Layout) {
@@ -23,6 +25,7 @@ export class Connections {
         return host.net.connect(to, handlers, options);
       const token = {};
       this.#waiting.add(token);
+      this.#open.add(token);
       const connected = host.net.connect(to, (connection) => this.#watch(token, connection, handlers), options);
       connected.catch(() => this.#lose(token));
       return connected;
@@ -30,8 +33,9 @@ export class Connections {
     this.net = { ...host.net, connect };
   }
 
-  get isWaiting(): boolean {
-    return this.#waiting.size > 0;
+  /** Whether a connection is open or being opened, and no server has sent anything for this long. */
+  isSilentFor(durationUs: number): boolean {
+    return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
   }
 
   /** Whether an unreachable host explains that the program ends now, with this uncaught error or none. */
@@ -42,7 +46,7 @@ export class Connections {
     // fetch reports network errors as a TypeError with a cause.
     if (PROGRAMMING_ERRORS.includes(String(name)) && cause === undefined) return false;
     const isTimeout = /time.?out|timed out/i.test(`${name} ${message}`);
-    return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.isWaiting);
+    return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.#waiting.size > 0);
   }
 
   #watch(token: object, connection: Connection, make: Parameters<Net["connect"]>[1]): ConnectionHandlers {
@@ -50,6 +54,7 @@ export class Connections {
     let isEnding = false;
     const ending = (act: () => void) => (): void => {
       isEnding = true;
+      this.#open.delete(token);
       // A program that gives up on a response has timed out.
       if (this.#waiting.has(token)) this.#lose(token);
       act();
@@ -70,6 +75,7 @@ export class Connections {
     return {
       ...handlers,
       onData: (bytes) => {
+        this.#heardUs = this.#host.clock.monotonicUs();
         this.#waiting.delete(token);
         return handlers.onData(bytes);
       },
@@ -79,6 +85,7 @@ export class Connections {
         return handlers.onEnd?.();
       },
       onClose: (error) => {
+        this.#open.delete(token);
         if (error !== null) this.#lose(token);
         return handlers.onClose?.(error);
       },
@@ -86,6 +93,7 @@ export class Connections {
   }
 
   #lose(token: object): void {
+    this.#open.delete(token);
     this.#waiting.delete(token);
     this.#lostUs = this.#host.clock.monotonicUs();
   }

@@ -134,7 +134,7 @@ export class Supervisor {
     };
     const probeLater = (): Timer =>
       host.timers.after(START_US_MAX, () => {
-        if (connections.isWaiting) restartLater("it waited too long for its server while starting");
+        if (connections.isSilentFor(START_US_MAX)) restartLater("it waited too long for its server while starting");
         else probe = probeLater();
       });
     let probe = node.port === null || isSetup ? null : probeLater();
