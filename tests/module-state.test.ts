@@ -30,9 +30,10 @@ test("finds what could change and leaves alone what cannot", () => {
 });
 
 test("no module of a system holds mutable state", () => {
+  // A `node` folder runs as a real process or as a guest, which loads its modules again at each boot.
   const files = fs
     .readdirSync(SYSTEMS, { recursive: true, encoding: "utf8" })
-    .filter((file) => file.endsWith(".ts") && !/\.(test|fixture|help)\.ts$|fixtures/.test(file));
+    .filter((file) => file.endsWith(".ts") && !/\.(test|fixture|help)\.ts$|fixtures|\/node\//.test(file));
   expect(files.length).toBeGreaterThan(20);
   const found = files.flatMap((file) =>
     mutableDeclarations(fs.readFileSync(path.join(SYSTEMS, file), "utf8")).map((line) => `${file}: ${line}`),

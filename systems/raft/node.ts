@@ -57,6 +57,9 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
   }
 }
 
+/** Of the entries since the previous snapshot, the share that a large log keeps for followers that lag. */
+const KEPT_SHARE = 0.5;
+
 /** `configuration` is that of the snapshot, from which the state machine is restored; null without one. */
 type Booted = OpenedStorage & { readonly applier: Applier; readonly configuration: Configuration | null };
 
@@ -450,7 +453,7 @@ export class RaftNode {
     if (index > this.#core.durableIndex) return;
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
-    const keptMax = this.#isLogLarge() ? Math.floor((index - this.#snapshotIndex) / 2) : Infinity;
+    const keptMax = this.#isLogLarge() ? Math.floor((index - this.#snapshotIndex) * KEPT_SHARE) : Infinity;
     this.#snapshotBytes = this.#applier.bytes;
     await this.#storage.saveSnapshot(snapshot);
     this.#snapshotIndex = index;
