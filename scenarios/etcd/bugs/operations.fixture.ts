@@ -74,7 +74,9 @@ async function witnessTurns(root: string): Promise<Verdict> {
 async function witnessClaim(root: string): Promise<Verdict> {
   const { group, make } = await openHandler(root);
   const claim = (boot: number): Promise<string> =>
-    fateOf(group.propose("member", make("Command", { member: { ID: "6", isLearner: true, boot } })));
+    fateOf(
+      group.propose("member", make("Command", { member: make("MemberRecord", { ID: "6", isLearner: true, boot }) })),
+    );
   await claim(1);
   const fate = await claim(2);
   return judged("identity", fate === "refused", `the second claim is ${fate}`);
