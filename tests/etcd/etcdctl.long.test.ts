@@ -206,7 +206,7 @@ async function members(session: Session): Promise<void> {
   session.note("member add", printed, (text) => sorted(text.replace(/[",]/g, "\n")));
   await list();
   await session.run(`member promote ${id}`);
-  await session.run(`member add n5 --peer-urls ${added.peerUrl}`);
+  await session.run(`member add n5 --peer-urls ${session.leader.peerUrl}`);
   const flags = {
     ...CALM,
     "initial-cluster": /INITIAL_CLUSTER="(.*)"/.exec(printed)![1]!,
