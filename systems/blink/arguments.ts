@@ -1,6 +1,6 @@
 /** Checks keys and values. */
+import { invalid } from "../storage/arguments.ts";
 import type { Data } from "../storage/store.ts";
-import { invalid } from "./options.ts";
 
 const ENCODER = new TextEncoder();
 

@@ -1,11 +1,12 @@
 /** An open database. */
+import { invalid } from "../storage/arguments.ts";
 import { bytesOf } from "./arguments.ts";
 import { type BlinkHost, Context, type Crc32 } from "./context.ts";
 import { TreeCursor } from "./cursor.ts";
 import { CATALOGUE, DEFAULT_TREE, Engine } from "./engine.ts";
 import { storageErrorOf } from "./files.ts";
 import { Gate } from "./gate.ts";
-import { type BlinkOptions, invalid, LIMITS, settingsOf } from "./options.ts";
+import { type BlinkOptions, LIMITS, settingsOf } from "./options.ts";
 import { recover } from "./recovery.ts";
 import { TreeHandle } from "./tree.ts";
 import type { Blink, Statistics, Tree } from "./types.ts";

@@ -1,4 +1,5 @@
 /** The operations of a database, on arguments that have been checked and copied. */
+import { setU48 } from "../storage/u48.ts";
 import type { CommitRecord } from "../../checkers/storage/record.ts";
 import type { Channel, Timer } from "../../sim/host.ts";
 import { getU32 } from "../kit/bytes.ts";
@@ -9,7 +10,7 @@ import { describeWrite } from "./observation.ts";
 import { buildPage, rootShape } from "./page-builder.ts";
 import { compareKeys, type Page } from "./page.ts";
 import { Pages } from "./pages.ts";
-import { HEADER_BYTES, IDS, keyOf, newRecord, pageOf, setPage, setU48 } from "./record.ts";
+import { HEADER_BYTES, IDS, keyOf, newRecord, pageOf, setPage } from "./record.ts";
 import type { Recovered } from "./recovery.ts";
 import { Slab } from "./slab.ts";
 import { newPointer } from "./steps.ts";

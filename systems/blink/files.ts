@@ -45,15 +45,3 @@ export async function replaceFile(context: Context, name: string, bytes: Uint8Ar
   await disk.rename(temporary, context.pathOf(name));
   await disk.syncDir(context.directory);
 }
-
-/** Creates the directory and its parents, durably. Existing ones may come from a process that did not sync them. */
-export async function makeDirectory({ host: { disk }, directory }: Context): Promise<void> {
-  let parent = "";
-  for (const name of directory.split("/").filter((part) => part !== "")) {
-    await disk.mkdir(`${parent}/${name}`).catch((error: unknown) => {
-      if (!(error instanceof DiskError && error.code === "EEXIST")) throw error;
-    });
-    await disk.syncDir(parent || "/");
-    parent = `${parent}/${name}`;
-  }
-}

@@ -1,6 +1,7 @@
 /** Counts the running operations, so that closing can wait for them, and limits the memory that they hold. */
+import { invalid } from "../storage/arguments.ts";
 import { StorageError } from "../storage/store.ts";
-import { invalid, LIMITS } from "./options.ts";
+import { LIMITS } from "./options.ts";
 
 export class Gate {
   #running = 0;

@@ -1,5 +1,5 @@
 /** The options and limits of a database. */
-import { StorageError } from "../storage/store.ts";
+import { invalid } from "../storage/arguments.ts";
 
 export type BlinkOptions = {
   /** Memory for pages and recent deltas. Default: 32 MiB. */
@@ -56,10 +56,6 @@ const RANGES: { readonly [Name in keyof Settings]: readonly [initial: number, mi
   flushEveryMs: [500, 0, 3_600_000],
   yieldPerMillion: [0, 0, 900_000],
 };
-
-export function invalid(message: string): StorageError {
-  return new StorageError("INVALID_ARGUMENT", message);
-}
 
 export function checkInteger(name: string, value: number, min: number, max: number): number {
   if (Number.isInteger(value) && value >= min && value <= max) return value;

@@ -1,17 +1,8 @@
 /** Makes BASE records out of the entries of other pages. Pages never change in place. */
+import { compareRanges } from "../storage/compare.ts";
 import { setU32 } from "../kit/bytes.ts";
 import type { Context } from "./context.ts";
-import {
-  COUNT_AT,
-  compareRanges,
-  HIGH_LENGTH_AT,
-  LEVEL_AT,
-  LOW_AT,
-  LOW_LENGTH_AT,
-  type Page,
-  RIGHT_AT,
-  TREE_AT,
-} from "./page.ts";
+import { COUNT_AT, HIGH_LENGTH_AT, LEVEL_AT, LOW_AT, LOW_LENGTH_AT, type Page, RIGHT_AT, TREE_AT } from "./page.ts";
 import { BASE, ENTRY_AT, KEY_AT, keyEndOf, kindOf, newRecord, PUT, setU16 } from "./record.ts";
 
 export type Shape = Pick<Page, "id" | "tree" | "level" | "low" | "high" | "right">;

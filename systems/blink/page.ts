@@ -7,6 +7,7 @@
  * The page covers the keys from `low` up to `high`; without a right sibling it has no upper bound. The value of an
  * index entry is the u32 id of a child, and the first key of an index page is `low`. A tree is named by its root.
  */
+import { compareRanges } from "../storage/compare.ts";
 import { getU32 } from "../kit/bytes.ts";
 import type { Entry } from "../storage/store.ts";
 import { getU16 } from "./record.ts";
@@ -18,23 +19,6 @@ export const COUNT_AT = 22;
 export const LOW_LENGTH_AT = 26;
 export const HIGH_LENGTH_AT = 28;
 export const LOW_AT = 30;
-
-/** Compares a[aStart, aEnd) with b[bStart, bEnd). */
-export function compareRanges(
-  a: Uint8Array,
-  aStart: number,
-  aEnd: number,
-  b: Uint8Array,
-  bStart: number,
-  bEnd: number,
-): number {
-  const length = Math.min(aEnd - aStart, bEnd - bStart);
-  for (let i = 0; i < length; i++) {
-    const difference = a[aStart + i]! - b[bStart + i]!;
-    if (difference !== 0) return difference;
-  }
-  return aEnd - aStart - (bEnd - bStart);
-}
 
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return compareRanges(a, 0, a.length, b, 0, b.length);

@@ -6,6 +6,7 @@
  * A delta (PUT, REMOVE) continues with the u48 address and u32 length of the page's previous record, and an entry: u16
  * key length, key, value. IDS continues with a u48. page.ts describes BASE. The other kinds have no body.
  */
+import { getU48, setU48 } from "../storage/u48.ts";
 import { getU32, setU32 } from "../kit/bytes.ts";
 import type { Context } from "./context.ts";
 
@@ -30,7 +31,6 @@ const PAGE_AT = 9;
 const PREVIOUS_LENGTH_AT = 19;
 export const ENTRY_AT = 23;
 export const KEY_AT = 25;
-const TWO_TO_32 = 4_294_967_296;
 
 export function getU16(bytes: Uint8Array, at: number): number {
   return (bytes[at]! << 8) | bytes[at + 1]!;
@@ -39,15 +39,6 @@ export function getU16(bytes: Uint8Array, at: number): number {
 export function setU16(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 8;
   bytes[at + 1] = value;
-}
-
-export function getU48(bytes: Uint8Array, at: number): number {
-  return getU16(bytes, at) * TWO_TO_32 + getU32(bytes, at + 2);
-}
-
-export function setU48(bytes: Uint8Array, at: number, value: number): void {
-  setU16(bytes, at, Math.floor(value / TWO_TO_32));
-  setU32(bytes, at + 2, value >>> 0);
 }
 
 export function newRecord(context: Context, kind: number, page: number, length: number = HEADER_BYTES): Uint8Array {

@@ -1,8 +1,9 @@
 /** Opens a directory: reads the snapshot, replays the whole groups behind it, and makes the result durable. */
+import { makeDirectory } from "../storage/make-directory.ts";
 import type { OpenRecord } from "../../checkers/blink/record.ts";
 import type { File } from "../../sim/host.ts";
 import type { Context } from "./context.ts";
-import { corruption, makeDirectory, readRange, replaceFile } from "./files.ts";
+import { corruption, readRange, replaceFile } from "./files.ts";
 import { FIRST_ADDRESS, Log, segmentName } from "./log.ts";
 import { endsGroup, HEADER_BYTES, isIntact, kindOf, lengthAt, SEAL } from "./record.ts";
 import { encodeSnapshot, readSnapshot, SNAPSHOT, type Snapshot, snapshotBytes } from "./snapshot.ts";
@@ -77,7 +78,7 @@ async function recoverWith(context: Context, open: (name: string) => Promise<Fil
 async function prepare(context: Context): Promise<number[]> {
   const { disk } = context.host;
   const names = await disk.list(context.directory).catch(async () => {
-    await makeDirectory(context);
+    await makeDirectory(disk, context.directory);
     return await disk.list(context.directory);
   });
   const starts = names.filter((name) => SEGMENT_NAME.test(name)).map((name) => Number.parseInt(name, 16));
@@ -88,7 +89,7 @@ async function prepare(context: Context): Promise<number[]> {
     return starts;
   }
   if (starts.length > 0) throw corruption(`${context.pathOf(SNAPSHOT)} is missing.`);
-  await makeDirectory(context);
+  await makeDirectory(disk, context.directory);
   await createWatermark(context, FIRST_ADDRESS);
   await replaceFile(context, SNAPSHOT, encodeSnapshot(context, { table: new Table(), address: FIRST_ADDRESS }));
   return starts;

@@ -3,11 +3,11 @@
  *
  *     u32 CRC-32 of the rest   u32 "BLNK"   u32 format version   u48 address   u48 id limit   the rows of the table
  */
+import { getU48, setU48 } from "../storage/u48.ts";
 import { getU32, setU32 } from "../kit/bytes.ts";
 import { StorageError } from "../storage/store.ts";
 import type { Context } from "./context.ts";
 import { corruption, readRange, withFile } from "./files.ts";
-import { getU48, setU48 } from "./record.ts";
 import { ROW_BYTES, Table } from "./table.ts";
 
 export const SNAPSHOT = "snapshot";

@@ -1,5 +1,6 @@
 /** The queues of subscribers. A slow one never delays a write: it is cut off. */
-import { checkInteger, invalid, LIMITS } from "./options.ts";
+import { invalid } from "../storage/arguments.ts";
+import { checkInteger, LIMITS } from "./options.ts";
 import { keyOf, kindOf, PUT, newValueOf } from "./record.ts";
 import type { SubscribeOptions, Subscriber, TreeEvent } from "./types.ts";
 

@@ -1,19 +1,7 @@
 /** The page table: for each page id, where its records are in the log. It is a function of the log. */
+import { getU48, setU48 } from "../storage/u48.ts";
 import { getU32, setU32 } from "../kit/bytes.ts";
-import {
-  BASE,
-  FREE,
-  getU48,
-  HEADER_BYTES,
-  IDS,
-  kindOf,
-  LINKED,
-  PUT,
-  pageOf,
-  REMOVE,
-  setU48,
-  UNLINKED,
-} from "./record.ts";
+import { BASE, FREE, HEADER_BYTES, IDS, kindOf, LINKED, PUT, pageOf, REMOVE, UNLINKED } from "./record.ts";
 
 export const ROW_BYTES = 29;
 

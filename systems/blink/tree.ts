@@ -1,11 +1,11 @@
 /** One named tree: checks and copies the arguments of its callers. */
-import { asksForSync, checkFields } from "../storage/arguments.ts";
+import { asksForSync, checkFields, invalid } from "../storage/arguments.ts";
 import type { Cursor, Data, KeyRange, WriteOptions } from "../storage/store.ts";
 import { bytesOf } from "./arguments.ts";
 import { TreeCursor } from "./cursor.ts";
 import type { Engine, Space, Update } from "./engine.ts";
 import type { Gate } from "./gate.ts";
-import { invalid, LIMITS } from "./options.ts";
+import { LIMITS } from "./options.ts";
 import { KEY_AT, newDelta } from "./record.ts";
 import type { SubscribeOptions, Subscriber, SwapResult, Tree, TreeWrite } from "./types.ts";
 

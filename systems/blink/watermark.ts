@@ -2,11 +2,11 @@
  * The file `watermark`: the address up to which the log has been synced. It lets recovery tell damage, which is an
  * error, from a write that a crash cut short. Two slots (u32 CRC-32, u48 address) are written in turn, so one survives.
  */
+import { getU48, setU48 } from "../storage/u48.ts";
 import type { File } from "../../sim/host.ts";
 import { getU32, setU32 } from "../kit/bytes.ts";
 import type { Context } from "./context.ts";
 import { corruption, readRange, replaceFile } from "./files.ts";
-import { getU48, setU48 } from "./record.ts";
 
 export const WATERMARK = "watermark";
 const SLOT_BYTES = 10;

@@ -1,25 +1,10 @@
 /** Operations on ranges of byte arrays. Hot paths pass offsets, because a subarray is an allocation. */
+import { compareRanges } from "../storage/compare.ts";
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** A loop copies fewer bytes faster than `set` with a subarray does. */
 const LOOP_BYTES_MAX = 40;
 const POOL_BYTES = 8_192;
-
-export function compareRanges(
-  a: Uint8Array,
-  aStart: number,
-  aEnd: number,
-  b: Uint8Array,
-  bStart: number,
-  bEnd: number,
-): number {
-  const length = Math.min(aEnd - aStart, bEnd - bStart);
-  for (let i = 0; i < length; i++) {
-    const difference = a[aStart + i]! - b[bStart + i]!;
-    if (difference !== 0) return difference;
-  }
-  return aEnd - aStart - (bEnd - bStart);
-}
 
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return compareRanges(a, 0, a.length, b, 0, b.length);

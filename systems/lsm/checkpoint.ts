@@ -1,7 +1,8 @@
 /** Copies the current tables and their manifest to another directory. */
-import { corruption, type LsmHost, makeDirectory, numberedPath, readExactly, withFile } from "./files.ts";
+import { makeDirectory } from "../storage/make-directory.ts";
+import { invalid } from "../storage/arguments.ts";
+import { corruption, type LsmHost, numberedPath, readExactly, withFile } from "./files.ts";
 import { writeManifest } from "./manifest.ts";
-import { invalid } from "./options.ts";
 import type { Table } from "./table/table.ts";
 import type { Tree } from "./tree.ts";
 
@@ -15,7 +16,7 @@ export async function writeCheckpoint(tree: Tree, destination: Destination): Pro
   const { version } = tree.view;
   version.retain();
   try {
-    await makeDirectory(host, directory);
+    await makeDirectory(host.disk, directory);
     if ((await host.disk.list(directory)).length > 0) throw invalid(`The directory ${directory} is not empty.`);
     for (const table of version.levels.flat()) await copyTable(tree, table, destination);
     await host.disk.syncDir(directory);

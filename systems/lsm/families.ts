@@ -1,5 +1,6 @@
 /** The column families of an open database. They share one tree, in which a family's number begins its keys. */
-import { invalid, type Settings, VALUE_BYTES_MAX } from "./options.ts";
+import { invalid } from "../storage/arguments.ts";
+import { type Settings, VALUE_BYTES_MAX } from "./options.ts";
 import type { FamilyOptions } from "./types.ts";
 
 export class Families {

@@ -1,10 +1,9 @@
 /** The reads and writes of one column family. */
-import { checkFields, checkRange, asksForSync } from "../storage/arguments.ts";
+import { asksForSync, checkFields, checkRange, invalid } from "../storage/arguments.ts";
 import type { WriteOptions } from "../storage/store.ts";
 import { storedKey } from "./keys.ts";
 import type { BatchEncoder } from "./log/batch.ts";
 import type { Writer } from "./log/writer.ts";
-import { invalid } from "./options.ts";
 import { LsmCursor } from "./read/cursor.ts";
 import { Lookup } from "./read/lookup.ts";
 import type { SnapshotState } from "./snapshots.ts";

@@ -105,16 +105,3 @@ export async function withFile<T>(opening: Promise<File>, use: (file: File) => P
 export function readWhole(host: LsmHost, path: string): Promise<Uint8Array> {
   return withFile(host.disk.open(path), async (file) => readExactly(file, 0, await file.size()));
 }
-
-/** Creates a directory and its parents, durably. One that exists may come from a boot that ended before its sync. */
-export async function makeDirectory(host: LsmHost, directory: string): Promise<void> {
-  let parent = "/";
-  for (const name of directory.split("/").filter((part) => part !== "")) {
-    const path = pathOf(parent, name);
-    await host.disk.mkdir(path).catch((error: unknown) => {
-      if (!hasCode(error, "EEXIST")) throw error;
-    });
-    await host.disk.syncDir(parent);
-    parent = path;
-  }
-}

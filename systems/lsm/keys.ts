@@ -1,7 +1,8 @@
 /** Users' keys and values as bytes. A stored key is the number of its family, in one byte, and then the user's key. */
+import { invalid } from "../storage/arguments.ts";
 import type { Data } from "../storage/store.ts";
 import { Growing } from "./bytes.ts";
-import { invalid, KEY_BYTES_MAX } from "./options.ts";
+import { KEY_BYTES_MAX } from "./options.ts";
 
 const ENCODER = new TextEncoder();
 /** Shorter ASCII text is copied faster by a loop than by the encoder. */

@@ -1,4 +1,5 @@
 /** An LSM tree on any Host. See docs/lsm.md. */
+import { invalid } from "../storage/arguments.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
 import { type Destination, writeCheckpoint } from "./checkpoint.ts";
 import { Background } from "./compaction/background.ts";
@@ -7,7 +8,7 @@ import { type Checksum, type LsmHost, publicError } from "./files.ts";
 import { BatchEncoder } from "./log/batch.ts";
 import { Logs } from "./log/logs.ts";
 import { Writer } from "./log/writer.ts";
-import { invalid, type LsmOptions, settingsOf } from "./options.ts";
+import { type LsmOptions, settingsOf } from "./options.ts";
 import { recover } from "./recovery.ts";
 import type { Tree } from "./tree.ts";
 import type { Lsm } from "./types.ts";

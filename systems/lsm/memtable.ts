@@ -1,5 +1,6 @@
 /** A memtable: a skip list over the frames of one log, held in two typed arrays. Keys ascend, newest entry first. */
-import { compareRanges, Growing, prefixOf } from "./bytes.ts";
+import { compareRanges } from "../storage/compare.ts";
+import { Growing, prefixOf } from "./bytes.ts";
 import { DELETE_RANGE } from "./entry.ts";
 import { CHANGE_HEADER, FRAME_HEADER, keyEndOf, valueEndOf } from "./log/batch.ts";
 import type { Settings } from "./options.ts";

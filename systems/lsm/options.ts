@@ -1,5 +1,5 @@
 /** Options, their defaults, and the fixed limits. */
-import { StorageError } from "../storage/store.ts";
+import { invalid } from "../storage/arguments.ts";
 import type { FamilyOptions } from "./types.ts";
 
 const KIB = 1_024;
@@ -71,10 +71,6 @@ const RANGES: { readonly [Name in keyof Tuning]: readonly [min: number, usual: n
   rangeDeletes: [1, 128, 512],
   sliceBytes: [16, 128 * KIB, 16 * MIB],
 };
-
-export function invalid(message: string, options?: ErrorOptions): StorageError {
-  return new StorageError("INVALID_ARGUMENT", message, options);
-}
 
 /** Checks the options and fills in the defaults. */
 export function settingsOf(options: LsmOptions): Settings {

@@ -1,5 +1,6 @@
 /** Range deletes, indexed by key. */
-import { compareKeys, compareRanges, countLeading } from "./bytes.ts";
+import { compareRanges } from "../storage/compare.ts";
+import { compareKeys, countLeading } from "./bytes.ts";
 
 /** Hides the entries from `start` up to `end`, which is excluded, that have a lower sequence number. */
 export type RangeDelete = { readonly start: Uint8Array; readonly end: Uint8Array; readonly sequence: number };

@@ -1,11 +1,12 @@
 /** Opens a directory. When it returns, everything that reads can see is durable in tables, and no log is left. */
+import { makeDirectory } from "../storage/make-directory.ts";
+import { invalid } from "../storage/arguments.ts";
 import { flush } from "./compaction/rewrite.ts";
 import {
   type Context,
   corruption,
   hasCode,
   MANIFEST,
-  makeDirectory,
   numberedFiles,
   numberedPath,
   pathOf,
@@ -13,7 +14,7 @@ import {
 } from "./files.ts";
 import { replayLogs } from "./log/replay.ts";
 import { decodeManifest, type Manifest, writeManifest } from "./manifest.ts";
-import { DEFAULT_FAMILY, FAMILIES_MAX, invalid, LEVELS } from "./options.ts";
+import { DEFAULT_FAMILY, FAMILIES_MAX, LEVELS } from "./options.ts";
 import { Tree } from "./tree.ts";
 
 const EMPTY: Manifest = {
@@ -35,7 +36,7 @@ export async function recover(context: Context): Promise<Tree> {
   let stored = EMPTY;
   if (names.includes(MANIFEST)) stored = decodeManifest(path, await readWhole(host, path));
   else if (files.length > 0) throw corruption(directory, "it has tables or logs, but no manifest");
-  else await makeDirectory(host, directory);
+  else await makeDirectory(host.disk, directory);
 
   const live = new Set(stored.levels.flat().map(({ number }) => number));
   const present = new Set(files.filter(({ kind }) => kind === "table").map(({ number }) => number));

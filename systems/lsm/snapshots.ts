@@ -1,5 +1,5 @@
 /** The snapshots that have not been released. */
-import { invalid } from "./options.ts";
+import { invalid } from "../storage/arguments.ts";
 import type { Snapshot } from "./types.ts";
 import type { View } from "./view.ts";
 

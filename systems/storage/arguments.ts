@@ -4,20 +4,20 @@ import { type KeyRange, StorageError, type WriteOptions } from "./store.ts";
 const WRITE_OPTIONS = ["sync"];
 const RANGE_FIELDS = ["gt", "gte", "lt", "lte", "reverse"];
 
-function refuse(message: string): never {
-  throw new StorageError("INVALID_ARGUMENT", message);
+export function invalid(message: string, options?: ErrorOptions): StorageError {
+  return new StorageError("INVALID_ARGUMENT", message, options);
 }
 
 /** `what` is the subject of the message. A field that is undefined counts as absent. */
 export function checkFields(object: object, known: readonly string[], what: string): void {
-  if (typeof object !== "object" || object === null) refuse(`${what} must be an object.`);
+  if (typeof object !== "object" || object === null) throw invalid(`${what} must be an object.`);
   for (const name in object)
     if (!known.includes(name) && object[name as keyof object] !== undefined)
-      refuse(`${what} cannot have the field ${JSON.stringify(name)}. Known: ${known.join(", ")}.`);
+      throw invalid(`${what} cannot have the field ${JSON.stringify(name)}. Known: ${known.join(", ")}.`);
 }
 
 function flagOf(name: string, value: boolean | undefined): boolean {
-  if (value !== undefined && typeof value !== "boolean") refuse(`The option ${name} must be a boolean.`);
+  if (value !== undefined && typeof value !== "boolean") throw invalid(`The option ${name} must be a boolean.`);
   return value === true;
 }
 

@@ -7,21 +7,22 @@
  *
  * The value of a range delete is the stored key at which it ends.
  */
-import { checkFields } from "../../storage/arguments.ts";
+import { getU48, setU48 } from "../../storage/u48.ts";
+import { compareRanges } from "../../storage/compare.ts";
+import { checkFields, invalid } from "../../storage/arguments.ts";
 import type { Change } from "../../../checkers/storage/record.ts";
 import { bytesOfArray } from "../../kit/byte-string.ts";
 import { getU32, setU32 } from "../../kit/bytes.ts";
-import { compareRanges, Growing, Pool } from "../bytes.ts";
+import { Growing, Pool } from "../bytes.ts";
 import { DELETE, DELETE_RANGE, MERGE, PUT } from "../entry.ts";
 import type { Families } from "../families.ts";
 import type { Checksum } from "../files.ts";
 import { appendData, appendKey } from "../keys.ts";
-import { BATCH_BYTES_MAX, invalid, VALUE_BYTES_MAX } from "../options.ts";
+import { BATCH_BYTES_MAX, VALUE_BYTES_MAX } from "../options.ts";
 import type { LsmWrite } from "../types.ts";
 
 export const FRAME_HEADER = 14;
 export const CHANGE_HEADER = 7;
-const U32_RADIX = 4_294_967_296;
 /** The encoder does not keep a larger buffer between batches. */
 const KEPT_BYTES_MAX = 1_048_576;
 const WRITE_FIELDS = ["key", "value", "family", "type"];
@@ -30,17 +31,6 @@ const RANGE_DELETE_FIELDS = ["key", "end", "family", "type"];
 const AFTER_ALL_KEYS = "\u0100";
 
 export type Batch = { readonly frame: Uint8Array; readonly changes: number; readonly rangeDeletes: number };
-
-export function getU48(bytes: Uint8Array, at: number): number {
-  return ((bytes[at]! << 8) | bytes[at + 1]!) * U32_RADIX + getU32(bytes, at + 2);
-}
-
-export function setU48(bytes: Uint8Array, at: number, value: number): void {
-  const high = Math.floor(value / U32_RADIX);
-  bytes[at] = high >>> 8;
-  bytes[at + 1] = high;
-  setU32(bytes, at + 2, value >>> 0);
-}
 
 /** Of the change that starts at `at`. Its value starts there. */
 export function keyEndOf(bytes: Uint8Array, at: number): number {

@@ -5,10 +5,10 @@
  *
  * Recovery uses them to distinguish damage to synced frames from a torn tail.
  */
+import { getU48, setU48 } from "../../storage/u48.ts";
 import { getU32 } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32OfRange, sealChecksum } from "../../kit/checksum.ts";
 import { checkVersion, FORMAT_VERSION } from "../files.ts";
-import { getU48, setU48 } from "./batch.ts";
 
 export const SLOT_BYTES = 12;
 /** The slots have a sector to themselves, so that tearing it cannot reach a frame. */

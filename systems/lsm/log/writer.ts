@@ -1,9 +1,10 @@
 /** The write path: batches wait in a queue, go to the log in groups, and then become visible in the memtable. */
+import { invalid } from "../../storage/arguments.ts";
 import type { CommitRecord } from "../../../checkers/storage/record.ts";
 import type { Channel } from "../../../sim/host.ts";
 import { concatenate } from "../../kit/bytes.ts";
 import type { Background } from "../compaction/background.ts";
-import { invalid, QUEUE_BATCHES_MAX, QUEUE_BYTES_MAX, RANGE_DELETES_MAX } from "../options.ts";
+import { QUEUE_BATCHES_MAX, QUEUE_BYTES_MAX, RANGE_DELETES_MAX } from "../options.ts";
 import type { Tree } from "../tree.ts";
 import { type Batch, changesOf, sealFrame } from "./batch.ts";
 import type { Logs } from "./logs.ts";

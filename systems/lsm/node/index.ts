@@ -1,10 +1,11 @@
 /** `seedbed/lsm`: an LSM tree on the real disk. See docs/lsm.md. */
 import { readdirSync } from "node:fs";
+import { invalid } from "../../storage/arguments.ts";
 import { nativeCrc32, openDirectory, openStore } from "../../storage/node/directory.ts";
 import type { Destination } from "../checkpoint.ts";
 import { FORMAT_VERSION } from "../files.ts";
 import { openLsm } from "../lsm.ts";
-import { invalid, type LsmOptions, settingsOf } from "../options.ts";
+import { type LsmOptions, settingsOf } from "../options.ts";
 import type { Lsm } from "../types.ts";
 
 export type { Cursor, Data, Entry, KeyRange, StorageErrorCode, Write, WriteOptions } from "../../storage/store.ts";

@@ -1,9 +1,9 @@
 /** A cursor: scans of one view, within bounds. It keeps the view's tables on the disk until it is closed. */
+import { invalid } from "../../storage/arguments.ts";
 import { type Cursor, type Data, type Entry, type KeyRange, StorageError } from "../../storage/store.ts";
 import { compareKeys } from "../bytes.ts";
 import { publicError } from "../files.ts";
 import { storedKey, successorOf } from "../keys.ts";
-import { invalid } from "../options.ts";
 import type { Tree } from "../tree.ts";
 import type { View } from "../view.ts";
 import { Mutex } from "../waiting.ts";

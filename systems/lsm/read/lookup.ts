@@ -1,5 +1,6 @@
 /** The read of one key: through the memtables, level 0 and the deeper levels, from the newest entry to older ones. */
-import { compareKeys, compareRanges } from "../bytes.ts";
+import { compareRanges } from "../../storage/compare.ts";
+import { compareKeys } from "../bytes.ts";
 import { MERGE, PUT } from "../entry.ts";
 import { publicError } from "../files.ts";
 import { CHANGE_HEADER, keyEndOf, valueEndOf } from "../log/batch.ts";

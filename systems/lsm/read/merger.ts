@@ -1,5 +1,5 @@
 /** Merges sources into one sequence of entries, with a binary heap. Within a key, the newest entry comes first. */
-import { compareRanges } from "../bytes.ts";
+import { compareRanges } from "../../storage/compare.ts";
 import { Run, type Source, type Wait } from "./run.ts";
 
 export class Merger {

@@ -1,5 +1,6 @@
 /** A run: some decoded entries of a memtable or table, in the order of a scan. Within a key, the newest comes first. */
-import { compareRanges, NO_BYTES, prefixOf } from "../bytes.ts";
+import { compareRanges } from "../../storage/compare.ts";
+import { NO_BYTES, prefixOf } from "../bytes.ts";
 
 /** Null if the work is done already. */
 export type Wait = Promise<void> | null;

@@ -8,8 +8,8 @@
  *
  * A separator is a short key that is not below any key of its block, and is below all keys of the next one.
  */
+import { compareRanges } from "../../storage/compare.ts";
 import { getU32 } from "../../kit/bytes.ts";
-import { compareRanges } from "../bytes.ts";
 import { mayContain } from "./bloom.ts";
 
 export const INDEX_HEADER = 6;
