@@ -5,7 +5,7 @@ export type Side = "client" | "backend";
 export type ProxyEvent =
   | { readonly type: "accept" | "connected" | "connect-failed" }
   | { readonly type: "connect"; readonly backend: string }
-  /** What the proxy is told. */
+  /** The proxy's inputs. */
   | { readonly type: "data"; readonly side: Side; readonly bytes: number }
   | { readonly type: "drain" | "peer-end" | "closed" | "error"; readonly side: Side }
   /** What it does. */

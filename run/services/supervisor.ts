@@ -1,7 +1,7 @@
 /**
  * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
- * program that ends because another host is unreachable is restarted, each time later; any other end fails the run. So is
- * one that is still waiting for a server, and not listening, long after its start.
+ * program that ends because another host is unreachable is restarted, each time later, and so is one whose start hangs
+ * on a silent server. Any other end fails the run.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";

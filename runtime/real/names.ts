@@ -29,7 +29,7 @@ export function placeOf(name: string, peer: Peer): Place {
 }
 
 export class Names {
-  /** The program's datagram ports. Among hosts that share an address, the port tells which one has sent. */
+  /** The program's datagram ports. Among hosts that share an address, the port identifies the sender. */
   readonly datagramPorts: Set<number> = new Set();
   readonly #entries: Map<string, Entry> = new Map();
   readonly #resolve: ((name: string) => Peer | undefined) | undefined;
@@ -87,7 +87,7 @@ export class Names {
     const candidates = this.#index().get(ip) ?? [];
     for (const [host, { portOffset }] of candidates) {
       const isOwnPort = isDatagram && this.datagramPorts.has(port - portOffset);
-      // Any local process can send from 127.0.0.1, so that address alone names nobody.
+      // Any local process can send from 127.0.0.1, so that address alone identifies no peer.
       if (isOwnPort || (candidates.length === 1 && ip !== LOOPBACK && ip !== "::1"))
         return { host, port: port - portOffset };
     }

@@ -1,4 +1,4 @@
-/** Reports the events at a proxy's sockets to the monitor, and tells which client each backend connection is for. */
+/** Reports the events at a proxy's sockets to the monitor, and the client of each backend connection. */
 import type { ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
 

@@ -19,7 +19,7 @@ export const BLINK: EngineUnderTest<BlinkSpec> = {
   hasSnapshots: false,
   open: (host, directory, settings) => openDriver(host, directory, optionsOf(settings)),
   drawAction,
-  // The watermark tells damage from an unfinished write.
+  // The watermark distinguishes damage from an unfinished write.
   isLog: () => false,
   // Removed keys take up space until their page is consolidated. space.ts has the tighter bound.
   bytesMax: (_liveBytes, settings) => {

@@ -38,7 +38,7 @@ export function serviceOf(
     const [peer, code] = [String(record.data!["to"]), String(record.data!["code"] ?? "")];
     return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
   };
-  // By the exchange or the record that a step tells of.
+  // By the exchange or the record that a step describes.
   const told = new Map<Exchange | number, PageActivity>();
   const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
     if (step === null) return [];

@@ -2,7 +2,7 @@
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { Exchange } from "./exchanges.ts";
 
-/** How much each value tells. */
+/** The weight of each value. */
 export type Weights = ReadonlyMap<string, number>;
 
 const CARRIERS_MAX = 6;
@@ -45,7 +45,7 @@ function repeatedIn(value: unknown): string[] {
   return repeated.length * 2 <= texts.length ? repeated : [];
 }
 
-/** A value tells more the fewer exchanges carry it. */
+/** The fewer exchanges carry a value, the higher its weight. */
 export function weightsOf(values: ReadonlySet<string>, exchanges: readonly Exchange[]): Weights {
   const words = exchanges.map(({ request, response }) => wordsIn(`${request} ${response}`));
   const weights = [...values].map((value) => {

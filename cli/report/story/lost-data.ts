@@ -1,4 +1,4 @@
-/** The steps that tell which data a power loss could take from a host. */
+/** The steps that show which data a power loss could take from a host. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { unsyncedAt, unsyncedBefore } from "../trace/unsynced.ts";
 

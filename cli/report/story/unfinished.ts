@@ -12,7 +12,7 @@ export type Unfinished = { readonly first: Exchange; readonly usual: Exchange };
 const CLOSE_US = 1_000_000;
 const SHAPES_MAX = 30;
 
-/** `isDisturbed` tells whether a fault was near a write. Without one, a missing second write is the program's choice. */
+/** `isDisturbed` returns whether a fault was near a write. Without one, a missing second write is the program's choice. */
 export function unfinishedIn(exchanges: readonly Exchange[], isDisturbed: (each: Exchange) => boolean): Unfinished[] {
   const shapes = [...groupedBy(exchanges.filter(hasEffect), shapeOf).values()].slice(0, SHAPES_MAX);
   const found = shapes.flatMap((firsts) =>
