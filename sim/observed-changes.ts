@@ -18,16 +18,27 @@ export class ObservedChanges {
       ofBoot = new Map();
       this.#last.set(incarnation, ofBoot);
     }
-    const before = ofBoot.get(observed);
-    const scalars = scalarsOf(value);
-    ofBoot.set(observed, { ...before, ...scalars });
+    const nested = nestedOf(observed, value);
+    const source = nested === null ? observed : `${observed} ${nested.label} ${nested.incarnation}`;
+    const before = ofBoot.get(source);
+    const scalars = scalarsOf(nested === null ? value : nested.data);
+    ofBoot.set(source, { ...before, ...scalars });
     const changes: Record<string, PlainData> = {};
     for (const [key, field] of Object.entries(scalars)) {
       // The name of a step is kept: two steps of one name in a row are two steps.
       if (key === "name" || before?.[key] !== field) changes[key] = field;
     }
-    return before !== undefined && Object.keys(changes).length === 0 ? null : { observed, ...changes };
+    if (before !== undefined && Object.keys(changes).length === 0) return null;
+    return nested === null ? { observed, ...changes } : { observed, label: nested.label, ...changes };
   }
+}
+
+type Labelled = { readonly label: string; readonly incarnation: number; readonly data: unknown };
+
+/** The observations of each nested host (systems/kit/nested-host.ts) are compared with its own earlier ones. */
+function nestedOf(observed: string, value: unknown): Labelled | null {
+  const isLabelled = observed.startsWith("nested/") && typeof (value as Labelled | null)?.label === "string";
+  return isLabelled ? (value as Labelled) : null;
 }
 
 function scalarsOf(value: unknown): Scalars {

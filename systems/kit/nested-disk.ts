@@ -1,0 +1,81 @@
+/** The disk of a nested host: one folder of its parent's disk. */
+import { type Disk, DiskError, type File } from "../../sim/host.ts";
+import { type NestedLife, never } from "./nested-life.ts";
+
+export class NestedDisk {
+  readonly disk: Disk;
+  readonly #life: NestedLife;
+  readonly #files: Set<File> = new Set();
+  #pendingCount = 0;
+  #onIdle: (() => void) | null = null;
+
+  constructor(life: NestedLife, parent: Disk, directory: string) {
+    this.#life = life;
+    // The parent refuses a path that is relative or has "..", so none leads out of the folder.
+    const outer = (path: string): string => (path === "/" ? directory : path.startsWith("/") ? directory + path : path);
+    const change = (paths: readonly string[], work: () => Promise<void>): Promise<void> =>
+      this.#fenced(paths.includes("/") ? refuseRoot : work);
+    this.disk = {
+      open: (path, options) =>
+        this.#fenced(() => parent.open(outer(path), options).then((file) => this.#adopt(file, path))),
+      rename: (from, to) => change([from, to], () => parent.rename(outer(from), outer(to))),
+      unlink: (path) => change([path], () => parent.unlink(outer(path))),
+      rmdir: (path) => change([path], () => parent.rmdir(outer(path))),
+      mkdir: (path) => this.#fenced(() => parent.mkdir(outer(path))),
+      list: (path) => this.#fenced(() => parent.list(outer(path))),
+      syncDir: (path) => this.#fenced(() => parent.syncDir(outer(path))),
+    };
+  }
+
+  /** After the end of the life: waits for the operations in flight, and closes the files. Never rejects. */
+  async release(): Promise<void> {
+    if (this.#pendingCount > 0)
+      await new Promise<void>((resolve) => {
+        this.#onIdle = resolve;
+      });
+    for (const file of this.#files) await file.close().catch(() => undefined);
+    this.#files.clear();
+  }
+
+  #adopt(file: File, path: string): File {
+    this.#files.add(file);
+    return {
+      path,
+      read: (range) => this.#fenced(() => file.read(range)),
+      write: (offset, bytes) => this.#fenced(() => file.write(offset, bytes)),
+      writeAndSync: (offset, bytes) => this.#fenced(() => file.writeAndSync(offset, bytes)),
+      append: (bytes) => this.#fenced(() => file.append(bytes)),
+      truncate: (length) => this.#fenced(() => file.truncate(length)),
+      sync: () => this.#fenced(() => file.sync()),
+      size: () => this.#fenced(() => file.size()),
+      close: () =>
+        this.#fenced(() => {
+          this.#files.delete(file);
+          return file.close();
+        }),
+    };
+  }
+
+  #fenced<T>(start: () => Promise<T>): Promise<T> {
+    if (!this.#life.isAlive) return never();
+    const pending = start();
+    this.#pendingCount += 1;
+    return new Promise((resolve, reject) => {
+      pending.then(
+        (value) => this.#finish() && resolve(value),
+        (error: unknown) => this.#finish() && reject(error),
+      );
+    });
+  }
+
+  /** Counts an operation as over. True if its caller may learn the result. */
+  #finish(): boolean {
+    this.#pendingCount -= 1;
+    if (this.#pendingCount === 0) this.#onIdle?.();
+    return this.#life.isAlive;
+  }
+}
+
+function refuseRoot(): Promise<void> {
+  return Promise.reject(new DiskError("EINVAL", "the root cannot be removed or renamed"));
+}

@@ -1,0 +1,186 @@
+/**
+ * A Host within a Host, with its own folder, ports and lifetime. One process can thus run many Raft groups or whole
+ * servers, each written as if it had a machine to itself, and end one without the others.
+ *
+ * The clocks, the random stream, marks and properties are the parent's. An observation of the kind K is published as
+ * "nested/K" with a label; "nested.life" reports the start and the end.
+ */
+import type { Boot, Channel, Host, Timer, Timers } from "../../sim/host.ts";
+import { NestedDisk } from "./nested-disk.ts";
+import { NestedLife, never } from "./nested-life.ts";
+import { type AddressMap, nestedNet, SAME_ADDRESSES } from "./nested-net.ts";
+
+export type { AddressMap };
+
+/** The observation "nested/K": what the nested program observed as K. `incarnation` is that of the nested host. */
+export type Nested<Data> = { readonly label: string; readonly incarnation: number; readonly data: Data };
+
+/** The observation "nested.life": a nested host has started or ended. None follows if it ends with its parent. */
+export type NestedLifeRecord = {
+  readonly label: string;
+  /** Its folder on the parent's disk. */
+  readonly directory: string;
+  readonly incarnation: number;
+  readonly isAlive: boolean;
+};
+
+export type NestOptions = {
+  /** Labels observations and log records. The members of one Raft group have the same label on all hosts. */
+  readonly label: string;
+  /** The parent's folder that becomes "/". The owner creates and removes it; see folders.ts. */
+  readonly directory: string;
+  /** Default: the parent's. A program that is started twice in one boot of the parent needs a higher incarnation. */
+  readonly boot?: Boot;
+  /** Default: the parent's. */
+  readonly name?: string;
+  /** Default: the parent's addresses and ports. */
+  readonly addresses?: AddressMap;
+  /** Called after the program has called `exit`, once its folder is free. Default: the parent exits at once. */
+  readonly onExit?: (reason: string) => void;
+};
+
+export type NestedHost = {
+  readonly host: Host;
+  readonly isAlive: boolean;
+  /**
+   * Ends the nested host at once: timers are cancelled, sockets and connections closed, and pending promises never
+   * settle. Resolves in a later event, when its disk operations are over and its files closed. It may be called
+   * repeatedly, and from a synchronous handler.
+   */
+  end(): Promise<void>;
+  /** Calls the program's `onStop` handler. True if the program will exit by itself. */
+  stop(): boolean;
+};
+
+/**
+ * Throws RangeError unless `directory` is an absolute path below "/". An uncaught error crashes the parent, unless the
+ * nested program's `onUncaught` handles it; that handler sees the errors of callbacks and spawned tasks.
+ */
+export function nestHost(parent: Host, options: NestOptions): NestedHost {
+  const { label, directory, boot = parent.boot, name = parent.name, addresses = SAME_ADDRESSES, onExit } = options;
+  if (!/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(directory))
+    throw new RangeError(`The folder of ${label} must be an absolute path below "/", not "${directory}".`);
+  const { incarnation } = boot;
+  const life = new NestedLife();
+  const files = new NestedDisk(life, parent.disk, directory);
+  const report = (isAlive: boolean): void =>
+    parent.observe("nested.life", (): NestedLifeRecord => ({ label, directory, incarnation, isAlive }));
+  let ended: Promise<void> | null = null;
+  const end = (): Promise<void> => {
+    if (ended !== null) return ended;
+    life.end();
+    report(false);
+    // A timer, because a synchronous handler must not queue a microtask.
+    ended = new Promise((resolve) => parent.timers.after(0, () => files.release().then(resolve)));
+    return ended;
+  };
+  let onStop = (): boolean => false;
+  const host: Host = {
+    name,
+    boot,
+    clock: parent.clock,
+    timers: nestedTimers(life, parent.timers),
+    random: parent.random,
+    net: nestedNet(life, parent.net, name, addresses),
+    disk: files.disk,
+    spawn: (taskName, task) => {
+      if (life.isAlive) parent.spawn(taskName, () => runTask(life, task));
+    },
+    onUncaught: (handler) => {
+      life.onUncaught = handler;
+    },
+    onStop: (handler) => {
+      onStop = handler;
+    },
+    identify: (program, hash) => parent.identify(program, hash),
+    exit: (reason) => {
+      if (!life.isAlive) return;
+      if (onExit === undefined) parent.exit(`${label}: ${reason}`);
+      else parent.spawn("nested-exit", () => end().then(() => onExit(reason)));
+    },
+    log: (message, details) => {
+      if (life.isAlive) parent.log(`${label}: ${message}`, details);
+    },
+    observe: (kind, data) => {
+      if (life.isAlive) parent.observe(`nested/${kind}`, (): Nested<unknown> => ({ label, incarnation, data: data() }));
+    },
+    channel: (kind) => new NestedChannel(life, parent.channel(`nested/${kind}`), label, incarnation),
+    mark: (mark) => {
+      if (life.isAlive) parent.mark(mark);
+    },
+    always: (condition, property, details) => {
+      if (life.isAlive) parent.always(condition, property, details);
+    },
+    sometimes: (condition, property, distance) => {
+      if (life.isAlive) parent.sometimes(condition, property, distance);
+    },
+    reachable: (property) => {
+      if (life.isAlive) parent.reachable(property);
+    },
+    buggify: (site) => life.isAlive && parent.buggify(site),
+  };
+  report(true);
+  return {
+    host,
+    get isAlive() {
+      return life.isAlive;
+    },
+    end,
+    stop: () => life.isAlive && onStop(),
+  };
+}
+
+function runTask(life: NestedLife, task: () => Promise<void>): Promise<void> {
+  const running = task();
+  return running.catch((error: unknown) => life.uncaught(error, running));
+}
+
+function nestedTimers(life: NestedLife, parent: Timers): Timers {
+  const after: Timers["after"] = (delayUs, callback, options) => {
+    if (!life.isAlive) return { cancel: () => {} };
+    const timer = new NestedTimer(life);
+    timer.outer = parent.after(delayUs, () => (life.held.delete(timer) ? life.call(callback) : undefined), options);
+    life.held.add(timer);
+    return timer;
+  };
+  return { after, sleep: (delayUs) => (life.isAlive ? new Promise((resolve) => after(delayUs, resolve)) : never()) };
+}
+
+class NestedTimer implements Timer {
+  outer: Timer | null = null;
+  readonly #life: NestedLife;
+
+  constructor(life: NestedLife) {
+    this.#life = life;
+  }
+
+  cancel(): void {
+    if (this.#life.held.delete(this)) this.release();
+  }
+
+  release(): void {
+    this.outer?.cancel();
+  }
+}
+
+class NestedChannel<Data> implements Channel<Data> {
+  readonly #life: NestedLife;
+  readonly #outer: Channel<Nested<Data>>;
+  readonly #label: string;
+  readonly #incarnation: number;
+
+  constructor(life: NestedLife, outer: Channel<Nested<Data>>, label: string, incarnation: number) {
+    this.#life = life;
+    this.#outer = outer;
+    this.#label = label;
+    this.#incarnation = incarnation;
+  }
+
+  get hasSubscribers(): boolean {
+    return this.#outer.hasSubscribers && this.#life.isAlive;
+  }
+
+  publish(data: Data): void {
+    if (this.#life.isAlive) this.#outer.publish({ label: this.#label, incarnation: this.#incarnation, data });
+  }
+}
