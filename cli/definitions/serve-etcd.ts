@@ -1,7 +1,7 @@
-/** `seedbed serve etcd`, whose flags are etcd's. */
+/** `seedbed serve etcd`, whose flags are etcd's, and `seedbed backup`. */
 import { ETCD_FLAGS } from "../../systems/etcd/node/flags.ts";
 import { type Command, command } from "./command.ts";
-import { type TextFlag, text } from "./flags.ts";
+import { JSON_OUTPUT, required, type TextFlag, text } from "./flags.ts";
 import { TLS_FLAGS } from "./serve-flags.ts";
 
 const flags = Object.fromEntries(Object.entries(ETCD_FLAGS).map(([name, about]) => [name, text(about)]));
@@ -11,4 +11,12 @@ export const SERVE_ETCD: Command = command({
   summary: "run a member of the etcd store, with etcd's gRPC API",
   flags: { ...(flags as Record<keyof typeof ETCD_FLAGS, TextFlag>), ...TLS_FLAGS },
   run: async (args) => (await import("../serve/etcd.ts")).serveEtcdCommand(args),
+});
+
+export const BACKUP: Command = command({
+  name: "backup",
+  summary: "save the data of a stopped member of `serve etcd`",
+  positionals: { directory: required("the member's data directory, which is only read") },
+  flags: { out: text("the new file (default: only print where the log ends)"), json: JSON_OUTPUT },
+  run: async (args) => (await import("../serve/backup.ts")).backupCommand(args),
 });

@@ -1,7 +1,7 @@
 /** The commands that run a system as a real server. */
 import { type CommandGroup, command } from "./command.ts";
 import { list, text } from "./flags.ts";
-import { SERVE_ETCD } from "./serve-etcd.ts";
+import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
 import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
 
 const JOIN = list("the advertised address of a node to join, or several with commas");
@@ -48,5 +48,6 @@ export const SERVING: CommandGroup = {
       summary: "run one of the simulated systems as a real server",
       subcommands: [SERVE_ETCD, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE],
     },
+    BACKUP,
   ],
 };

@@ -68,6 +68,30 @@ export async function openDirectory(options: DirectoryOptions): Promise<DataDire
   }
 }
 
+/** Checks the directory of a stopped program of any name, and changes nothing. Rejects with StartError. */
+export async function peekDirectory(
+  directory: string,
+  format: DataFormat,
+): Promise<{ readonly root: string; readonly incarnation: number }> {
+  const given = resolve(directory);
+  const refuse = refusalsOf(given);
+  try {
+    if (!fs.existsSync(given)) throw refuse("empty", "does not exist.");
+    await requireUnlocked(fs.realpathSync(given));
+    const names = namesIn(given);
+    if (!names.includes(IDENTITY))
+      throw names.length === 0 ? refuse("empty", "is empty.") : refuse("foreign", `has no ${IDENTITY}.`);
+    const { incarnation } = readIdentity(fs.readFileSync(join(given, IDENTITY), "utf8"), { format }, refuse);
+    return { root: join(given, DATA), incarnation };
+  } catch (error) {
+    throw toStartError(given, error);
+  }
+}
+
+function refusalsOf(directory: string): (code: StartError["code"], text: string) => StartError {
+  return (code, text) => new StartError(code, `The data directory ${directory} ${text}`);
+}
+
 function toStartError(directory: string, error: unknown): StartError {
   if (error instanceof StartError) return error;
   return new StartError("disk", `The data directory ${directory} cannot be used: ${messageOf(error)}`);
@@ -76,8 +100,7 @@ function toStartError(directory: string, error: unknown): StartError {
 function nextBoot(directory: string, options: DirectoryOptions): Boot {
   const names = namesIn(directory);
   const { incarnation, isClusterFirst } = options;
-  const refuse = (code: StartError["code"], text: string): StartError =>
-    new StartError(code, `The data directory ${directory} ${text}`);
+  const refuse = refusalsOf(directory);
   if (names.includes(IDENTITY)) {
     const last = readIdentity(fs.readFileSync(join(directory, IDENTITY), "utf8"), options, refuse);
     if (names.includes(DATA) && !fs.statSync(join(directory, DATA)).isDirectory())
@@ -116,7 +139,7 @@ function checksumOf({ layout, format, version, name, incarnation }: Identity): s
 
 function readIdentity(
   text: string,
-  { name, format }: DirectoryOptions,
+  { name, format }: { readonly name?: string; readonly format: DataFormat },
   refuse: (code: StartError["code"], text: string) => StartError,
 ): Identity {
   let found: Identity & { readonly checksum?: string };
@@ -133,7 +156,7 @@ function readIdentity(
   if (found.format !== format.name)
     throw refuse("foreign", `holds data of ${JSON.stringify(found.format)}, not of ${JSON.stringify(format.name)}.`);
   if (found.version > format.version) throw newer(`${format.name} format`, found.version, format.version);
-  if (found.name !== name)
+  if (name !== undefined && found.name !== name)
     throw refuse("foreign", `belongs to ${JSON.stringify(found.name)}, not to ${JSON.stringify(name)}.`);
   return found;
 }
@@ -161,7 +184,7 @@ function syncParents(directory: string): void {
   }
 }
 
-function syncDirectory(path: string): void {
+export function syncDirectory(path: string): void {
   const fd = fs.openSync(path, "r");
   try {
     fs.fsyncSync(fd);

@@ -15,7 +15,7 @@ export type RealDisk = {
   close(): Promise<void>;
 };
 
-export function realDisk(life: Life, root: string, isOrdered: boolean = true): RealDisk {
+export function realDisk(life: Life, root: string, isOrdered: boolean = true, access: number = O_RDWR): RealDisk {
   const queue = new DiskQueue(life);
   const queues = new Set([queue]);
   /** The queue for one open file or one sync of a directory, and the function that gives it up. */
@@ -35,7 +35,7 @@ export function realDisk(life: Life, root: string, isOrdered: boolean = true): R
     open: (path, options = {}) =>
       queue.change(() => {
         if (options.exclusive && !options.create) throw new DiskError("EINVAL", "exclusive without create");
-        const flags = O_RDWR | (options.create ? O_CREAT : 0) | (options.exclusive ? O_EXCL : 0);
+        const flags = access | (options.create ? O_CREAT : 0) | (options.exclusive ? O_EXCL : 0);
         const fd = fs.openSync(real(path), flags, 0o600);
         const [own, giveUp] = lend();
         descriptors.add(fd);

@@ -4,6 +4,14 @@ export { EtcdClient, type EtcdClientOptions, type EtcdClientSettings, type Outco
 export { EtcdError } from "./errors.ts";
 export type { Method, RequestOf, ResponseOf } from "./handler.ts";
 export { type Message, make } from "./messages.ts";
+export { MemberError } from "./open/identity.ts";
 export { etcdMember, type MemberOptions } from "./open/member.ts";
+export {
+  backUpMember,
+  compareLogPositions,
+  type LogPosition,
+  type OfflineBackup,
+  readLogPosition,
+} from "./open/offline-backup.ts";
 export { productionSettings, type Tuning } from "./open/settings.ts";
 export type { EtcdServerSettings } from "./server.ts";

@@ -104,12 +104,12 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
 }
 
 /** Reads what a boot would, and writes nothing. Throws as openStorage does. */
-export async function verifyStorage(host: DiskHost, directory: string, nodeId: NodeId): Promise<void> {
+export async function verifyStorage(host: DiskHost, directory: string, nodeId: NodeId): Promise<RecoveredState> {
   const identity = await readFile(host, `${directory}/${IDENTITY_NAME}`);
   if (identity === null) throw new UntrustedDiskError("The log or its identity is missing.");
   const owner = ownerOf(identity);
   if (owner !== nodeId) throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
-  await recover(host, directory, await host.disk.list(directory));
+  return await recover(host, directory, await host.disk.list(directory));
 }
 
 function firstState(snapshot: Snapshot | undefined): RecoveredState {

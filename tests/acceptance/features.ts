@@ -140,6 +140,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
       await project.run("kill $(cat pid)");
     }
     expect([(await ended).code, project.has("default.etcd")]).toEqual([0, true]);
+    expect(await project.expect("seedbed backup default.etcd --out saved.db", 0)).toContain("revision 2.");
   },
   lsm: async (project) => {
     project.write({ "lsm.mjs": blocksOf(readPage("docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text });

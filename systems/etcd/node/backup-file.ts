@@ -2,8 +2,10 @@
  * A backup as `etcdctl snapshot save` demands it: whole blocks, then their SHA-256. The blocks hold the store's backup
  * (../backup.ts), zeros, and the number of those zeros in two bytes.
  */
-import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { createHash, randomUUID } from "node:crypto";
+import fs from "node:fs";
+import { dirname } from "node:path";
+import { syncDirectory } from "../../../runtime/real/directory.ts";
 import { messageOf, StartError } from "../../../runtime/real/errors.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { imageOfBackup } from "../backup.ts";
@@ -29,12 +31,32 @@ export class BackupSealer {
   }
 }
 
+/** After a crash the file is complete or absent; a file with the suffix `.part` may remain. Throws StartError. */
+export function writeBackup(file: string, backup: readonly Uint8Array[]): void {
+  const temporary = `${file}.${randomUUID().slice(0, 8)}.part`;
+  let fd: number | undefined;
+  try {
+    fd = fs.openSync(temporary, "wx", 0o600);
+    const sealer = new BackupSealer();
+    for (const part of backup) fs.writeFileSync(fd, sealer.pass(Buffer.from(part).toString("latin1"), false), "latin1");
+    fs.writeFileSync(fd, sealer.pass("", true), "latin1");
+    fs.fsyncSync(fd);
+    fs.renameSync(temporary, file);
+    syncDirectory(dirname(file));
+  } catch (error) {
+    if (fd !== undefined) fs.rmSync(temporary, { force: true });
+    throw new StartError("disk", `${file} cannot be written: ${messageOf(error)}`);
+  } finally {
+    if (fd !== undefined) fs.closeSync(fd);
+  }
+}
+
 /** The store's backup in a saved file. Throws StartError. */
 export function readBackup(file: string): readonly Uint8Array[] {
   const refuse = (problem: string): StartError => new StartError("options", `--restore-from: ${file} ${problem}`);
   let bytes: Buffer;
   try {
-    bytes = readFileSync(file);
+    bytes = fs.readFileSync(file);
   } catch (error) {
     throw refuse(`cannot be read: ${messageOf(error)}`);
   }

@@ -9,7 +9,7 @@ export const ETCD_FLAGS = {
   "initial-cluster": "all members, for the first start: name=URL,name=URL,…",
   "initial-cluster-state": "new (default), or existing to join after `etcdctl member add`",
   "initial-cluster-token": "tells apart clusters that start with the same members",
-  "restore-from": "start a new cluster with the keys of this file, saved by `etcdctl snapshot save`",
+  "restore-from": "start a new cluster with the keys of this file, from `etcdctl snapshot save` or `seedbed backup`",
   "listen-metrics-urls": "further URLs that serve only /health, /metrics and /version",
   "heartbeat-interval": "milliseconds between heartbeats (default: 100)",
   "election-timeout": "milliseconds without a leader before an election (default: 1000)",

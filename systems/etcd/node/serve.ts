@@ -2,7 +2,7 @@
 import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
-import { type Disk, DiskError, type Host } from "../../../sim/host.ts";
+import type { Disk, Host } from "../../../sim/host.ts";
 import { EtcdError } from "../errors.ts";
 import { make } from "../messages.ts";
 import { MemberError, verifyDisk } from "../open/identity.ts";
@@ -15,10 +15,10 @@ import { Metrics } from "./metrics.ts";
 import { pageServer } from "./pages.ts";
 import { Services } from "./services.ts";
 import { stallInterceptor } from "./stalls.ts";
+import { DATA_FORMAT, startErrorOf } from "./stopped-member.ts";
 
 type Front = { readonly grpc: typeof Grpc; readonly config: EtcdConfig; readonly listeners: Listeners };
 
-const FORMAT = { name: "etcd", version: 1 };
 const CATCH_UP_RETRY_US = 200_000;
 /** As in etcd: a request that is a little too large gets the store's own refusal. */
 const OVERHEAD_BYTES = 524_288;
@@ -44,7 +44,7 @@ export async function serveEtcd(
     return await runProgram((host) => run(host, options, { grpc, config, listeners }), {
       directory,
       name: member.name,
-      format: FORMAT,
+      format: DATA_FORMAT,
       address: peerAddress,
       ports: { tcp: [member.peerPort] },
       resolve: (name) => name,
@@ -65,8 +65,7 @@ async function verify(disk: Disk, { directory, backupFile }: EtcdConfig): Promis
     if (identity?.hasLog === true && backupFile !== null)
       throw new StartError("options", `--restore-from needs an empty data directory, and ${directory} holds a member.`);
   } catch (error) {
-    if (error instanceof DiskError) throw new StartError("disk", `${directory} cannot be read: ${error.message}`);
-    throw error instanceof MemberError ? new StartError("damaged", `${directory}: ${error.message}`) : error;
+    throw startErrorOf(directory, error);
   }
 }
 
