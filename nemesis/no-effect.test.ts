@@ -37,6 +37,7 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   "clock-freeze": { hosts: ["n1"] },
   "clock-backward": { hosts: ["n1"] },
   "clock-rho": { hosts: ["n1"], driftPpm: 900_000 },
+  "clock-offset": { hosts: ["n1"], byUs: 1_000_000 },
   "disk-torn": { hosts: ["n1"], tearPerMillion: 1_000_000, reach: "sector" },
   "disk-lost-sync": { hosts: ["n1"], perMillion: 1_000_000 },
   "disk-failed-sync": { hosts: ["n1"], perMillion: 1_000_000, times: 100 },

@@ -97,7 +97,7 @@ function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario
 const NETWORK_FIELDS = { link: Object.keys(LINK_DEFAULT), stream: Object.keys(STREAM_DEFAULT) };
 const DISK_FIELDS = Object.fromEntries(Object.keys(DEFAULT_DISK_OPTIONS).map((name) => [name, null]));
 
-function guardedWorld({ network, disk, groups }: Scenario): Partial<Scenario> {
+function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scenario> {
   return {
     ...(network === undefined
       ? {}
@@ -109,12 +109,19 @@ function guardedWorld({ network, disk, groups }: Scenario): Partial<Scenario> {
     ...(disk === undefined
       ? {}
       : { disk: guard("disk()", disk, (options, part) => answers.requireOptions(options, part, DISK_FIELDS)) }),
+    ...(clocks === undefined ? {} : { clocks: guard("clocks()", clocks, requireClocks) }),
     ...(groups === undefined
       ? {}
       : {
           groups: guard("groups()", groups, (found, part, [{ nodes }]) => answers.requireGroups(found, part, nodes)),
         }),
   };
+}
+
+function requireClocks<T extends { readonly offsetUsMax: number }>(answer: T, part: string): T {
+  const { offsetUsMax } = answers.requireOptions<T>(answer, part, { offsetUsMax: null });
+  answers.requireCount(offsetUsMax, `${part}.offsetUsMax`);
+  return answer;
 }
 
 function guardedFaults(faults: FaultPolicy): FaultPolicy {

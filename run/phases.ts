@@ -197,6 +197,7 @@ export class Run {
       supervisorDelayUs: SUPERVISOR_DELAY_US,
       network: scenario.network?.(this.#context) ?? { link: linkOf(settings) },
       disk: { ...(settings.isSteady && settings.isSliced ? STEADY_DISK : {}), ...scenario.disk?.(this.#context) },
+      clocks: scenario.clocks?.(this.#context) ?? {},
     };
   }
 

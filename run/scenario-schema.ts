@@ -103,6 +103,7 @@ const scenarioSchema = z.strictObject({
     .optional(),
   network: anyFunction.optional(),
   disk: anyFunction.optional(),
+  clocks: anyFunction.optional(),
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),

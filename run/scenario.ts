@@ -223,6 +223,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */
   readonly network?: (context: ScenarioContext<S>) => NetworkOptions;
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
+  /** Declares a bound on the difference between any two wall clocks (docs/clocks.md). Default: none. */
+  readonly clocks?: (context: ScenarioContext<S>) => { readonly offsetUsMax: number };
   /** Groups (racks, zones) by node; default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */

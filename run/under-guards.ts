@@ -21,6 +21,7 @@ const FUNCTIONS = [
   "plan",
   "network",
   "disk",
+  "clocks",
   "groups",
   "watch",
 ] as const;

@@ -3,7 +3,8 @@
  *
  * The monotonic clock starts at zero with each boot, only drifts, and never runs back. The wall clock is offset from
  * true time, drifts with the same oscillator, and is what the clock faults move: steps, strobing, freezing, running
- * backwards. All arithmetic is on whole microseconds; a product stays below 2^53 for runs of a hundred days.
+ * backwards. Under a declared bound on the offset it stays in a band around true time, which only an offset fault
+ * leaves. All arithmetic is on whole microseconds; a product stays below 2^53 for runs of a hundred days.
  */
 import type { ActiveFault } from "./kernel.ts";
 
@@ -14,7 +15,9 @@ export type WallFault =
   | { readonly kind: "strobe"; readonly byUs: number; readonly periodUs: number; readonly fault: ActiveFault }
   | { readonly kind: "freeze"; readonly fault: ActiveFault }
   /** The clock runs backwards at its normal rate. */
-  | { readonly kind: "backward"; readonly fault: ActiveFault };
+  | { readonly kind: "backward"; readonly fault: ActiveFault }
+  /** The clock is byUs above the band, or below it if byUs is negative. Without a band this is a step. */
+  | { readonly kind: "offset"; readonly byUs: number; readonly fault: ActiveFault };
 
 type ActiveWallFault = { readonly spec: WallFault; readonly sinceUs: number };
 
@@ -23,6 +26,8 @@ export type HostClockOptions = {
   readonly epochUs: number;
   readonly wallOffsetUs: number;
   readonly driftPpm: number;
+  /** The width of the band around true time in which the wall clock stays. Default: unlimited. */
+  readonly offsetUsMax?: number | undefined;
 };
 
 const MILLION = 1_000_000;
@@ -42,6 +47,7 @@ function trueDurationUs(sinceUs: number, delayUs: number, driftPpm: number): num
 export class HostClock {
   readonly #epochUs: number;
   readonly #wallOffsetUs: number;
+  readonly #offsetUsMax: number | undefined;
   readonly #naturalDriftPpm: number;
   #driftPpm: number;
   // Where the present drift began; readings before it are part of the bases.
@@ -55,6 +61,7 @@ export class HostClock {
   constructor(options: HostClockOptions, effect: (fault: ActiveFault) => void) {
     this.#epochUs = options.epochUs;
     this.#wallOffsetUs = options.wallOffsetUs;
+    this.#offsetUsMax = options.offsetUsMax;
     this.#naturalDriftPpm = options.driftPpm;
     this.#driftPpm = options.driftPpm;
     this.#effect = effect;
@@ -82,6 +89,7 @@ export class HostClock {
 
   wallUs(nowUs: number): number {
     const honest = this.#honestWallUs(nowUs);
+    if (this.#offsetUsMax !== undefined) return this.#boundedWallUs(nowUs, honest, this.#offsetUsMax);
     if (this.#wallFaults.length === 0) return honest;
     let shown = honest;
     for (const { spec, sinceUs } of this.#wallFaults) {
@@ -117,6 +125,25 @@ export class HostClock {
     };
   }
 
+  #boundedWallUs(nowUs: number, honestUs: number, widthUs: number): number {
+    const lowUs = this.#epochUs + nowUs - Math.floor(widthUs / 2);
+    const highUs = lowUs + widthUs;
+    const soundUs = Math.min(Math.max(honestUs, lowUs), highUs);
+    if (this.#wallFaults.length === 0) return soundUs;
+    let movedUs = soundUs;
+    for (const { spec, sinceUs } of this.#wallFaults) {
+      if (spec.kind === "offset") {
+        this.#effect(spec.fault);
+        return (spec.byUs > 0 ? highUs : lowUs) + spec.byUs;
+      }
+      movedUs += displacement(spec, nowUs - sinceUs);
+    }
+    const shownUs = Math.min(Math.max(movedUs, lowUs), highUs);
+    for (const { spec, sinceUs } of this.#wallFaults)
+      if (shownUs !== soundUs && displacement(spec, nowUs - sinceUs) !== 0) this.#effect(spec.fault);
+    return shownUs;
+  }
+
   #honestWallUs(nowUs: number): number {
     const sinceRebase = nowUs - this.#sinceUs;
     return (
@@ -140,6 +167,7 @@ export class HostClock {
 function displacement(spec: WallFault, elapsedUs: number): number {
   switch (spec.kind) {
     case "step":
+    case "offset":
       return spec.byUs;
     case "strobe":
       return Math.floor(elapsedUs / spec.periodUs) % 2 === 0 ? spec.byUs : 0;

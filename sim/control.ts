@@ -22,6 +22,11 @@ export type ControlOptions = WorldOptions & {
     readonly wallOffsetUsMax?: number;
     /** The declared drift bound (rho). Each host gets a constant drift within it. */
     readonly driftPpmMax?: number;
+    /**
+     * The declared bound on the difference between any two wall clocks. It replaces `wallOffsetUsMax`, and limits all
+     * faults except `clock-offset`. Default: none.
+     */
+    readonly offsetUsMax?: number;
   };
   readonly network?: NetworkOptions;
   readonly disk?: HostDiskOptions;
@@ -63,6 +68,9 @@ export class Control {
   readonly quarantined: Set<string> = new Set();
 
   constructor(options: ControlOptions) {
+    const offsetUsMax = options.clocks?.offsetUsMax;
+    if (offsetUsMax !== undefined && !(Number.isSafeInteger(offsetUsMax) && offsetUsMax >= 0))
+      throw new RangeError(`offsetUsMax must be an integer from 0, not ${offsetUsMax}`);
     this.#options = options;
     this.world = new World(options);
     this.world.epochUs = options.clocks?.epochUs ?? EPOCH_US;
@@ -99,10 +107,13 @@ export class Control {
     const consumer = this.world.consumer(`clock/${spec.name}`);
     const within = (bound: number, ordinal: number): number =>
       scale(this.world.outcome(consumer, ordinal, PURPOSE.clock), 2 * bound + 1) - bound;
+    const offsetUsMax = clocks?.offsetUsMax;
     const clock = new HostClock(
       {
         epochUs: clocks?.epochUs ?? EPOCH_US,
-        wallOffsetUs: within(clocks?.wallOffsetUsMax ?? 50_000, 0),
+        wallOffsetUs:
+          offsetUsMax === undefined ? within(clocks?.wallOffsetUsMax ?? 50_000, 0) : offsetInBand(offsetUsMax, within),
+        offsetUsMax,
         driftPpm: within(driftPpmMax, 1),
       },
       (fault) => this.world.effect(fault),
@@ -118,6 +129,7 @@ export class Control {
       network: this.network,
       world: this.world,
       driftPpmMax,
+      offsetUsMax,
       isBuggified: this.#options.isBuggified ?? false,
       onExit: (reason) => this.#exited(machine, reason),
       onChange: (change) => {
@@ -262,4 +274,11 @@ export class Control {
       }
     });
   }
+}
+
+/** A third of the clocks start near each edge of the band, since most errors need almost the whole bound to show. */
+function offsetInBand(widthUs: number, within: (bound: number, ordinal: number) => number): number {
+  const halfUs = Math.floor(widthUs / 2);
+  const side = within(1, 2);
+  return side === 0 ? within(halfUs, 0) : side * (halfUs - Math.abs(within(Math.floor(halfUs / 10), 0)));
 }

@@ -81,11 +81,12 @@ export class SimulatedHost {
   /** What the program is given. It has no accessors: with them the engine would keep it as a dictionary. */
   face(net: Net, disk: Disk, exit: (reason: string) => void): Host {
     const world = this.#world;
-    const { name } = this.#parts;
+    const { name, offsetUsMax } = this.#parts;
     const clock: Clock = {
       wallUs: () => this.#wallUs(),
       monotonicUs: () => this.#monotonicUs(),
       driftPpmMax: this.#parts.driftPpmMax,
+      ...(offsetUsMax === undefined ? {} : { offsetUsMax }),
     };
     const timers: Timers = {
       after: (delayUs, callback, options) => this.#after(delayUs, callback, options),

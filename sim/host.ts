@@ -91,6 +91,11 @@ export type Clock = {
   monotonicUs(): number;
   /** The declared bound rho on the drift of monotonicUs, in parts per million. */
   readonly driftPpmMax: number;
+  /**
+   * The declared bound on the difference between the wall clocks of any two hosts at one instant, in microseconds. Only
+   * a `clock-offset` fault exceeds it. Absent if no bound is declared.
+   */
+  readonly offsetUsMax?: number;
 };
 
 export type TimerOptions = {

@@ -26,6 +26,7 @@ export type MachineParts = {
   readonly network: Network;
   readonly world: World;
   readonly driftPpmMax: number;
+  readonly offsetUsMax?: number | undefined;
   /** One site in four of `buggify` is active when on. */
   readonly isBuggified: boolean;
   /** Called when the program exits by itself. */

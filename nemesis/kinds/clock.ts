@@ -14,6 +14,7 @@ export type ClockFaults = {
   "clock-freeze": OnHosts;
   "clock-backward": OnHosts;
   "clock-rho": OnHosts & { readonly driftPpm: number };
+  "clock-offset": OnHosts & { readonly byUs: number };
 };
 
 const ofWallClocks = {
@@ -107,6 +108,21 @@ export const clockKinds: RecordsOf<ClockFaults> = {
     },
     directed: ({ host }) => ({ hosts: [host], driftPpm: 300_000, forUs: 400_000 }),
     strike: drift,
+  },
+
+  "clock-offset": {
+    ...ofWallClocks,
+    does: "Puts the wall clock `byUs` beyond the declared bound on the offset.",
+    isOptIn: true,
+    lane: "own",
+    fields: () => ({ ...onHosts, byUs: stepUs() }),
+    check: checkStep,
+    draw: (random, context) => {
+      const byUs = random.logarithmic(10_000, 5_000_000);
+      return { hosts: drawHosts(random, context, { all: 0 }), byUs: random.chance(500_000) ? byUs : -byUs };
+    },
+    directed: ({ host }) => ({ hosts: [host], byUs: -1_000_000, forUs: 1_000_000 }),
+    strike: onWallClocks(({ byUs }, fault) => ({ kind: "offset", byUs, fault })),
   },
 };
 

@@ -26,7 +26,7 @@ export type FaultRecord<Kind, Fields> = {
   readonly effective: string;
   /** What it leaves behind; a function where that depends on the fields. */
   readonly harm: HarmClass | ((fault: Partial<Fields>) => HarmClass);
-  /** It only matters to programs that handle signals or read streams, so scenarios have to name the kind. */
+  /** It only matters to programs that handle signals, read streams or trust wall clocks, so scenarios have to name the kind. */
   readonly isOptIn?: true;
   /**
    * What of a host only one fault can have at a time: a second one waits until the first is healed, or its heal would

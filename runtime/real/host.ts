@@ -91,7 +91,7 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
   const host: Host = {
     name,
     boot: directory.boot,
-    clock: realClock(),
+    clock: realClock(options.offsetUsMax),
     timers: timers.timers,
     random: realRandom(),
     // Plain functions, as in simulation: a program may spread or destructure them.

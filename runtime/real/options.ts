@@ -43,6 +43,8 @@ export type HostOptions = {
    * only for a program that awaits each operation that another one depends on. Default: true.
    */
   readonly isDiskOrdered?: boolean;
+  /** `host.clock.offsetUsMax`: the most by which the wall clocks of two hosts differ. The host cannot enforce it. */
+  readonly offsetUsMax?: number;
   /** Receives the records of `host.log` and of the host itself. */
   readonly onLog?: (record: LogRecord) => void;
   /** Receives what the program publishes with `host.observe` and `host.channel`. */
@@ -83,6 +85,8 @@ export async function resolveOptions(options: HostOptions): Promise<Resolved> {
   check(isText(name), "The option name must be a string that is not empty.");
   check(isText(format.name) && isCount(format.version), "The option format needs a name and a version from 1.");
   check(isCount(incarnation), `The incarnation must be an integer from 1, not ${incarnation}.`);
+  const { offsetUsMax = 1 } = options;
+  check(isCount(offsetUsMax), `The option offsetUsMax must be an integer from 1, not ${offsetUsMax}.`);
   const listed = placeOf(name, Object.hasOwn(peers, name) ? peers[name]! : LOOPBACK);
   const own = { address: await ipOf(name, options.address ?? listed.address), portOffset: listed.portOffset };
   const reservations: Reservation[] = [];

@@ -6,12 +6,13 @@ import type { Life } from "./life.ts";
 const DRIFT_PPM_MAX = 500;
 const DELAY_MS_MAX = 0x7fff_ffff;
 
-export function realClock(): Clock {
+export function realClock(offsetUsMax?: number): Clock {
   const bootMs = performance.now();
   return {
     wallUs: () => Date.now() * 1_000,
     monotonicUs: () => Math.floor((performance.now() - bootMs) * 1_000),
     driftPpmMax: DRIFT_PPM_MAX,
+    ...(offsetUsMax === undefined ? {} : { offsetUsMax }),
   };
 }
 

@@ -69,7 +69,7 @@ export const guestEtcd: Scenario = scenario({
   livenessOperations: (process) => [{ process, afterUs: 1_000, f: "put", key: "alive", value: "yes" }],
   finalOperations: () => KEYS.map((key) => ({ process: 0, afterUs: 1_000, f: "get", key, value: null })),
   faults: {
-    kinds: EVERY_KIND,
+    kinds: EVERY_KIND.filter((kind) => kind !== "clock-offset"),
     lastingHarmMax: () => 1,
     killsClients: true,
     intensityPerMille: 1500,
