@@ -16,9 +16,9 @@ export function listened(
 ): { readonly scenario: Scenario; readonly observations: readonly Observation[] } {
   const observations: Observation[] = [];
   const observe: Specification["observe"] = (control, context, tell) =>
-    specification.observe(control, context, (observation) => {
-      observations.push(observation);
-      tell(observation);
+    specification.observe(control, context, (observation, label) => {
+      if (label === undefined) observations.push(observation);
+      tell(observation, label);
     });
   return { scenario: { ...scenario, specification: { ...specification, observe } }, observations };
 }

@@ -62,13 +62,15 @@ const faults = z.strictObject({
 
 const check = z.strictObject({ name: text, check: anyFunction });
 
-const specification = z.strictObject({
+const oneSpecification = z.strictObject({
   folder: text,
   module: text,
   config: anyFunction,
   mapping: z.custom<object>((value) => typeof value === "object" && value !== null),
   observe: anyFunction,
 });
+
+const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });
 
 const scenarioSchema = z.strictObject({
   name: z.string(),

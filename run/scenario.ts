@@ -140,8 +140,17 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the text of the model configuration for a run. */
   readonly config: (context: ScenarioContext<S>) => string;
   readonly mapping: TraceMapping;
-  /** Subscribes to a run's observations and passes them to `tell` for the mapping, the initial state first. */
-  readonly observe: (control: Control, context: ScenarioContext<S>, tell: (observation: Observation) => void) => void;
+  /**
+   * Subscribes to a run's observations and passes them to `tell` for the mapping, the initial state first. Those with
+   * the same `label` form a behaviour of their own, for example that of one Raft group.
+   */
+  readonly observe: (
+    control: Control,
+    context: ScenarioContext<S>,
+    tell: (observation: Observation, label?: string) => void,
+  ) => void;
+  /** Further specifications that the same run must satisfy. */
+  readonly also?: readonly Omit<Specification<S>, "also">[];
 };
 
 export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {

@@ -12,7 +12,13 @@ import { MIB, readTextFile } from "../runtime/text-file.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { ScenarioContext, Specification } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
-import { createTraceModel, startValidation, type TraceMismatch, type TraceModel } from "../tla/index.ts";
+import {
+  createTraceModel,
+  startValidation,
+  type TraceMismatch,
+  type TraceModel,
+  type Validation,
+} from "../tla/index.ts";
 import {
   type RunValidation,
   SPECIFICATION_PROPERTY,
@@ -20,6 +26,15 @@ import {
   type ValidationMismatch,
   type ValidationResult,
 } from "./validation.ts";
+
+/** The observations of one specification that have one label. */
+type Behaviour = {
+  readonly specification: Specification;
+  readonly label: string | undefined;
+  readonly validation: Validation;
+};
+
+type Moment = { readonly timeUs: number; readonly event: number };
 
 const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
 
@@ -57,53 +72,86 @@ export function validateRun(
   context: ScenarioContext,
   onMismatch: () => void,
 ): RunValidation {
-  const { module: spec } = specification;
-  const validation = startValidation(specificationModel(specification, context));
-  let stop: { readonly timeUs: number; readonly event: number } | null = null;
+  const specifications = [specification, ...(specification.also ?? [])];
+  const behaviours: Behaviour[] = [];
+  let stop: (Moment & { readonly behaviour: Behaviour }) | null = null;
   // An error of ours must not be thrown into the system, which would be blamed for it.
   let failure: unknown;
-  specification.observe(control, context, (observation) => {
-    if (stop !== null) return;
-    try {
-      if (validation.observe(observation)) return;
-    } catch (error) {
-      failure = error;
-    }
-    const { world } = control;
-    stop = { timeUs: control.nowUs, event: world.eventCount };
-    const host = world.traceRecords.at(-1)?.host ?? null;
-    world.trace("property.violated", host, { property: SPECIFICATION_PROPERTY, details: spec });
-    onMismatch();
-  });
+  for (const part of specifications) {
+    const model = specificationModel(part, context);
+    const byLabel = new Map<string | undefined, Behaviour>();
+    const start = (label: string | undefined): Behaviour => {
+      const behaviour = { specification: part, label, validation: startValidation(model) };
+      byLabel.set(label, behaviour);
+      behaviours.push(behaviour);
+      return behaviour;
+    };
+    // Even without observations, its actions are listed as never matched.
+    start(undefined);
+    part.observe(control, context, (observation, label) => {
+      if (stop !== null) return;
+      const behaviour = byLabel.get(label) ?? start(label);
+      try {
+        if (behaviour.validation.observe(observation)) return;
+      } catch (error) {
+        failure = error;
+      }
+      const { world } = control;
+      stop = { timeUs: control.nowUs, event: world.eventCount, behaviour };
+      const host = world.traceRecords.at(-1)?.host ?? null;
+      world.trace("property.violated", host, { property: SPECIFICATION_PROPERTY, details: part.module });
+      onMismatch();
+    });
+  }
   const result = (): ValidationResult => {
     if (failure !== undefined) throw failure;
-    const { verdict, steps, matched, mismatch } = validation.result();
-    const found = mismatch === undefined ? null : describe(specification, mismatch, stop!);
-    return { module: spec, verdict, steps, matched, mismatch: found };
+    const last = stop?.behaviour.validation.result();
+    const mismatch = last?.mismatch === undefined ? null : describe(stop!.behaviour, last.mismatch, stop!);
+    const module = specifications.map((part) => part.module).join(" + ");
+    return { module, verdict: last?.verdict ?? "valid", ...countSteps(behaviours, specification), mismatch };
   };
   return {
     result,
     verdict: () => {
       const { steps, mismatch } = result();
-      const { reason } = validation.result();
-      if (mismatch !== null) return invalidVerdict(SPECIFICATION_PROPERTY, steps, linesOf(spec, mismatch));
-      return reason === undefined
-        ? validVerdict(SPECIFICATION_PROPERTY, steps)
-        : unknownVerdict(SPECIFICATION_PROPERTY, steps, reason);
+      if (stop === null) return validVerdict(SPECIFICATION_PROPERTY, steps);
+      const { specification: part, validation } = stop.behaviour;
+      return mismatch === null
+        ? unknownVerdict(SPECIFICATION_PROPERTY, steps, validation.result().reason!)
+        : invalidVerdict(SPECIFICATION_PROPERTY, steps, linesOf(part.module, mismatch));
     },
   };
 }
 
+/** Sums the behaviours' counts. The actions of further specifications are named `Module!Action`. */
+function countSteps(
+  behaviours: readonly Behaviour[],
+  main: Specification,
+): Pick<ValidationResult, "steps" | "matched"> {
+  let steps = 0;
+  const matched: Record<string, number> = {};
+  for (const { specification, validation } of behaviours) {
+    const found = validation.result();
+    steps += found.steps;
+    for (const [action, count] of Object.entries(found.matched)) {
+      const name = specification === main ? action : `${specification.module}!${action}`;
+      matched[name] = (matched[name] ?? 0) + count;
+    }
+  }
+  return { steps, matched };
+}
+
 function describe(
-  { mapping }: Specification,
+  { specification: { mapping }, label }: Behaviour,
   { index, event: step, span, message, violated }: TraceMismatch,
-  stop: { readonly timeUs: number; readonly event: number },
+  { timeUs, event }: Moment,
 ): ValidationMismatch {
   const mapped = mapping.events[step];
   const actions =
     mapped?.kind === "action" ? [mapped.action].flat() : mapped?.kind === "composed" ? mapped.actions : [];
   const at = span === undefined ? null : `line ${span.line}, column ${span.column} of module ${span.module}`;
-  return { index, ...stop, step, action: violated ?? actions.join(" or "), at, message };
+  const action = violated ?? actions.join(" or ");
+  return { index, timeUs, event, step, action, at, message: label === undefined ? message : `${label}, ${message}` };
 }
 
 function linesOf(spec: string, mismatch: ValidationMismatch): string[] {

@@ -48,6 +48,27 @@ describe("a run of kv", () => {
     expect(events).toBeLessThan((await run(kv, { seed })).events);
   });
 
+  it("follows each label of each further specification as a behaviour of its own", async () => {
+    const lsm = await loadScenario({ name: "lsm", file: null });
+    const original = lsm.specification!;
+    const twice = (isDropped: (observation: Observation) => boolean): Scenario => {
+      const observe: Specification["observe"] = (control, context, tell) =>
+        original.observe(control, context, (observation) => {
+          tell(observation, "first");
+          if (!isDropped(observation)) tell(observation, "second");
+        });
+      return { ...lsm, specification: { ...original, also: [{ ...original, observe }] } };
+    };
+    const validated = async (scenario: Scenario) =>
+      (await run(scenario, { seed, plan: { format: 1, faults: [] } }, { isValidating: true })).specification!;
+    const { verdict, matched } = await validated(twice(() => false));
+    expect(verdict).toBe("valid");
+    expect(matched["CreateLog"]).toBeGreaterThan(0);
+    expect(matched["LsmDurability!CreateLog"]).toBe(2 * matched["CreateLog"]!);
+    const { mismatch } = await validated(twice(({ event }) => event === "CreateLog"));
+    expect(mismatch!.message).toMatch(/^second, event \d+/);
+  });
+
   it("judged by the specification alone is asked nothing else", async () => {
     const { properties } = await run(kv, { seed }, { isValidating: true, isSpecificationAlone: true });
     expect(properties.map(({ name }) => name)).toEqual(["specification"]);

@@ -21,7 +21,7 @@ export const SPECIFICATION_PROPERTY = "specification";
 
 /** What validation found in one run. */
 export type ValidationResult = {
-  /** The root module. */
+  /** The root module; those of several specifications are joined by " + ". */
   readonly module: string;
   readonly verdict: "valid" | "invalid" | "unknown";
   /** Protocol steps that were matched. */
