@@ -56,8 +56,8 @@ export type RaftViolation = Violation & {
 };
 
 export type RaftMonitorOptions = {
-  /** The size of the group at its start: members 1, 2, … */
-  readonly voters: number;
+  /** The members of the group at its start, or their number if they are 1, 2, … */
+  readonly voters: number | readonly number[];
   /** Reads what the disk of a host holds durably. With it, acknowledgements are judged too. */
   readonly readDisk?: (host: string) => RaftDurableLog;
   /**
@@ -120,7 +120,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
 
   constructor({ voters, readDisk, isForgiven = () => true }: RaftMonitorOptions) {
     this.#isForgiven = isForgiven;
-    const first = Array.from({ length: voters }, (_, i) => i + 1);
+    const first = typeof voters === "number" ? Array.from({ length: voters }, (_, i) => i + 1) : voters;
     this.#settled = [{ index: 0, configuration: { voters: first, outgoing: [], learners: [] } }];
     this.listens = {
       "raft.state": (record) => this.observe(record),

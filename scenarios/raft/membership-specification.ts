@@ -52,36 +52,49 @@ export function membershipSpecification(founders: number): Specification {
 }
 
 function observeMembers(control: Control, { nodes }: ScenarioContext, tell: (observation: Observation) => void): void {
-  const numbers = new Map<NodeId, number>([[0, 0], ...nodes.map((_, i) => [i + 1, i + 1] as const)]);
+  const { read } = memberReader(
+    nodes.map((_, i) => i + 1),
+    tell,
+  );
+  const silent = new Set<string>();
+  tell({ event: "start" });
+  listenTo<{ readonly "raft.step": RaftStep }>(control, {
+    "raft.step": (step, { host }) => {
+      // What is left of a disk that lied speaks to nobody; a disk that was lost belongs to a member that is new.
+      if (step.name === "boot" && control.quarantined.has(host)) silent.add(host);
+      if (!silent.has(host)) read(step);
+    },
+  });
+}
+
+export type MemberReader = { readonly numberOf: (id: NodeId) => number; readonly read: (step: RaftStep) => void };
+
+/** Reads the steps of one group as observations. The members `first` get the numbers from 1. */
+export function memberReader(first: readonly NodeId[], tell: (observation: Observation) => void): MemberReader {
+  const numbers = new Map<NodeId, number>([[0, 0], ...first.map((id, i) => [id, i + 1] as const)]);
   const numberOf = (id: NodeId): number => {
     if (!numbers.has(id)) numbers.set(id, numbers.size);
     return numbers.get(id)!; // set above
   };
-  const read = stepReader(MEMBERS_MAX);
+  const readStep = stepReader(MEMBERS_MAX);
   const seen = new Map<NodeId, RaftStep>();
-  const silent = new Set<string>();
-  tell({ event: "start" });
-  listenTo<{ readonly "raft.step": RaftStep }>(control, {
-    "raft.step": (told, { host }) => {
-      // What is left of a disk that lied speaks to nobody; a disk that was lost belongs to a member that is new.
-      if (told.name === "boot" && control.quarantined.has(host)) silent.add(host);
-      if (silent.has(host)) return;
-      const before = seen.get(told.node);
-      seen.set(told.node, told);
-      const step = renumbered(told, numberOf);
-      // Nobody is number 0.
-      if (numbers.size - 1 > MEMBERS_MAX) {
-        tell({ event: "too-many-members" });
-        return;
-      }
-      for (const { node: follower } of newFollowers(told, before)) {
-        const args = [step.node, numberOf(follower)];
-        tell({ event: "follow", args, changes: [{ variable: "match", path: args, value: 0 }] });
-      }
-      tell(withGroup(step, read(step)));
-      if (isGroupAsked(told, before)) tell({ event: "know-group", args: [step.node, groupOf(step.configuration)] });
-    },
-  });
+  const read = (told: RaftStep): void => {
+    const before = seen.get(told.node);
+    seen.set(told.node, told);
+    const step = renumbered(told, numberOf);
+    // Nobody is number 0.
+    if (numbers.size - 1 > MEMBERS_MAX) {
+      tell({ event: "too-many-members" });
+      return;
+    }
+    for (const { node: follower } of newFollowers(told, before)) {
+      const args = [step.node, numberOf(follower)];
+      tell({ event: "follow", args, changes: [{ variable: "match", path: args, value: 0 }] });
+    }
+    tell(withGroup(step, readStep(step)));
+    if (isGroupAsked(told, before)) tell({ event: "know-group", args: [step.node, groupOf(step.configuration)] });
+  };
+  return { numberOf, read };
 }
 
 /** Those that a leader sends its log to since this step. Who was removed and comes back is among them. */

@@ -16,7 +16,7 @@ import type { RAFT_SETTINGS } from "./settings.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** Beyond what the liveness phase may take: an election, and snapshots in small pieces. */
-const APPLIED_US_MAX = 20_000_000;
+export const APPLIED_US_MAX = 20_000_000;
 
 /** What plans may name: the leader with the highest term, those that follow it, and the one that lags most. */
 export const RAFT_TARGETS = ["leader", "follower", "laggard", "candidate"] as const;
@@ -152,18 +152,18 @@ function liveNodes(control: Control, nodes: readonly string[], seen: ReadonlyMap
     });
 }
 
-function namesOf(records: readonly RaftStateRecord[]): string[] {
+export function namesOf(records: readonly RaftStateRecord[]): string[] {
   return records.map(({ host }) => host).sort();
 }
 
 /** The leader of the highest term: an older one that does not know yet is not what a plan means by "leader". */
-function strongest(records: readonly RaftStateRecord[]): string[] {
+export function strongest(records: readonly RaftStateRecord[]): string[] {
   const leading = records.filter(({ role }) => role === "leader");
   const term = Math.max(-1, ...leading.map((record) => record.term));
   return namesOf(leading.filter((record) => record.term === term));
 }
 
-function laggards(records: readonly RaftStateRecord[]): string[] {
+export function laggards(records: readonly RaftStateRecord[]): string[] {
   const least = Math.min(Number.POSITIVE_INFINITY, ...records.map(({ commit }) => commit));
   return namesOf(records.filter(({ commit }) => commit === least)).slice(0, 1);
 }

@@ -1,0 +1,74 @@
+/** Validates each Raft group of nested hosts as a separate behavior of tla/specs/raft/RaftGroupTrace.tla. */
+import { listenTo } from "../../run/monitors.ts";
+import type { Specification } from "../../run/scenario.ts";
+import type { Nested } from "../../systems/kit/nested-host.ts";
+import type { NodeId } from "../../systems/raft/message.ts";
+import type { RaftStep } from "../../systems/raft/step.ts";
+import type { Observation } from "../../tla/index.ts";
+import { memberReader, membershipSpecification } from "./membership-specification.ts";
+import { groupOf, LEASE_SPECIFICATION } from "./specification.ts";
+
+export type GroupsSpecificationOptions = {
+  /** The number of founders of every group that has no `firstState`. Default: all groups have one. */
+  readonly founders?: number;
+  /** Whether groups may answer reads by a lease. Default: false. */
+  readonly hasLeaseReads?: boolean;
+};
+
+type Tell = (observation: Observation) => void;
+
+/** A group is followed until it has had more distinct members than the specification has nodes. */
+export function groupsSpecification(options: GroupsSpecificationOptions = {}): Specification {
+  const { founders = 0, hasLeaseReads = false } = options;
+  const base = membershipSpecification(founders);
+  const events = {
+    ...(hasLeaseReads ? LEASE_SPECIFICATION.mapping.events : {}),
+    ...base.mapping.events,
+    found: { kind: "action", action: "Found" },
+    "too-many-members": { kind: "skip" },
+  } as const;
+  return {
+    ...base,
+    module: "RaftGroupTrace",
+    mapping: { ...base.mapping, events },
+    observe: (control, _context, tell) => {
+      const readers = new Map<string, (step: RaftStep) => void>();
+      const silent = new Set<string>();
+      listenTo<{ readonly "nested/raft.step": Nested<RaftStep> }>(control, {
+        "nested/raft.step": ({ label, data: step }, { host }) => {
+          if (step.name === "boot" && control.quarantined.has(host)) silent.add(`${label} ${host}`);
+          if (silent.size > 0 && silent.has(`${label} ${host}`)) return;
+          // Until a founder has booted, there are only empty members that wait to be added.
+          if (!readers.has(label) && step.configuration.voters.length > 0)
+            readers.set(
+              label,
+              groupReader(step, (observation) => tell(observation, label)),
+            );
+          readers.get(label)?.(step);
+        },
+      });
+    },
+  };
+}
+
+/** `first` is the first boot of a founder. */
+function groupReader(first: RaftStep, tell: Tell): (step: RaftStep) => void {
+  const { voters } = first.configuration;
+  const { numberOf, read } = memberReader(voters, tell);
+  const unborn = new Set<NodeId>(voters);
+  const group = groupOf({ voters: voters.map(numberOf), outgoing: [], learners: [] });
+  tell({ event: "start" });
+  return (step) => {
+    // A founder that is not given the first state boots empty, and gets it from the leader.
+    if (unborn.delete(step.node) && step.lastIndex > 0) {
+      const path = [numberOf(step.node)];
+      const changes = [
+        { variable: "term", path, value: 1 },
+        { variable: "commit", path, value: 1 },
+        { variable: "log", path, value: [{ term: 1, group }] },
+      ];
+      tell({ event: "found", args: [...path, group], changes });
+    }
+    read(step);
+  };
+}

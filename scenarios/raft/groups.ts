@@ -1,0 +1,89 @@
+/** Watches the Raft groups of nested hosts, one for each label, as watch.ts does a single group. */
+import type { RaftStateRecord } from "../../checkers/raft/record.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import { groupMonitors } from "./group-monitors.ts";
+import { GroupStates } from "./group-states.ts";
+import { RAFT_SETTINGS } from "./settings.ts";
+import { APPLIED_US_MAX, laggards, namesOf, strongest } from "./watch.ts";
+
+/** They choose the runs with the costly monitors. */
+export const GROUP_SETTINGS: Pick<typeof RAFT_SETTINGS, "isWatchedClosely" | "hasInputChecks"> = {
+  isWatchedClosely: RAFT_SETTINGS.isWatchedClosely,
+  hasInputChecks: RAFT_SETTINGS.hasInputChecks,
+};
+
+export type GroupsOptions = {
+  /** More fault targets, each the leader of the group with a label: `{ "meta-leader": "r1" }`. */
+  readonly named?: { readonly [target: string]: string };
+  /** Whether a group with a running member has to recover after healing. Default: all have to. */
+  readonly isDue?: (label: string) => boolean;
+};
+
+/** The targets are RAFT_TARGETS, each in the group that committed last among those that have such a member. */
+export function watchRaftGroups(
+  control: Control,
+  { nodes, settings }: ScenarioContext<typeof GROUP_SETTINGS>,
+  options: WatchOptions,
+  { named = {}, isDue = () => true }: GroupsOptions = {},
+): Watch {
+  const chosen = options.hasMonitors ? groupMonitors(control, settings) : [];
+  const { monitors } = watchMonitors(control, nodes, options, chosen);
+  const states = new GroupStates(control);
+  const target = (choose: (records: readonly RaftStateRecord[]) => string[]) => (): string[] => {
+    for (const label of states.labels()) {
+      const hosts = choose(states.running(label));
+      if (hosts.length > 0) return hosts;
+    }
+    return [];
+  };
+  const inRole = (...roles: readonly string[]) =>
+    target((records) => namesOf(records.filter(({ role }) => roles.includes(role))));
+  const leaders = Object.entries(named).map(([name, label]) => [name, () => strongest(states.running(label))]);
+  return {
+    targets: {
+      leader: target(strongest),
+      follower: inRole("follower"),
+      candidate: inRole("candidate", "pre-candidate"),
+      laggard: target(laggards),
+      ...Object.fromEntries(leaders),
+    },
+    monitors,
+    silently: [applied(states, isDue)],
+    eventually: [applied(states, isDue)],
+    counts: () => ({ ...states.counts }),
+  };
+}
+
+/** Each group has to settle once. With many groups and background work, they may never be at rest all at once. */
+function applied(states: GroupStates, isDue: (label: string) => boolean): Eventually {
+  const settled = new Set<string>();
+  const pending = (): string | null => {
+    let reason: string | null = null;
+    for (const label of states.labels()) {
+      if (settled.has(label) || !isDue(label)) continue;
+      const missing = states.missing(label);
+      if (missing === null) settled.add(label);
+      else reason ??= `in group ${label}, ${missing}`;
+    }
+    return reason;
+  };
+  return { name: "raft-applied", withinUs: APPLIED_US_MAX, pending };
+}
+
+/** Joins watches. Where only one value is possible (a target's name, `witness`), the later one counts. */
+export function combineWatches(...watches: readonly Watch[]): Watch {
+  const merged = <T>(part: (watch: Watch) => T | undefined): T => Object.assign({}, ...watches.map(part));
+  return {
+    ...merged((watch) => watch),
+    targets: merged((watch) => watch.targets),
+    states: merged((watch) => watch.states),
+    monitors: watches.flatMap((watch) => watch.monitors ?? []),
+    silently: watches.flatMap((watch) => watch.silently ?? []),
+    eventually: watches.flatMap((watch) => watch.eventually ?? []),
+    canRecover: (core) => watches.every((watch) => watch.canRecover?.(core) ?? true),
+    counts: () => merged((watch) => watch.counts?.()),
+    sometimes: (run) => merged((watch) => watch.sometimes?.(run)),
+  };
+}
