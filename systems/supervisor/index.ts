@@ -1,0 +1,24 @@
+/** `seedbed/supervisor`: keeps an etcd cluster at its size, and reseeds it. See docs/supervisor.md. */
+export { type AgentDriverOptions, agentDriver } from "./agent-driver.ts";
+export { type AgentOptions, etcdAgent } from "./agent.ts";
+export {
+  type AgentReport,
+  type Driver,
+  type LogPosition,
+  type Member,
+  type MemberStatus,
+  nameOf,
+  type Remains,
+  type Start,
+  type Task,
+} from "./driver.ts";
+export { type ManagerOptions, resourceManager } from "./manager.ts";
+export { clientAddressOf } from "./protocol.ts";
+export {
+  type Scheduler,
+  type SchedulerOptions,
+  type SchedulerTiming,
+  type SchedulerView,
+  startScheduler,
+} from "./scheduler.ts";
+export { SupervisorError } from "./state.ts";

@@ -1,0 +1,79 @@
+/** The scheduler's state and the latest offers. Every change is durable before its promise resolves. */
+import type { Host } from "../../sim/host.ts";
+import { orExit } from "../kit/files.ts";
+import { type AgentReport, nameOf, type Task } from "./driver.ts";
+import { type Role, type State, saveState, type TaskState } from "./state.ts";
+
+/** Including those whose data is kept. */
+export const TASKS_MAX = 256;
+
+export class Ledger {
+  state: State;
+  readonly #host: Host;
+  /** The sessions of the agents in the latest survey. */
+  #offers: Map<string, number> = new Map();
+
+  constructor(host: Host, state: State) {
+    this.#host = host;
+    this.state = state;
+  }
+
+  get tasks(): readonly TaskState[] {
+    return this.state.tasks;
+  }
+
+  withRole(...roles: readonly Role[]): readonly TaskState[] {
+    return this.tasks.filter(({ role }) => roles.includes(role));
+  }
+
+  /** Ends the boot if the disk fails. */
+  async save(change: Partial<State>): Promise<void> {
+    const state = { ...this.state, ...change };
+    this.#host.observe("supervisor.decided", () => state);
+    await orExit(this.#host, () => saveState(this.#host, state));
+    this.state = state;
+  }
+
+  async update(tasks: readonly Task[], change: Partial<TaskState>): Promise<void> {
+    if (tasks.length === 0) return;
+    const isChanged = ({ number }: Task): boolean => tasks.some((task) => task.number === number);
+    await this.save({ tasks: this.tasks.map((task) => (isChanged(task) ? { ...task, ...change } : task)) });
+    this.#host.log("Records a change of tasks.", () => ({ tasks: tasks.map(nameOf), ...change }));
+  }
+
+  /** An end is final, so an old or repeated report cannot mislead. An old offer leads to a task that never starts. */
+  async takeReports(reports: readonly AgentReport[]): Promise<void> {
+    this.#offers = new Map();
+    for (const { agent, session } of reports) this.#offers.set(agent, Math.max(session, this.#offers.get(agent) ?? 0));
+    const isConfirmed = (task: Task): boolean =>
+      reports.some(
+        ({ agent, session, ended }) => agent === task.agent && (session > task.session || ended.includes(task.number)),
+      );
+    const ended = this.tasks.filter((task) => !task.hasEnded && isConfirmed(task));
+    await this.update(ended, { hasEnded: true });
+  }
+
+  isOffered(agent: string): boolean {
+    return this.#offers.has(agent);
+  }
+
+  /** Those that are offered, and certainly run no task. */
+  freeAgents(): readonly string[] {
+    if (this.tasks.length >= TASKS_MAX) return [];
+    return [...this.#offers.keys()].filter((agent) => this.tasks.every((task) => task.agent !== agent || task.hasEnded));
+  }
+
+  /** Places a learner, or the first voter of the next generation, which retires all other tasks. `agent` is free. */
+  async place(agent: string, role: "learner" | "voter", source: number | null = null): Promise<void> {
+    const isFirst = role === "voter";
+    const number = this.state.lastNumber + 1;
+    const generation = this.state.generation + (isFirst ? 1 : 0);
+    const session = this.#offers.get(agent)!; // it is offered
+    const task = { number, agent, session, generation, role, id: null, source, hasEnded: false };
+    const others = this.tasks.map(
+      (other): TaskState => (isFirst && other.role !== "discarded" ? { ...other, role: "retired" } : other),
+    );
+    await this.save({ generation, lastNumber: number, isFencing: false, tasks: [...others, task] });
+    this.#host.log("Places a task.", () => ({ task: nameOf(task), agent, generation, role, source }));
+  }
+}

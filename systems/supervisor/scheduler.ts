@@ -1,0 +1,190 @@
+/**
+ * The scheduler: in each round it reads the reports, asks every member, and takes one step of a repair or a reseed.
+ *
+ * It acts only on its stored state and on the answers of the same round, so it may be killed at any point.
+ * Observations: "supervisor.decided" before each change of the state (checkers/supervisor/record.ts).
+ */
+import type { Host } from "../../sim/host.ts";
+import { orExit } from "../kit/files.ts";
+import type { Driver, MemberStatus, Task } from "./driver.ts";
+import { Ledger } from "./ledger.ts";
+import { isFenced, isLostByOwnAccount, mayVote } from "./quorum.ts";
+import { Repair } from "./repair.ts";
+import { found, Reseed } from "./reseed.ts";
+import { loadState, SupervisorError, type TaskState } from "./state.ts";
+
+export type SchedulerTiming = {
+  /** The pause between two rounds. Default: 0.5 s. */
+  readonly roundUs: number;
+  /** How long the cluster must be without a quorum before a reseed. Default: 240 s. */
+  readonly reseedTimeoutUs: number;
+  /** How long a member of a healthy cluster may be silent or without a leader before it is replaced. Default: 60 s. */
+  readonly replaceTimeoutUs: number;
+  /** How long a reseed waits for agents that do not answer. Default: 10 s. */
+  readonly fenceTimeoutUs: number;
+};
+
+export type SchedulerOptions = Partial<SchedulerTiming> & {
+  readonly driver: Driver;
+  /** The number of members, from 1 to 7. A cluster that is larger stays so until members end. */
+  readonly size: number;
+};
+
+export type SchedulerView = {
+  readonly phase: "founding" | "repairing" | "complete" | "unhealthy" | "fencing";
+  readonly generation: number;
+  /** Whether a quorum has answered in the last round. */
+  readonly isHealthy: boolean;
+  /** The voters that are not known to have ended. */
+  readonly members: readonly Task[];
+  /** In words; "" if the cluster is complete. */
+  readonly waitsFor: string;
+};
+
+export type Scheduler = {
+  view(): SchedulerView;
+  /** Resolves when the current round is over. The members keep running. */
+  stop(): Promise<void>;
+};
+
+type Progress = Pick<SchedulerView, "phase" | "waitsFor">;
+type Options = SchedulerOptions & SchedulerTiming;
+
+const SIZE_MAX = 7;
+/** A timeout takes at least this many rounds, so that the scheduler's own pause is not held against a member. */
+const ROUNDS_MIN = 4;
+
+/** Rejects with SupervisorError. Ends the boot if the disk fails. */
+export async function startScheduler(host: Host, given: SchedulerOptions): Promise<Scheduler> {
+  const options = withDefaults(given);
+  const ledger = new Ledger(host, await orExit(host, () => loadState(host)));
+  const rounds = new Rounds(host, ledger, options);
+  const stepUsMax = Math.min(options.reseedTimeoutUs, options.replaceTimeoutUs, options.fenceTimeoutUs) / ROUNDS_MIN;
+  let progress: Progress = { phase: "unhealthy", waitsFor: "the first round" };
+  let isStopping = false;
+  const run = async (): Promise<void> => {
+    let lastUs = host.clock.monotonicUs();
+    while (!isStopping) {
+      const nowUs = host.clock.monotonicUs();
+      const next = await rounds.next(Math.min(nowUs - lastUs, stepUsMax));
+      if (next.waitsFor !== progress.waitsFor)
+        host.log(next.waitsFor === "" ? "The cluster is complete." : `Waits for ${next.waitsFor}.`);
+      progress = next;
+      lastUs = nowUs;
+      await host.timers.sleep(options.roundUs);
+    }
+  };
+  const stopped = new Promise<void>((resolve) => host.spawn("scheduler", () => run().then(resolve)));
+  return {
+    view: () => ({
+      ...progress,
+      generation: ledger.state.generation,
+      isHealthy: progress.phase === "repairing" || progress.phase === "complete",
+      members: ledger.withRole("voter").filter(({ hasEnded }) => !hasEnded),
+    }),
+    stop: () => {
+      isStopping = true;
+      return stopped;
+    },
+  };
+}
+
+function withDefaults({ driver, size, ...given }: SchedulerOptions): Options {
+  if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
+    throw new SupervisorError(`The size must be an integer from 1 to ${SIZE_MAX}, not ${size}.`);
+  const timing = {
+    roundUs: given.roundUs ?? 500_000,
+    reseedTimeoutUs: given.reseedTimeoutUs ?? 240_000_000,
+    replaceTimeoutUs: given.replaceTimeoutUs ?? 60_000_000,
+    fenceTimeoutUs: given.fenceTimeoutUs ?? 10_000_000,
+  };
+  for (const [name, value] of Object.entries(timing))
+    if (!Number.isSafeInteger(value) || value < 1)
+      throw new SupervisorError(`${name} must be a positive integer, not ${value}.`);
+  return { driver, size, ...timing };
+}
+
+class Rounds {
+  readonly #host: Host;
+  readonly #ledger: Ledger;
+  readonly #options: Options;
+  readonly #repair: Repair;
+  #reseed: Reseed | null = null;
+  /** Since the first round without a quorum; null while there is one. */
+  #unhealthyUs: number | null = null;
+
+  constructor(host: Host, ledger: Ledger, options: Options) {
+    this.#host = host;
+    this.#ledger = ledger;
+    this.#options = options;
+    this.#repair = new Repair(host, ledger, options);
+    host.sometimes(ledger.state.isFencing, "supervisor: a boot resumes the fencing");
+    const isSeeding = ledger.withRole("voter").some(({ id, source }) => id === null && source !== null);
+    host.sometimes(isSeeding, "supervisor: a boot resumes with the chosen seed");
+  }
+
+  async next(stepUs: number): Promise<Progress> {
+    const ledger = this.#ledger;
+    await ledger.takeReports(await this.#options.driver.survey());
+    await this.#clear();
+    if (ledger.state.generation === 0)
+      return { phase: "founding", waitsFor: await found(this.#host, ledger, this.#options.size) };
+    if (!ledger.state.isFencing) {
+      this.#reseed = null;
+      return await this.#supervise(stepUs);
+    }
+    this.#unhealthyUs = null;
+    this.#reseed ??= new Reseed(this.#host, ledger, this.#options);
+    return { phase: "fencing", waitsFor: await this.#reseed.step(stepUs) };
+  }
+
+  /** Stops former members as soon as their agents are back, and deletes the data that is not needed. */
+  async #clear(): Promise<void> {
+    const ledger = this.#ledger;
+    const { driver } = this.#options;
+    const isOffered = ({ agent }: Task): boolean => ledger.isOffered(agent);
+    const running = ledger.withRole("retired").filter((task) => !task.hasEnded && isOffered(task));
+    const discarded = ledger.withRole("discarded").filter(isOffered);
+    const [answers] = await Promise.all([
+      Promise.all(discarded.map((task) => driver.destroy(task))),
+      Promise.all(running.map((task) => driver.stop(task))),
+    ]);
+    const gone = discarded.filter((_, i) => answers[i]);
+    if (gone.length > 0) await ledger.save({ tasks: ledger.tasks.filter((task) => !gone.includes(task)) });
+  }
+
+  async #supervise(stepUs: number): Promise<Progress> {
+    const ledger = this.#ledger;
+    const { driver, reseedTimeoutUs } = this.#options;
+    const running = ledger.withRole("learner", "promoting", "voter", "leaving").filter(({ hasEnded }) => !hasEnded);
+    const first = running.find(({ role, id }) => role === "voter" && id === null);
+    if (first !== undefined) await this.#launchFirst(first);
+    const statuses: ReadonlyMap<number, MemberStatus | null> = new Map(
+      await Promise.all(running.map(async (task) => [task.number, await driver.status(task)] as const)),
+    );
+    const isWell = ({ number }: Task): boolean => statuses.get(number)?.hasLeader === true;
+    // Real etcd refuses most requests at a learner.
+    const askable = running.filter((task) => mayVote(task) && task.role !== "promoting" && isWell(task));
+    const via = askable.length === 0 ? null : this.#host.random.pick(askable);
+    const members = via === null ? null : await driver.members(via);
+    if (via !== null && members !== null) {
+      this.#unhealthyUs = null;
+      const waitsFor = await this.#repair.step({ via, members, isWell, stepUs });
+      return { phase: waitsFor === "" ? "complete" : "repairing", waitsFor };
+    }
+    this.#unhealthyUs = this.#unhealthyUs === null ? 0 : this.#unhealthyUs + stepUs;
+    if (this.#unhealthyUs < reseedTimeoutUs) return { phase: "unhealthy", waitsFor: "a quorum" };
+    if (!isFenced(ledger.tasks) && !isLostByOwnAccount(ledger.tasks, statuses)) {
+      this.#host.reachable("supervisor: waits for members that it cannot see");
+      return { phase: "unhealthy", waitsFor: "a quorum, or agents to confirm that it is lost" };
+    }
+    this.#host.sometimes(!isFenced(ledger.tasks), "supervisor: the members settle a change in doubt");
+    await ledger.save({ isFencing: true });
+    return { phase: "fencing", waitsFor: "the members to stop" };
+  }
+
+  #launchFirst(task: TaskState): Promise<void> {
+    const from = this.#ledger.tasks.find(({ number }) => number === task.source);
+    return this.#options.driver.launch(task, from === undefined ? { kind: "found" } : { kind: "reseed", from });
+  }
+}
