@@ -137,6 +137,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/balancer": "systems/balancer",
   "seedbed/blink": "systems/blink/node",
   "seedbed/etcd": "systems/etcd",
+  "seedbed/supervisor": "systems/supervisor",
   "seedbed/level": "systems/storage/level",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",

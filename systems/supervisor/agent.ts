@@ -23,7 +23,11 @@ export type AgentOptions = {
   readonly settings?: EtcdServerSettings;
 };
 
-export function etcdAgent({ manager, reportEveryUs = 500_000, settings = productionSettings() }: AgentOptions): Program {
+export function etcdAgent({
+  manager,
+  reportEveryUs = 500_000,
+  settings = productionSettings(),
+}: AgentOptions): Program {
   return async (host) => {
     const agent = new Agent(host, settings);
     const socket = host.net.open({
@@ -109,7 +113,8 @@ async function askMember({ node, gateway }: RunningMember, request: Request): Pr
     const { members } = await gateway.handle("cluster/member/list", make("MemberListRequest", {}));
     return members.map(({ ID, peerURLs: [peerUrl = ""], isLearner }) => ({ id: ID, peerUrl, isLearner }));
   }
-  if (request.type === "add") await gateway.handle("cluster/member/add", { peerURLs: [request.peerUrl], isLearner: true });
+  if (request.type === "add")
+    await gateway.handle("cluster/member/add", { peerURLs: [request.peerUrl], isLearner: true });
   if (request.type === "promote") await gateway.handle("cluster/member/promote", { ID: request.id });
   if (request.type === "remove") await gateway.handle("cluster/member/remove", { ID: request.id });
   return null;

@@ -60,7 +60,9 @@ export class Ledger {
   /** Those that are offered, and certainly run no task. */
   freeAgents(): readonly string[] {
     if (this.tasks.length >= TASKS_MAX) return [];
-    return [...this.#offers.keys()].filter((agent) => this.tasks.every((task) => task.agent !== agent || task.hasEnded));
+    return [...this.#offers.keys()].filter((agent) =>
+      this.tasks.every((task) => task.agent !== agent || task.hasEnded),
+    );
   }
 
   /** Places a learner, or the first voter of the next generation, which retires all other tasks. `agent` is free. */
