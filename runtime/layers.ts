@@ -31,7 +31,7 @@ const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign
 /** A serving process loads nothing of the simulator. */
 const SERVE_IMPORTS = [
   ...["sim/host.ts", "systems", "runtime", "runtime/real"],
-  ...["kit", "etcd", "membership", "balancer", "crdt-store"].map((system) => `systems/${system}/node`),
+  ...["kit", "etcd", "membership", "balancer", "crdt-store", "gateway"].map((system) => `systems/${system}/node`),
 ];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
@@ -57,6 +57,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("membership", "systems/kit/node"),
   nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),
+  nodeLayerOf("gateway", "systems/kit/node", "runtime/duration.ts", "runtime/packages.ts"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),
@@ -91,6 +92,7 @@ export const LAYERS: readonly Layer[] = [
       "cli/report",
       "cli/serve",
       "systems/etcd/node/flags.ts",
+      "systems/gateway/node/flags.ts",
       "run/services/look/looked.ts",
       "cli/crash/messages.ts",
     ],
@@ -138,6 +140,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/blink": "systems/blink/node",
   "seedbed/etcd": "systems/etcd",
   "seedbed/supervisor": "systems/supervisor",
+  "seedbed/gateway": "systems/gateway/node",
   "seedbed/level": "systems/storage/level",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",

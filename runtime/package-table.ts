@@ -32,6 +32,7 @@ export type PackageName =
   | "@swc/core"
   | "abstract-level"
   | "bullmq"
+  | "cloudevents"
   | "etcd3"
   | "ioredis"
   | "ink"
@@ -72,6 +73,7 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
     sharedAdvice: 'use "seedbed/lsm" or "seedbed/blink" directly (docs/engines.md)',
   },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
+  cloudevents: { from: "10.0.0", below: "11.0.0", install: "10" },
   etcd3: { from: "1.1.2", below: "2.0.0", install: "1.1.2" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },

@@ -3,6 +3,7 @@ import { type CommandGroup, command } from "./command.ts";
 import { list, text } from "./flags.ts";
 import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
 import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
+import { SERVE_GATEWAY } from "./serve-gateway.ts";
 
 const JOIN = list("the advertised address of a node to join, or several with commas");
 
@@ -46,7 +47,7 @@ export const SERVING: CommandGroup = {
     {
       name: "serve",
       summary: "run one of the simulated systems as a real server",
-      subcommands: [SERVE_ETCD, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE],
+      subcommands: [SERVE_ETCD, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE, SERVE_GATEWAY],
     },
     BACKUP,
   ],

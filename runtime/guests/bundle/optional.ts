@@ -11,6 +11,7 @@ const TOOL = path.join(toolRoot(), path.sep);
 const RUNTIME = path.join(TOOL, "runtime", path.sep);
 const POSTGRES = path.join(RUNTIME, "emulators", "postgres");
 const ETCD = path.join(TOOL, "systems", "etcd", "node");
+const GATEWAY = path.join(TOOL, "systems", "gateway", "node");
 const PROGRAMS = path.join(TOOL, PROGRAMS_FOLDER);
 
 /** The directories that come first in the search path of this program's optional packages. */
@@ -18,14 +19,14 @@ export function firstBasesOf(entry: string): readonly string[] {
   const folder = path.dirname(entry);
   // A clone has a lock file for them.
   if (folder === PROGRAMS && import.meta.url.endsWith(".ts")) return [PROGRAMS];
-  if (folder !== POSTGRES && folder !== ETCD) return [];
+  if (![POSTGRES, ETCD, GATEWAY].includes(folder)) return [];
   // In a workspace the scenario may belong to another package than the working directory.
   const caller = callerIn(new Error("where").stack ?? "", (file) => file.startsWith(RUNTIME));
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 
 export function isOwnProgram(file: string): boolean {
-  return [POSTGRES, ETCD, PROGRAMS].includes(path.dirname(file));
+  return [POSTGRES, ETCD, GATEWAY, PROGRAMS].includes(path.dirname(file));
 }
 
 /** "@scope/name" of "@scope/name/file.js". */

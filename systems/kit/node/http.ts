@@ -1,6 +1,7 @@
 /** The HTTP listener of a server: TLS, limits on sizes and times, and JSON in both directions. See docs/serve.md. */
 import * as http from "node:http";
 import * as https from "node:https";
+import type { AddressInfo } from "node:net";
 import { portError } from "../../../runtime/real/bind.ts";
 import type { Address } from "../../../sim/host.ts";
 import { dispatch, HttpError, type Route } from "./routes.ts";
@@ -8,27 +9,30 @@ import { dispatch, HttpError, type Route } from "./routes.ts";
 /** PEM texts. With `ca`, clients need a certificate from that authority. */
 export type HttpTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
 
-export type HttpListener = {
-  /** Until this is called, every request gets 503. `onError` hears of a handler's unexpected errors. */
-  serve(routes: readonly Route[], onError: (error: unknown) => void): void;
+export type OpenServer = {
+  /** With the port that it has bound. */
+  readonly url: string;
   /** Stops accepting, and resolves when the open requests are answered, or cut off after `withinMs`. */
   close(withinMs: number): Promise<void>;
+};
+
+export type HttpListener = OpenServer & {
+  /** Until this is called, every request gets 503. `onError` hears of a handler's unexpected errors. */
+  serve(routes: readonly Route[], onError: (error: unknown) => void): void;
 };
 
 const BODY_BYTES_MAX = 1 << 20;
 const CONNECTIONS_MAX = 1_024;
 /** For the TLS handshake, for a whole request to arrive, and for its handler. */
 const STEP_MS = 5_000;
-/** For a connection on which nothing moves, such as one whose client does not read. */
-const SILENCE_MS = 15_000;
+/** Added to the handler's time, for a connection on which nothing moves, such as one whose client does not read. */
+const SILENCE_MS = 10_000;
 
 /** Rejects with StartError if the address cannot be bound. */
-export async function listenHttp({ host, port }: Address, tls: HttpTls | null): Promise<HttpListener> {
-  const server = createServer(tls);
-  server.maxConnections = CONNECTIONS_MAX;
-  server.setTimeout(SILENCE_MS);
+export async function listenHttp(address: Address, tls: HttpTls | null): Promise<HttpListener> {
   let served: { readonly routes: readonly Route[]; readonly onError: (error: unknown) => void } | null = null;
-  server.on("request", async (request, response) => {
+  let isClosing = false;
+  const { url, close } = await openServer(address, tls, STEP_MS, async (request, response) => {
     let status = 200;
     let text: string;
     try {
@@ -42,18 +46,38 @@ export async function listenHttp({ host, port }: Address, tls: HttpTls | null): 
       status = error instanceof HttpError ? error.status : 500;
       text = JSON.stringify({ error: error instanceof HttpError ? error.message : "Internal error; see the log." });
     }
-    if (!server.listening) response.setHeader("connection", "close");
+    if (isClosing) response.setHeader("connection", "close");
     response.statusCode = status;
     response.setHeader("content-type", "application/json").end(`${text}\n`);
   });
+  return {
+    url,
+    serve: (routes, onError) => {
+      served = { routes, onError };
+    },
+    close: (withinMs) => {
+      isClosing = true;
+      return close(withinMs);
+    },
+  };
+}
+
+/** A server with the limits on connections and times, for a handler that answers within `handlerMs`. */
+export async function openServer(
+  { host, port }: Address,
+  tls: HttpTls | null,
+  handlerMs: number,
+  handler: http.RequestListener,
+): Promise<OpenServer> {
+  const server = createServer(tls).on("request", handler);
+  server.maxConnections = CONNECTIONS_MAX;
+  server.setTimeout(handlerMs + SILENCE_MS);
   await new Promise<void>((resolve, reject) => {
     // The listener stays: an error of one `accept` must not end the process.
     server.on("error", (error) => reject(portError("TCP", host, port, error))).listen(port, host, resolve);
   });
   return {
-    serve: (routes, onError) => {
-      served = { routes, onError };
-    },
+    url: `${tls === null ? "http" : "https"}://${host}:${(server.address() as AddressInfo).port}`,
     close: (withinMs) =>
       new Promise((resolve) => {
         const done = (): void => {
@@ -76,18 +100,22 @@ function createServer(tls: HttpTls | null): http.Server {
 }
 
 /** The rest of an oversized body is discarded as it arrives, so that its sender can read the refusal. */
-async function readBody(request: http.IncomingMessage): Promise<unknown> {
-  const bytes = await new Promise<Buffer>((resolve, reject) => {
+export function readBytes(request: http.IncomingMessage, bytesMax: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;
     request.on("data", (chunk: Buffer) => {
       length += chunk.length;
-      if (length <= BODY_BYTES_MAX) chunks.push(chunk);
-      else reject(new HttpError(413, `The body is larger than ${BODY_BYTES_MAX} bytes.`));
+      if (length <= bytesMax) chunks.push(chunk);
+      else reject(new HttpError(413, `The body is larger than ${bytesMax} bytes.`));
     });
     request.on("end", () => resolve(Buffer.concat(chunks)));
     request.on("error", () => reject(new HttpError(400, "The request is incomplete.")));
   });
+}
+
+async function readBody(request: http.IncomingMessage): Promise<unknown> {
+  const bytes = await readBytes(request, BODY_BYTES_MAX);
   try {
     return bytes.length === 0 ? undefined : JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
   } catch {

@@ -1,0 +1,96 @@
+/** The options of a gateway, their defaults and their ranges. */
+import { StartError } from "../../../runtime/real/errors.ts";
+import { type LogRecord, logLine } from "../../../runtime/real/log.ts";
+import type { Address } from "../../../sim/host.ts";
+import type { HttpTls } from "../../kit/node/http.ts";
+
+export type GatewayOptions = {
+  /** The client URLs of etcd's members, over `http:`. Default: `["http://127.0.0.1:2379"]`. */
+  readonly etcd?: readonly string[];
+  /** The keys that the gateway owns. Instances with the same prefix share a configuration. Default: "/gateway/". */
+  readonly prefix?: string;
+  /** The address of the events API. Port 0 takes a free port. Default: 127.0.0.1:4000. */
+  readonly events?: Address;
+  /** The address of the configuration API. Default: 127.0.0.1:4001. */
+  readonly config?: Address;
+  /** Serves both APIs over HTTPS. */
+  readonly tls?: HttpTls | null;
+  /** No function is called from a cache that etcd has not confirmed for this long. Default: 10,000. */
+  readonly maxStaleMs?: number;
+  /** For one request to etcd; the next one goes to another member. Default: 2,000. */
+  readonly etcdTimeoutMs?: number;
+  /** For one call of a function, up to the end of its response. Default: 10,000. */
+  readonly functionTimeoutMs?: number;
+  /** How long `close` waits for unfinished deliveries. Default: 8,000. */
+  readonly drainTimeoutMs?: number;
+  /** The most asynchronous deliveries that wait or run. Default: 10,000. */
+  readonly backlog?: number;
+  /** The most asynchronous deliveries that run at once. Default: 64. */
+  readonly concurrency?: number;
+  /** The largest body of an event, and of a function's response. Default: 1 MiB. */
+  readonly maxBodyBytes?: number;
+  /** Default: writes JSON lines to stderr. */
+  readonly log?: (record: LogRecord) => void;
+};
+
+export type Settings = Required<GatewayOptions>;
+
+/** Writes one log record. */
+export type Log = (level: LogRecord["level"], message: string, details: NonNullable<LogRecord["details"]>) => void;
+
+const HOUR_MS = 3_600_000;
+
+const DEFAULTS: Settings = {
+  etcd: ["http://127.0.0.1:2379"],
+  prefix: "/gateway/",
+  events: { host: "127.0.0.1", port: 4000 },
+  config: { host: "127.0.0.1", port: 4001 },
+  tls: null,
+  maxStaleMs: 10_000,
+  etcdTimeoutMs: 2_000,
+  functionTimeoutMs: 10_000,
+  // Below the 10 s after which Docker kills a container.
+  drainTimeoutMs: 8_000,
+  backlog: 10_000,
+  concurrency: 64,
+  maxBodyBytes: 1 << 20,
+  log: (record) => void process.stderr.write(logLine(record)),
+};
+
+const RANGES = {
+  maxStaleMs: [100, 24 * HOUR_MS],
+  etcdTimeoutMs: [10, HOUR_MS],
+  functionTimeoutMs: [1, HOUR_MS],
+  drainTimeoutMs: [0, HOUR_MS],
+  backlog: [1, 1_000_000],
+  concurrency: [1, 10_000],
+  maxBodyBytes: [1, 1 << 24],
+} as const;
+
+/** Throws StartError. `nameOf` gives the name under which the user knows an option. */
+export function settingsOf(options: GatewayOptions, nameOf: (option: string) => string = String): Settings {
+  const refuse = (option: string, expected: string, found: unknown): never => {
+    throw new StartError("options", `${nameOf(option)}: expected ${expected}, found ${JSON.stringify(found)}.`);
+  };
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  for (const [option] of given)
+    if (!Object.hasOwn(DEFAULTS, option)) refuse("options", `one of ${Object.keys(DEFAULTS).join(", ")}`, option);
+  const settings: Settings = { ...DEFAULTS, ...Object.fromEntries(given) };
+  for (const [option, [least, most]] of Object.entries(RANGES)) {
+    const value = settings[option as keyof typeof RANGES];
+    if (!Number.isInteger(value) || value < least || value > most)
+      refuse(option, `from ${least} to ${most}${option.endsWith("Ms") ? " milliseconds" : ""}`, value);
+  }
+  const { etcd, prefix } = settings;
+  if (!Array.isArray(etcd) || etcd.length === 0) refuse("etcd", "a list of URLs", etcd);
+  for (const url of etcd)
+    if (!/^http:\/\/[^/@?#]+:\d+$/.test(url) || !URL.canParse(url)) refuse("etcd", "http://host:port", url);
+  if (!/^[!-~]{0,127}\/$/.test(prefix)) refuse("prefix", 'up to 128 ASCII characters that end in "/"', prefix);
+  for (const option of ["events", "config"] as const) {
+    const { host, port } = settings[option] ?? {};
+    // Without a host, Node would listen on every address.
+    if (typeof host !== "string" || host === "" || !Number.isInteger(port) || port < 0 || port > 65_535)
+      refuse(option, "a host and a port", settings[option]);
+  }
+  return settings;
+}
