@@ -1,0 +1,24 @@
+/** The three kinds of collection: their services for the nodes, and their clients. */
+import type { AnyService } from "../service.ts";
+import { kvService } from "./kv-service.ts";
+import { type LogServiceOptions, logService } from "./log-service.ts";
+import { type ObjectServiceOptions, objectService } from "./object-service.ts";
+
+export { type Data, VALUE_BYTES_MAX } from "./data.ts";
+export { type KvCollection, type KvEntry, type KvScan, kvCollection } from "./kv.ts";
+export {
+  type LogCollection,
+  type LogEntry,
+  type LogPage,
+  logCollection,
+  type Subscription,
+  TrimmedError,
+} from "./logs.ts";
+export { OBJECT_BYTES_MAX, type ObjectCollection, objectCollection, type Upload } from "./objects.ts";
+
+export type CollectionOptions = ObjectServiceOptions & LogServiceOptions;
+
+/** For a node's `services`. Throws RangeError for an invalid option. */
+export function collectionServices(options: CollectionOptions = {}): AnyService[] {
+  return [kvService(), objectService(options), logService(options)];
+}

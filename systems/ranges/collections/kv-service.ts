@@ -1,0 +1,83 @@
+/** The key-value collection on the nodes: one row for each key. */
+import type { Bytes } from "../../kit/byte-string.ts";
+import { FLAG, listOf, nullable, struct, UINT, union } from "../../kit/shape.ts";
+import { intersection, KEY, PREFIXES, type Span, spanOf, WHOLE_KEY } from "../keys.ts";
+import type { Protocol, ReadRows, Service } from "../service.ts";
+import { PAGE_BYTES, ROW_OVERHEAD_BYTES, VALUE } from "./data.ts";
+
+/** A value of null is an absent key. */
+type Change =
+  | { readonly kind: "set"; readonly value: Bytes | null }
+  | { readonly kind: "swap"; readonly expected: Bytes | null; readonly value: Bytes | null };
+
+export type KvRequest =
+  | Change
+  | { readonly kind: "get" }
+  | { readonly kind: "scan"; readonly end: Bytes | null; readonly limit: number };
+
+type Pair = { readonly key: Bytes; readonly value: Bytes };
+
+export type KvResponse =
+  | { readonly kind: "value"; readonly value: Bytes | null }
+  | { readonly kind: "changed"; readonly isChanged: boolean }
+  /** `next` is where the scan continues, or null at its end. */
+  | { readonly kind: "page"; readonly pairs: readonly Pair[]; readonly next: Bytes | null };
+
+type KvCommand = { readonly key: Bytes; readonly change: Change };
+
+const OPTIONAL = nullable(VALUE);
+const CHANGES = { set: { value: OPTIONAL }, swap: { expected: OPTIONAL, value: OPTIONAL } };
+
+export const KV_PROTOCOL: Protocol<KvRequest, KvResponse> = {
+  prefix: PREFIXES.kv,
+  request: union<KvRequest>({ ...CHANGES, get: {}, scan: { end: nullable(KEY), limit: UINT } }),
+  response: union<KvResponse>({
+    value: { value: OPTIONAL },
+    changed: { isChanged: FLAG },
+    page: { pairs: listOf(struct<Pair>({ key: KEY, value: VALUE })), next: nullable(WHOLE_KEY) },
+  }),
+};
+
+export function kvService(): Service<Bytes, KvRequest, KvResponse, KvCommand> {
+  return {
+    ...KV_PROTOCOL,
+    row: VALUE,
+    command: struct<KvCommand>({ key: KEY, change: union<Change>(CHANGES) }),
+    open: (tenure) => ({
+      handle: (request, call) => {
+        const { key } = call;
+        if (request.kind === "get")
+          return tenure.read([spanOf(key)], null, (rows) => ({ kind: "value", value: rows.get(key) ?? null }));
+        if (request.kind === "scan") {
+          const span = intersection(tenure.bounds, { start: key, end: request.end });
+          return tenure.read([span], null, (rows) => readPage(rows, span, request));
+        }
+        // A comparison that fails is a command too: a late copy of the request must not succeed.
+        return tenure.write([], () => ({ command: { key, change: request } }), call);
+      },
+    }),
+    apply: (rows, { key, change }) => {
+      if (change.kind === "swap" && change.expected !== (rows.get(key) ?? null))
+        return { kind: "changed", isChanged: false };
+      if (change.value === null) rows.delete(key);
+      else rows.put(key, change.value);
+      return { kind: "changed", isChanged: true };
+    },
+  };
+}
+
+function readPage(rows: ReadRows<Bytes>, span: Span, { end, limit }: KvRequest & { kind: "scan" }): KvResponse {
+  const pairs: Pair[] = [];
+  let next = span.end === end ? null : span.end;
+  let bytes = 0;
+  rows.scan(span, (key, value) => {
+    if (pairs.length >= limit || bytes >= PAGE_BYTES) {
+      next = key;
+      return false;
+    }
+    pairs.push({ key, value });
+    bytes += key.length + value.length + ROW_OVERHEAD_BYTES;
+    return true;
+  });
+  return { kind: "page", pairs, next };
+}

@@ -1,0 +1,61 @@
+/** The client of the key-value collection. */
+import { arrayOfBytes, type Bytes, textOfBytes } from "../../kit/byte-string.ts";
+import { KEY_BYTES_MAX } from "../keys.ts";
+import type { Router } from "../service.ts";
+import { bytesOfData, bytesOfName, type Data, expectKind, requireInteger, withoutEffect } from "./data.ts";
+import { KV_PROTOCOL, type KvRequest, type KvResponse } from "./kv-service.ts";
+
+export type KvEntry = { readonly key: string; readonly value: Uint8Array };
+
+/** The keys from `start` (default: the first) up to, but without, `end`; at most `limit` of them (default: 1,000). */
+export type KvScan = { readonly start?: string; readonly end?: string; readonly limit?: number };
+
+/** Operations on one key are linearizable. Every call may reject with RangesError. */
+export type KvCollection = {
+  /** Null if the key is absent. */
+  get(key: string): Promise<Uint8Array | null>;
+  put(key: string, value: Data): Promise<void>;
+  delete(key: string): Promise<void>;
+  /** Sets the value if it is `expected`, and returns whether it was. Null stands for an absent key in both places. */
+  compareAndSwap(key: string, expected: Data | null, value: Data | null): Promise<boolean>;
+  /**
+   * Entries in the order of their keys' UTF-8 bytes. A scan is not a snapshot: each key, present or absent, is read at
+   * some instant during the call, and no earlier than the keys before it.
+   */
+  scan(scan?: KvScan): Promise<KvEntry[]>;
+};
+
+const SCAN_LIMIT = 1_000;
+
+export function kvCollection(router: Router): KvCollection {
+  const keyOf = (key: string): Bytes => bytesOfName(key, KEY_BYTES_MAX);
+  const optional = (data: Data | null): Bytes | null => (data === null ? null : bytesOfData(data));
+  const send = async (key: Bytes, request: KvRequest): Promise<KvResponse> =>
+    (await router.send(KV_PROTOCOL, key, request)).response;
+  return {
+    get: async (key) => {
+      const { value } = expectKind(await withoutEffect(send(keyOf(key), { kind: "get" })), "value");
+      return value === null ? null : arrayOfBytes(value);
+    },
+    put: async (key, value) => void (await send(keyOf(key), { kind: "set", value: bytesOfData(value) })),
+    delete: async (key) => void (await send(keyOf(key), { kind: "set", value: null })),
+    compareAndSwap: async (key, expected, value) => {
+      const request = { kind: "swap", expected: optional(expected), value: optional(value) } as const;
+      return expectKind(await send(keyOf(key), request), "changed").isChanged;
+    },
+    scan: async (scan = {}) => {
+      const limit = requireInteger("limit", scan.limit ?? SCAN_LIMIT, 0);
+      const end = scan.end === undefined ? null : keyOf(scan.end);
+      const entries: KvEntry[] = [];
+      let from = keyOf(scan.start ?? "");
+      while ((end === null || from < end) && entries.length < limit) {
+        const request = { kind: "scan", end, limit: limit - entries.length } as const;
+        const { pairs, next } = expectKind(await withoutEffect(send(from, request)), "page");
+        for (const { key, value } of pairs) entries.push({ key: textOfBytes(key), value: arrayOfBytes(value) });
+        if (next === null) break;
+        from = next;
+      }
+      return entries;
+    },
+  };
+}

@@ -1,0 +1,203 @@
+/** The log collection on the nodes. The leaseholder of a tail moves entries to the archive, and sweeps trimmed ones. */
+import type { Bytes } from "../../kit/byte-string.ts";
+import type { Timestamp } from "../../kit/hybrid-clock.ts";
+import { RangesError, RetryError } from "../errors.ts";
+import { intersection, type Span } from "../keys.ts";
+import { checkInteger } from "../options.ts";
+import type { Call, Handler, ReadRows, Service, Tenure } from "../service.ts";
+import { expectKind, ORDINAL_MAX, ordinalOf, PAGE_BYTES, ROW_OVERHEAD_BYTES } from "./data.ts";
+import {
+  ARCHIVE,
+  applyLogCommand,
+  entryKey,
+  LOG_COMMAND,
+  LOG_PROTOCOL,
+  LOG_ROW,
+  type LogChange,
+  type LogCommand,
+  type LogRequest,
+  type LogResponse,
+  type LogRow,
+  stemOf,
+  TAIL,
+  type Tail,
+  tailOf,
+} from "./log-rows.ts";
+import { sweep, workThrough } from "./sweep.ts";
+
+export type LogServiceOptions = {
+  /** A tail of this size moves to the archive. Appends wait while it has 16 times as much. Default: 64 KiB. */
+  readonly tailBytes?: number;
+  /** How long a write to the archive may take. Trimmed entries are deleted after this time. Default: 5 s. */
+  readonly archiveUs?: number;
+};
+
+type LogTenure = Tenure<LogRow, LogResponse, LogCommand>;
+
+const BACKLOG_FACTOR = 16;
+const WAIT_US_MAX = 1_000_000;
+
+export function logService({
+  tailBytes = 65_536,
+  archiveUs = 5_000_000,
+}: LogServiceOptions = {}): Service<LogRow, LogRequest, LogResponse, LogCommand> {
+  checkInteger("tailBytes", tailBytes, 1);
+  checkInteger("archiveUs", archiveUs, 1);
+  return {
+    ...LOG_PROTOCOL,
+    row: LOG_ROW,
+    command: LOG_COMMAND,
+    open: (tenure) => new LogHandler(tenure, { tailBytes, archiveUs }),
+    apply: applyLogCommand,
+    boundaryOf: (key) => (key.startsWith(stemOf(key) + TAIL) ? stemOf(key) + TAIL : key),
+  };
+}
+
+class LogHandler implements Handler<LogRequest, LogResponse> {
+  readonly #tenure: LogTenure;
+  readonly #options: Required<LogServiceOptions>;
+  /** The tails that may need background work. */
+  readonly #tails: Set<Bytes> = new Set();
+  /** By tail: the trimmed offsets that can be swept once no write of them can reach the archive. */
+  readonly #sweeps: Map<Bytes, { readonly before: number; readonly after: Timestamp }> = new Map();
+  /** The readers that wait for an append, and their tails. */
+  readonly #waiters: Map<() => void, Bytes> = new Map();
+
+  constructor(tenure: LogTenure, options: Required<LogServiceOptions>) {
+    this.#tenure = tenure;
+    this.#options = options;
+    tenure.rows.scan(tenure.bounds, (key, row) => {
+      if (row.kind === "tail") this.#tails.add(key);
+      return true;
+    });
+  }
+
+  async handle(request: LogRequest, call: Call): Promise<LogResponse> {
+    const { key } = call;
+    if (!suits(request, key)) throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
+    if (request.kind === "store" || request.kind === "sweep") return this.#write(key, request);
+    if (request.kind === "read") return this.#read(key, request);
+    if (request.kind === "load") {
+      const span = intersection(this.#tenure.bounds, { start: key, end: entryKey(stemOf(key), ARCHIVE, ORDINAL_MAX) });
+      return this.#tenure.read([span], null, (rows) => ({
+        kind: "loaded",
+        values: valuesFrom(rows, stemOf(key), ARCHIVE, ordinalOf(key), request.limit),
+      }));
+    }
+    if (request.kind === "append" && this.#tailAt(key).bytes >= BACKLOG_FACTOR * this.#options.tailBytes) {
+      this.#tenure.host.mark("logs.append-held");
+      throw new RetryError("the log's tail is full");
+    }
+    const response = await this.#write(key, request, call);
+    this.#tails.add(key);
+    for (const [wake, tail] of this.#waiters) if (tail === key) wake();
+    return response;
+  }
+
+  async #read(key: Bytes, { from, limit, waitUs }: LogRequest & { kind: "read" }): Promise<LogResponse> {
+    if (waitUs > 0 && this.#tailAt(key).next <= from) {
+      await new Promise<void>((resolve) => {
+        const wake = (): void => {
+          timer.cancel();
+          this.#waiters.delete(wake);
+          resolve();
+        };
+        const timer = this.#tenure.host.timers.after(Math.min(waitUs, WAIT_US_MAX), wake);
+        this.#waiters.set(wake, key);
+      });
+      this.#tenure.host.sometimes(!this.#tenure.isOpen(), "logs: a tenure ends while a subscriber waits");
+    }
+    return this.#tenure.read([tailSpan(key)], null, (rows) => {
+      const { first, next } = tailOf(rows.get(key));
+      return { kind: "read", first, next, values: valuesFrom(rows, stemOf(key), TAIL, Math.max(from, first), limit) };
+    });
+  }
+
+  tick(): Promise<void> {
+    const needsWork = (key: Bytes): boolean => this.#isFull(key) || this.#tailAt(key).swept < this.#tailAt(key).first;
+    return workThrough(this.#tails, needsWork, async (key) => {
+      for (let i = 0; i < BACKLOG_FACTOR && this.#isFull(key); i++) await this.#archive(key);
+      await this.#sweep(key);
+    });
+  }
+
+  close(): void {
+    for (const wake of this.#waiters.keys()) wake();
+  }
+
+  async #archive(key: Bytes): Promise<void> {
+    const stem = stemOf(key);
+    const { recent, values, deadline } = await this.#tenure.read([tailSpan(key)], null, (rows) => {
+      const { recent } = tailOf(rows.get(key));
+      return { recent, values: valuesFrom(rows, stem, TAIL, recent, Infinity), deadline: this.#deadline() };
+    });
+    if (values.length === 0) return;
+    const request = { kind: "store", values, deadline } as const;
+    const { response } = await this.#tenure.router.send(LOG_PROTOCOL, entryKey(stem, ARCHIVE, recent), request);
+    await this.#write(key, { kind: "archived", before: recent + expectKind(response, "count").count });
+  }
+
+  async #sweep(key: Bytes): Promise<void> {
+    const { clock, router } = this.#tenure;
+    const planned = this.#sweeps.get(key);
+    if (planned === undefined) {
+      const { swept, first } = this.#tailAt(key);
+      // Whoever read these entries for the archive did so before the trim, and so has an earlier deadline.
+      if (swept < first) this.#sweeps.set(key, { before: first, after: this.#deadline() });
+    } else if (clock.now() > planned.after) {
+      const { before, after } = planned;
+      const [start, end] = [this.#tailAt(key).swept, before].map((offset) => entryKey(stemOf(key), ARCHIVE, offset));
+      await sweep(router, LOG_PROTOCOL, start!, { kind: "sweep", end: end!, after });
+      await this.#write(key, { kind: "swept", before });
+      this.#sweeps.delete(key);
+    }
+  }
+
+  #deadline(): Timestamp {
+    const { clock } = this.#tenure;
+    return Math.min(clock.now() + clock.offsetUsMax + this.#options.archiveUs, Number.MAX_SAFE_INTEGER);
+  }
+
+  #tailAt(key: Bytes): Tail {
+    return tailOf(this.#tenure.rows.get(key));
+  }
+
+  #isFull(key: Bytes): boolean {
+    return this.#tailAt(key).bytes >= this.#options.tailBytes;
+  }
+
+  #write(key: Bytes, change: LogChange, call?: Call): Promise<LogResponse> {
+    return this.#tenure.write([], () => ({ command: { key, change } }), call);
+  }
+}
+
+/** Whether a request was sent to the kind of key that it needs. */
+function suits(request: LogRequest, key: Bytes): boolean {
+  const stem = stemOf(key);
+  const isArchived = (each: Bytes): boolean => each === entryKey(stem, ARCHIVE, ordinalOf(each));
+  if (stem.length !== 1 + key.charCodeAt(0)) return false;
+  if (request.kind === "sweep") return isArchived(key) && isArchived(request.end);
+  return request.kind === "store" || request.kind === "load" ? isArchived(key) : key === stem + TAIL;
+}
+
+function tailSpan(key: Bytes): Span {
+  return { start: key, end: entryKey(stemOf(key), TAIL, ORDINAL_MAX) };
+}
+
+/** One page of the consecutive entries that this range has from an offset on. */
+function valuesFrom(
+  rows: ReadRows<LogRow>,
+  stem: Bytes,
+  area: typeof ARCHIVE | typeof TAIL,
+  from: number,
+  limit: number,
+): Bytes[] {
+  const values: Bytes[] = [];
+  for (let bytes = 0; values.length < limit && bytes < PAGE_BYTES; ) {
+    const row = rows.get(entryKey(stem, area, from + values.length));
+    if (row?.kind !== "entry") break;
+    values.push(row.value);
+    bytes += row.value.length + ROW_OVERHEAD_BYTES;
+  }
+  return values;
+}

@@ -1,0 +1,108 @@
+/** The object collection on the nodes. The leaseholder of a head collects the chunks of its hidden versions. */
+import type { Bytes } from "../../kit/byte-string.ts";
+import { RangesError } from "../errors.ts";
+import { spanOf } from "../keys.ts";
+import { checkInteger } from "../options.ts";
+import type { Call, Handler, Service, Tenure } from "../service.ts";
+import { ORDINAL_MAX } from "./data.ts";
+import {
+  applyObjectCommand,
+  CHUNK,
+  chunkKey,
+  HEAD,
+  headOf,
+  OBJECT_COMMAND,
+  OBJECT_PROTOCOL,
+  OBJECT_ROW,
+  type ObjectChange,
+  type ObjectCommand,
+  type ObjectRequest,
+  type ObjectResponse,
+  type ObjectRow,
+} from "./object-rows.ts";
+import { sweep, workThrough } from "./sweep.ts";
+
+export type ObjectServiceOptions = {
+  /** An upload that is not committed within this time is abandoned. Default: 10 minutes. */
+  readonly uploadUs?: number;
+  /** How long the chunks of a replaced or deleted object stay, for its readers. Default: 10 s. */
+  readonly keepUs?: number;
+};
+
+type ObjectTenure = Tenure<ObjectRow, ObjectResponse, ObjectCommand>;
+
+export function objectService({
+  uploadUs = 600_000_000,
+  keepUs = 10_000_000,
+}: ObjectServiceOptions = {}): Service<ObjectRow, ObjectRequest, ObjectResponse, ObjectCommand> {
+  checkInteger("uploadUs", uploadUs, 1);
+  checkInteger("keepUs", keepUs, 0);
+  return {
+    ...OBJECT_PROTOCOL,
+    row: OBJECT_ROW,
+    command: OBJECT_COMMAND,
+    open: (tenure) => new ObjectHandler(tenure, { uploadUs, keepUs }),
+    apply: applyObjectCommand,
+  };
+}
+
+class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
+  readonly #tenure: ObjectTenure;
+  readonly #options: Required<ObjectServiceOptions>;
+  /** The heads that may have hidden versions. */
+  readonly #heads: Set<Bytes> = new Set();
+
+  constructor(tenure: ObjectTenure, options: Required<ObjectServiceOptions>) {
+    this.#tenure = tenure;
+    this.#options = options;
+    tenure.rows.scan(tenure.bounds, (key, row) => {
+      if (row.kind === "head" && row.hidden.length > 0) this.#heads.add(key);
+      return true;
+    });
+  }
+
+  async handle(request: ObjectRequest, call: Call): Promise<ObjectResponse> {
+    const { key } = call;
+    const isForChunks = request.kind === "store" || request.kind === "load" || request.kind === "sweep";
+    if (key[0] !== (isForChunks ? CHUNK : HEAD) || (request.kind === "sweep" && request.end[0] !== CHUNK))
+      throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
+    if (request.kind === "store") return this.#write(key, request, call);
+    if (request.kind === "sweep") return this.#write(key, request);
+    if (request.kind === "find" || request.kind === "load") {
+      const row = await this.#tenure.read([spanOf(key)], null, (rows) => rows.get(key));
+      if (request.kind === "find") return { kind: "found", version: headOf(row).visible };
+      return { kind: "loaded", bytes: row?.kind === "chunk" ? row.bytes : null };
+    }
+    const { uploadUs, keepUs } = this.#options;
+    const change: ObjectChange = request.kind === "commit" ? { ...request, keepUs } : { kind: "begin", uploadUs };
+    const response = await this.#write(key, change, call);
+    this.#heads.add(key);
+    return response;
+  }
+
+  tick(): Promise<void> {
+    const hasHidden = (key: Bytes): boolean => headOf(this.#tenure.rows.get(key)).hidden.length > 0;
+    return workThrough(this.#heads, hasHidden, (key) => this.#collect(key));
+  }
+
+  async #collect(key: Bytes): Promise<void> {
+    const { rows, clock, router, host } = this.#tenure;
+    for (const { id, isOpen, due } of headOf(rows.get(key)).hidden) {
+      if (clock.now() <= due) continue;
+      if (isOpen) {
+        // The head's log decides between this and a commit.
+        const { kind } = await this.#write(key, { kind: "abandon", id });
+        host.sometimes(kind === "done", "objects: an upload is abandoned");
+        host.sometimes(kind === "refused", "objects: a commit overtakes the collector");
+        if (kind === "refused") continue;
+      }
+      const end = chunkKey(id, ORDINAL_MAX);
+      await sweep(router, OBJECT_PROTOCOL, chunkKey(id, 0), { kind: "sweep", end, after: due });
+      await this.#write(key, { kind: "forget", id });
+    }
+  }
+
+  #write(key: Bytes, change: ObjectChange, call?: Call): Promise<ObjectResponse> {
+    return this.#tenure.write([], () => ({ command: { key, change } }), call);
+  }
+}

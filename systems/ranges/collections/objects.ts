@@ -1,0 +1,126 @@
+/** The client of the object collection. */
+import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
+import { concatenate } from "../../kit/bytes.ts";
+import { crc32 } from "../../kit/checksum.ts";
+import { RangesError } from "../errors.ts";
+import { KEY_BYTES_MAX } from "../keys.ts";
+import type { Router } from "../service.ts";
+import {
+  bytesOfData,
+  bytesOfName,
+  type Data,
+  expectKind,
+  requireInteger,
+  VALUE_BYTES_MAX,
+  withoutEffect,
+} from "./data.ts";
+import {
+  chunkKey,
+  HEAD,
+  HIDDEN_MAX,
+  OBJECT_PROTOCOL,
+  type ObjectRequest,
+  type ObjectResponse,
+  type Version,
+} from "./object-rows.ts";
+
+/** Nothing of an upload is visible before `commit`. If a call fails, so do all later ones. */
+export type Upload = {
+  /** Adds data at the end. */
+  write(data: Data): Promise<void>;
+  /** Replaces the object, after the earlier writes. */
+  commit(): Promise<void>;
+};
+
+/** Operations on one name are linearizable, and see whole objects. Every call may reject with RangesError. */
+export type ObjectCollection = {
+  /** Null if there is no such object. */
+  get(name: string): Promise<Uint8Array | null>;
+  put(name: string, data: Data): Promise<void>;
+  /** Starts to write an object piece by piece. The chunks of an upload that is never committed are collected. */
+  upload(name: string): Promise<Upload>;
+  delete(name: string): Promise<void>;
+};
+
+export const OBJECT_BYTES_MAX = 268_435_456;
+/** How many versions a reader tries, if each is collected while it reads. */
+const READS_MAX = 8;
+
+type Send = (key: Bytes, request: ObjectRequest) => Promise<ObjectResponse>;
+
+/** `chunkBytes` is the largest chunk that this client writes. Default: 32 KiB. */
+export function objectCollection(router: Router, options: { readonly chunkBytes?: number } = {}): ObjectCollection {
+  const chunkBytes = requireInteger("chunkBytes", options.chunkBytes ?? 32_768, 1, VALUE_BYTES_MAX);
+  const send: Send = async (key, request) => (await router.send(OBJECT_PROTOCOL, key, request)).response;
+  const keyOf = (name: string): Bytes => HEAD + bytesOfName(name, KEY_BYTES_MAX - HEAD.length);
+  return {
+    get: async (name) => withoutEffect(read(send, keyOf(name))),
+    put: async (name, data) => {
+      const upload = await begin(send, keyOf(name), chunkBytes);
+      await upload.write(data);
+      await upload.commit();
+    },
+    upload: async (name) => begin(send, keyOf(name), chunkBytes),
+    delete: async (name) => void (await send(keyOf(name), { kind: "commit", version: null })),
+  };
+}
+
+async function begin(send: Send, key: Bytes, chunkBytes: number): Promise<Upload> {
+  const response = await withoutEffect(send(key, { kind: "begin" }));
+  if (response.kind === "refused")
+    throw new RangesError("unavailable", `The object has ${HIDDEN_MAX} versions that are not yet collected.`);
+  const { id, deadline } = expectKind(response, "begun");
+  const version = { id, chunks: 0, size: 0, checksum: 0 };
+  const requireDone = ({ kind }: ObjectResponse): void => {
+    if (kind !== "done") throw new RangesError("unavailable", "The upload took too long, and was abandoned.");
+  };
+  const store = async (bytes: Bytes): Promise<void> => {
+    version.size = requireInteger("The object's size", version.size + bytes.length, 0, OBJECT_BYTES_MAX);
+    for (let at = 0; at < bytes.length; at += chunkBytes) {
+      const chunk = bytes.slice(at, at + chunkBytes);
+      version.checksum = crc32(arrayOfBytes(chunk), version.checksum);
+      requireDone(await withoutEffect(send(chunkKey(id, version.chunks++), { kind: "store", bytes: chunk, deadline })));
+    }
+  };
+  // Each call waits for the one before it, and fails if that did.
+  let last = Promise.resolve();
+  let isEnded = false;
+  const enqueue = (step: () => Promise<void>): Promise<void> => {
+    if (isEnded) return Promise.reject(new RangesError("invalid", "The upload has ended."));
+    last = last.then(step);
+    return last;
+  };
+  return {
+    write: (data) => enqueue(() => store(bytesOfData(data))),
+    commit: () => {
+      const committing = enqueue(async () => requireDone(await send(key, { kind: "commit", version })));
+      isEnded = true;
+      return committing;
+    },
+  };
+}
+
+async function read(send: Send, key: Bytes): Promise<Uint8Array | null> {
+  let incomplete: Bytes | null = null;
+  for (let i = 0; i < READS_MAX; i++) {
+    const { version } = expectKind(await send(key, { kind: "find" }), "found");
+    if (version === null) return null;
+    if (version.id === incomplete) throw new Error("The object is damaged: its chunks do not match its head.");
+    const bytes = await load(send, version);
+    if (bytes !== null) return bytes;
+    incomplete = version.id;
+  }
+  throw new RangesError("unavailable", `The object was replaced ${READS_MAX} times while it was read.`);
+}
+
+/** Null if a chunk is missing or wrong. */
+async function load(send: Send, { id, chunks, size, checksum }: Version): Promise<Uint8Array | null> {
+  const parts: Uint8Array[] = [];
+  for (let i = 0; i < chunks; i++) {
+    const { bytes } = expectKind(await send(chunkKey(id, i), { kind: "load" }), "loaded");
+    if (bytes === null) return null;
+    parts.push(arrayOfBytes(bytes));
+  }
+  const whole = concatenate(parts);
+  return whole.length === size && crc32(whole) === checksum ? whole : null;
+}
