@@ -1,0 +1,124 @@
+/**
+ * Only the owner of a key serves it, under a lease that overlaps no other: neither in timestamps, nor in the true order
+ * in which requests are served. A tenure's floor is above everything that earlier tenures served of its keys.
+ */
+import type { Monitor } from "../monitor.ts";
+import type { RangeLayout } from "./layout.ts";
+import type { RangeReadRecord, RangeStepRecord, RangeTenureRecord, RangeWriteRecord, SpanRecord } from "./record.ts";
+import { Findings, isOverlapping, isWithin, type RangeRecords, showSpan } from "./records.ts";
+
+type Served = RangeReadRecord | RangeWriteRecord;
+
+/** `latest` is the highest timestamp that it has served, or -1. */
+type Tenure = RangeTenureRecord & { latest: number; readonly successors: Tenure[] };
+
+const nameOf = ({ range, generation, lease }: Served | Tenure): string => `${range}/${generation}/${lease}`;
+const show = ({ host, range, lease }: Served | Tenure): string => `${host} (range ${range}, lease ${lease})`;
+
+/** For one key, generations order its owners, and sequences order the leases of one owner. */
+const isEarlier = (a: RangeTenureRecord, b: RangeTenureRecord): boolean =>
+  a.generation < b.generation || (a.generation === b.generation && a.lease < b.lease);
+
+export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
+  readonly name = "ranges-leases";
+  readonly listens: Monitor<RangeRecords>["listens"] = {
+    "ranges.step": (step) => this.#step(step),
+    "ranges.tenure": (tenure) => void (tenure.isOpen && this.#open(tenure)),
+    "ranges.read": (read) => this.#read(read),
+    "ranges.write": (write) => this.#write(write),
+  };
+  readonly #layout: RangeLayout;
+  readonly #tenures: Map<string, Tenure> = new Map();
+  /** By range and sequence: the holder's node, and the lease's latest end. */
+  readonly #leases: Map<string, { readonly node: string | undefined; readonly end: number }> = new Map();
+  /** By range: the index of its latest write. */
+  readonly #written: Map<number, number> = new Map();
+
+  constructor(layout: RangeLayout) {
+    super();
+    this.#layout = layout;
+  }
+
+  #step(step: RangeStepRecord): void {
+    const before = this.#layout.before(step);
+    if (before === undefined) return;
+    const { kind, lease, descriptor, floor } = step;
+    const { id, members } = descriptor;
+    const old = before.lease;
+    this.require(floor >= before.floor, () => `the floor of range ${id} went back in the step ${kind}.`);
+    if (kind === "acquire") {
+      this.require(
+        lease.sequence > old.sequence && lease.start >= (old.member === 0 ? old.start : old.expiration),
+        () => `a lease of range ${id} starts ${old.expiration - lease.start} µs before the previous one ends.`,
+      );
+    } else if (kind === "extend") {
+      this.require(
+        lease.sequence === old.sequence && lease.member === old.member && lease.expiration >= old.expiration,
+        () => `an extension shortened or replaced the lease of range ${id}.`,
+      );
+    }
+    if (kind !== "acquire" && kind !== "extend") return;
+    const name = `${id}/${lease.sequence}`;
+    const node = this.#leases.get(name)?.node ?? members.find((member) => member.id === lease.member)?.node;
+    this.#leases.set(name, { node, end: lease.expiration });
+  }
+
+  #open(record: RangeTenureRecord): void {
+    const tenure: Tenure = { ...record, latest: -1, successors: [] };
+    this.require(
+      !this.#tenures.has(nameOf(tenure)) && this.#leases.get(`${record.range}/${record.lease}`)?.node === record.host,
+      () => `${show(tenure)} began to serve under a lease that is not its own, or that it had stopped using.`,
+    );
+    for (const other of this.#tenures.values()) {
+      if (!isOverlapping(other, tenure)) continue;
+      const [earlier, later] = isEarlier(other, tenure) ? [other, tenure] : [tenure, other];
+      earlier.successors.push(later);
+      this.#requireBelow(earlier, later);
+    }
+    this.#tenures.set(nameOf(tenure), tenure);
+  }
+
+  #read(read: RangeReadRecord): void {
+    const end = this.#leases.get(`${read.range}/${read.lease}`)?.end ?? 0;
+    this.require(read.timestamp <= end, () => `${show(read)} served a read beyond the end of its lease.`);
+    this.#serve(read, read.spans, "read");
+  }
+
+  #write(write: RangeWriteRecord): void {
+    const { range, index, keys } = write;
+    if (index <= (this.#written.get(range) ?? 0)) return;
+    this.#written.set(range, index);
+    const now = this.#layout.get(range);
+    this.require(
+      now?.lease.sequence === write.lease && now.descriptor.generation === write.generation,
+      () => `range ${range} applied a write that was proposed under an earlier lease or generation.`,
+    );
+    const spans = keys.map((key) => ({ start: key, end: `${key}\0` }));
+    this.#serve(write, spans, "write");
+  }
+
+  #serve(served: Served, spans: readonly SpanRecord[], what: string): void {
+    const owner = this.#layout.ranges.get(served.range);
+    for (const span of spans)
+      this.require(
+        owner?.frozenFor === null && isWithin(span, owner.descriptor),
+        () => `range ${served.range} served a ${what} of ${showSpan(span)}, but it is frozen or does not own the keys.`,
+      );
+    const tenure = this.#tenures.get(nameOf(served));
+    this.require(tenure !== undefined, () => `range ${served.range} served a ${what} outside any tenure.`);
+    if (tenure === undefined) return;
+    tenure.latest = Math.max(tenure.latest, served.timestamp);
+    for (const later of tenure.successors) {
+      if (!spans.some((span) => isOverlapping(span, later))) continue;
+      this.require(later.latest < 0, () => `${show(tenure)} served a ${what} after its successor ${show(later)} had.`);
+      this.#requireBelow(tenure, later);
+    }
+  }
+
+  #requireBelow(earlier: Tenure, later: Tenure): void {
+    this.require(
+      earlier.latest <= later.floor,
+      () => `${show(earlier)} served a timestamp above the floor of its successor ${show(later)}.`,
+    );
+  }
+}

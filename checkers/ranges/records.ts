@@ -1,0 +1,49 @@
+/** What the monitors of the range store share. */
+import type { Violation } from "../monitor.ts";
+import type {
+  RangeNodeRecord,
+  RangeReadRecord,
+  RangeReplicaRecord,
+  RangeStateRecord,
+  RangeStepRecord,
+  RangeTenureRecord,
+  RangeWriteRecord,
+  SpanRecord,
+} from "./record.ts";
+
+export type RangeRecords = {
+  readonly "ranges.node": RangeNodeRecord;
+  readonly "ranges.replica": RangeReplicaRecord;
+  readonly "ranges.step": RangeStepRecord;
+  readonly "ranges.state": RangeStateRecord;
+  readonly "ranges.tenure": RangeTenureRecord;
+  readonly "ranges.read": RangeReadRecord;
+  readonly "ranges.write": RangeWriteRecord;
+};
+
+/** Counts what a monitor has checked, and keeps what it has found. */
+export class Findings {
+  readonly violations: Violation[] = [];
+  #count = 0;
+
+  judged(): number {
+    return this.#count;
+  }
+
+  protected require(isTrue: boolean, message: () => string): void {
+    this.#count++;
+    if (!isTrue) this.violations.push({ message: message() });
+  }
+}
+
+export function isWithin(inner: SpanRecord, outer: SpanRecord): boolean {
+  return outer.start <= inner.start && (outer.end === null || (inner.end !== null && inner.end <= outer.end));
+}
+
+export function isOverlapping(a: SpanRecord, b: SpanRecord): boolean {
+  return (b.end === null || a.start < b.end) && (a.end === null || b.start < a.end);
+}
+
+export function showSpan({ start, end }: SpanRecord): string {
+  return `[${JSON.stringify(start)}, ${end === null ? "∞" : JSON.stringify(end)})`;
+}
