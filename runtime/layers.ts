@@ -139,6 +139,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/balancer": "systems/balancer",
   "seedbed/blink": "systems/blink/node",
   "seedbed/etcd": "systems/etcd",
+  "seedbed/ranges": "systems/ranges",
   "seedbed/supervisor": "systems/supervisor",
   "seedbed/gateway": "systems/gateway/node",
   "seedbed/level": "systems/storage/level",

@@ -27,3 +27,9 @@ export class RetryError extends Error {
     this.name = "RetryError";
   }
 }
+
+/** For background work, which is tried again later: throws any error but these two. */
+export function ignoreExpected(error: unknown): undefined {
+  if (error instanceof RangesError || error instanceof RetryError) return undefined;
+  throw error;
+}

@@ -1,5 +1,7 @@
 /** The settings of a node and of a client. */
+import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
+import { readAddress } from "../kit/single-port.ts";
 import { checkRaftOptions, RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
 import type { AnyService } from "./service.ts";
 
@@ -11,7 +13,7 @@ export type RouterOptions = {
   readonly port?: number;
   /** Messages of a cluster with another name are dropped. Default: "ranges". */
   readonly cluster?: string;
-  /** The largest difference between two wall clocks, the same everywhere. Default: the bound that the host declares. */
+  /** The largest difference between two wall clocks, the same everywhere. Default: the host's bound, or 250 ms. */
   readonly offsetUsMax?: number;
   /** How long a request is tried. Default: 5 s. */
   readonly timeoutUs?: number;
@@ -89,6 +91,31 @@ export const RANGE_RAFT_DEFAULTS: RaftOptions = {
   segmentBytes: 1_048_576,
   chunkBytes: 49_152,
 };
+
+export const PORT_DEFAULT = 7_400;
+/** Names that a cluster can know, those of nodes that have left included. */
+export const NODES_MAX = 1_024;
+
+export type RouterSettings = { readonly offsetUsMax: number; readonly timeoutUs: number; readonly attemptUs: number };
+
+/** Throws RangeError for the first option that is invalid. */
+export function routerSettingsOf(host: Pick<Host, "clock">, options: RouterOptions): RouterSettings {
+  const { nodes, port = PORT_DEFAULT, timeoutUs = 5_000_000, attemptUs = 250_000 } = options;
+  const { offsetUsMax = host.clock.offsetUsMax ?? 250_000 } = options;
+  if (nodes.length === 0 || new Set(nodes).size < nodes.length)
+    throw new RangeError(`The nodes must be distinct, and at least one: ${JSON.stringify(nodes)}.`);
+  for (const name of nodes) checkNodeName(name);
+  if (readAddress(`host:${port}`) === null) throw new RangeError(`port is ${port}: it has to be from 1 to 65535.`);
+  checkInteger("offsetUsMax", offsetUsMax, 0);
+  checkInteger("timeoutUs", timeoutUs, 1);
+  checkInteger("attemptUs", attemptUs, 1);
+  return { offsetUsMax, timeoutUs, attemptUs };
+}
+
+export function checkNodeName(name: string): void {
+  if (readAddress(name) === null && readAddress(`${name}:1`) === null)
+    throw new RangeError(`${JSON.stringify(name)} is not the name of a node: expected "host" or "host:port".`);
+}
 
 /** The limits with their defaults. Throws RangeError for the first one that is invalid. */
 export function limitsOf(options: Pick<RangeNodeOptions, "limits">): RangeLimits {

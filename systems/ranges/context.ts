@@ -1,0 +1,27 @@
+/** What all replicas of a node share. */
+import type { RangeReadRecord, RangeStateRecord, RangeWriteRecord } from "../../checkers/ranges/record.ts";
+import type { Channel, Host } from "../../sim/host.ts";
+import type { HybridClock } from "../kit/hybrid-clock.ts";
+import type { RaftOptions } from "../raft/options.ts";
+import type { RangeLimits } from "./options.ts";
+import type { NodeStatus } from "./protocols.ts";
+import type { RangeRouter } from "./router.ts";
+import type { Services, StateCodec } from "./state.ts";
+import type { Wire } from "./wire.ts";
+
+export type NodeContext = {
+  readonly host: Host;
+  readonly name: string;
+  readonly limits: RangeLimits;
+  readonly raft: RaftOptions;
+  readonly services: Services;
+  readonly codec: StateCodec;
+  readonly clock: HybridClock;
+  readonly router: RangeRouter;
+  readonly wire: Wire;
+  readonly reads: Channel<RangeReadRecord>;
+  readonly writes: Channel<RangeWriteRecord>;
+  readonly states: Channel<RangeStateRecord>;
+  /** The answer to this node's last report. */
+  nodes: readonly NodeStatus[];
+};

@@ -1,0 +1,62 @@
+/** A range's descriptor: its bounds and its members. The range's own log decides it; every other copy is a hint. */
+import type { DescriptorRecord, MemberRecord } from "../../checkers/ranges/record.ts";
+import { bytesUpTo, listOf, nullable, type Shape, struct, UINT } from "../kit/shape.ts";
+import { contains, PREFIXES, WHOLE_KEY, wholeKey } from "./keys.ts";
+
+export type Descriptor = DescriptorRecord;
+export type Member = MemberRecord;
+/** One disk of a node. */
+export type Place = Omit<Member, "id">;
+
+export const METADATA_RANGE = 1;
+/** The end of the metadata range, which never splits or merges. */
+export const DATA_START: string = wholeKey(PREFIXES.metadata + 1, "");
+/** Raft's ids have 16 bits. */
+export const MEMBER_ID_MAX = 65_535;
+
+export const NODE_NAME: Shape<string> = bytesUpTo(260);
+
+const FIELDS = struct<Descriptor>({
+  id: UINT,
+  start: WHOLE_KEY,
+  end: nullable(WHOLE_KEY),
+  generation: UINT,
+  revision: UINT,
+  members: listOf(struct<Member>({ id: UINT, node: NODE_NAME, store: UINT })),
+});
+
+export const DESCRIPTOR: Shape<Descriptor> = {
+  ...FIELDS,
+  read: (reader) => {
+    const descriptor = FIELDS.read(reader);
+    const { id, start, members } = descriptor;
+    if (id < 1 || id > 0xffff_ffff) reader.fail(`${id} is not the id of a range.`);
+    if (!contains(descriptor, start)) reader.fail(`range ${id} has no keys.`);
+    if (members.length === 0 || members.some((member) => member.id < 1 || member.id > MEMBER_ID_MAX))
+      reader.fail(`range ${id} has no members, or one with an invalid id.`);
+    return descriptor;
+  },
+};
+
+export function memberOn({ members }: Descriptor, node: string): Member | undefined {
+  return members.find((member) => member.node === node);
+}
+
+export function memberOf({ members }: Descriptor, id: number): Member | undefined {
+  return members.find((member) => member.id === id);
+}
+
+/** The members of a new range, which has its own Raft ids. */
+export function foundersOf(places: readonly Place[]): Member[] {
+  return places.map(({ node, store }, i) => ({ id: i + 1, node, store }));
+}
+
+/**
+ * What `other` proves about a replica that was a member in `joined`. A range keeps its first key for life, so a later
+ * owner of that key shows that the range was merged.
+ */
+export function fateOf(joined: Descriptor, member: number, other: Descriptor): "removed" | "retired" | null {
+  if (other.revision <= joined.revision) return null;
+  if (other.id !== joined.id) return contains(other, joined.start) ? "retired" : null;
+  return memberOf(other, member) === undefined ? "removed" : null;
+}

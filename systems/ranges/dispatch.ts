@@ -1,0 +1,67 @@
+/** What a node does with each message on its socket. */
+import type { Address } from "../../sim/host.ts";
+import type { NodeContext } from "./context.ts";
+import { contains } from "./keys.ts";
+import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
+import type { Replica } from "./replica.ts";
+import { MESSAGE_BYTES_MAX } from "./service.ts";
+import type { Store } from "./store.ts";
+import type { Answer, RequestMessage, WireMessage } from "./wire.ts";
+
+export function dispatch(context: NodeContext, store: Store, message: WireMessage, from: Address): void {
+  if (message.kind === "raft") {
+    const replica = store.replicas.get(message.envelope.cluster);
+    replica?.receive(message.envelope.message, from);
+    // At once rather than at the next tick, since the right half of a split serves nothing until it is founded.
+    if (replica?.state?.child != null) void store.found(replica.state.child);
+  } else if (message.kind === "request") {
+    const answer = serve(context, store, message, from);
+    if (answer !== null) context.wire.send(from, { id: message.id, to: message.to, ...answer });
+  } else if (message.kind === "invite") {
+    const { descriptor, member } = message;
+    if (!store.accept(descriptor, member)) context.wire.send(from, { kind: "gone", range: descriptor.id, member });
+  } else if (message.kind === "gone") store.replicas.get(message.range)?.leader?.members.noteGone(message.member);
+  else if (message.kind === "dismiss") store.dismiss(message.range, message.member, message.fate);
+}
+
+/** Null if a tenure has taken the request. */
+function serve(context: NodeContext, store: Store, request: RequestMessage, from: Address): Answer | null {
+  const reason = flawOf(context, request);
+  if (reason !== null) return { kind: "refusal", code: "invalid", reason };
+  const replica = replicaFor(store, request);
+  replica?.followRaft();
+  const holder = replica?.leader?.holder;
+  holder?.advance();
+  if (holder?.office != null) {
+    holder.office.serve(request, from);
+    return null;
+  }
+  const own = replica?.state?.descriptor;
+  const cached = context.router.cached(request.key);
+  if (own === undefined || own.revision < (cached?.revision ?? 0)) {
+    context.host.mark("ranges.stale-route");
+    return { kind: "redirect", descriptor: cached ?? null, leader: null };
+  }
+  return { kind: "redirect", descriptor: own, leader: replica?.leaderNode ?? null };
+}
+
+function flawOf({ services, clock }: NodeContext, { service, key, body, offsetUsMax }: RequestMessage): string | null {
+  if (offsetUsMax < clock.offsetUsMax)
+    return `The client assumes a clock offset of at most ${offsetUsMax} us, but the cluster allows ${clock.offsetUsMax}.`;
+  if (body.length > (service === CONTROL.prefix ? CONTROL_BYTES_MAX : MESSAGE_BYTES_MAX))
+    return "The request is too large.";
+  if (service === CONTROL.prefix) return null;
+  if (!services.has(service)) return `The cluster has no service with the prefix ${service}.`;
+  return key.charCodeAt(0) === service ? null : "The key belongs to another service.";
+}
+
+/** The replica whose bounds hold the key now. Of several, all but the most recent lag behind a split or a merge. */
+function replicaFor({ replicas }: Store, { range, key }: RequestMessage): Replica | undefined {
+  const revisionOf = (replica: Replica | undefined): number =>
+    replica?.state != null && contains(replica.state.descriptor, key) ? replica.state.descriptor.revision : 0;
+  const named = replicas.get(range);
+  if (named?.leader?.holder.office != null && revisionOf(named) > 0) return named;
+  let best: Replica | undefined;
+  for (const replica of replicas.values()) if (revisionOf(replica) > revisionOf(best)) best = replica;
+  return best;
+}

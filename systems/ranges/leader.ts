@@ -1,0 +1,105 @@
+/** The duties of a range's leader during one term. It finishes whatever the range's state says is under way. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { RaftNode } from "../raft/node.ts";
+import type { NodeContext } from "./context.ts";
+import { memberOn } from "./descriptor.ts";
+import { RetryError } from "./errors.ts";
+import { Leaseholder } from "./leaseholder.ts";
+import { Members } from "./members.ts";
+import { isUsable, placeOf } from "./placement.ts";
+import { type ControlRequest, type ControlResponse, METADATA } from "./protocols.ts";
+import { Reshaping } from "./reshaping.ts";
+import type { RangeState } from "./state.ts";
+
+/** What a leader needs of the other replicas on its node. */
+export type Neighbourhood = {
+  /** Whether this node has seen that the range's group has had a leader. */
+  isFounded(range: number): boolean;
+  dismiss(range: number, member: number, fate: "removed" | "retired"): void;
+};
+
+export class Leader {
+  readonly holder: Leaseholder;
+  readonly members: Members;
+  readonly #reshaping: Reshaping;
+  readonly #neighbourhood: Neighbourhood;
+  /** The revision that the metadata range has been told in this term. */
+  #published = 0;
+
+  constructor(context: NodeContext, state: RangeState, raft: RaftNode, neighbourhood: Neighbourhood) {
+    this.holder = new Leaseholder({ context, state, raft, control: (request, key) => this.#control(request, key) });
+    this.members = new Members(this.holder);
+    this.#reshaping = new Reshaping(this.holder);
+    this.#neighbourhood = neighbourhood;
+  }
+
+  tick(): void {
+    const { holder } = this;
+    const { descriptor, child, freeze } = holder.state;
+    holder.advance();
+    if (descriptor.revision !== this.#published) holder.job("publish", () => this.#publish());
+    if (freeze !== null) holder.job("merge", () => this.#finishMerge());
+    if (child !== null && this.#neighbourhood.isFounded(child.descriptor.id))
+      holder.job("founded", () => holder.commit({ kind: "founded" }));
+    this.members.tick();
+    if (holder.office !== null) this.#reshaping.tick(holder.office.load);
+    holder.office?.tick();
+  }
+
+  async #publish(): Promise<void> {
+    const { descriptor, child } = this.holder.state;
+    const descriptors = child === null ? [descriptor] : [descriptor, child.descriptor];
+    await this.holder.context.router.send(METADATA, "", { kind: "publish", descriptors });
+    this.#published = descriptor.revision;
+  }
+
+  async #finishMerge(): Promise<void> {
+    if (!(await this.#reshaping.finishMerge())) return;
+    const { state, context, raft } = this.holder;
+    const { id: range, members } = state.descriptor;
+    for (const { id: member, node } of members)
+      if (member !== raft.id) context.wire.send(node, { kind: "dismiss", range, member, fate: "retired" });
+    this.#neighbourhood.dismiss(range, raft.id, "retired");
+  }
+
+  async #control(request: ControlRequest, key: Bytes): Promise<ControlResponse> {
+    const { state, office } = this.holder;
+    if (request.kind !== "describe")
+      return { kind: "verdict", verdict: (await this.#decide(request, key)) ? "yes" : "no" };
+    const isQuiet = office?.load.isQuiet ?? false;
+    return { kind: "description", descriptor: state.descriptor, bytes: state.rows.bytes, isQuiet };
+  }
+
+  /** Each request names a goal, so a retry after the goal is reached gets a yes. */
+  async #decide(request: Exclude<ControlRequest, { kind: "describe" }>, key: Bytes): Promise<boolean> {
+    const { descriptor } = this.holder.state;
+    switch (request.kind) {
+      case "split": {
+        const boundary = this.#reshaping.boundaryOf(key);
+        return boundary === descriptor.start || this.#reshaping.split(boundary);
+      }
+      case "merge":
+        if (key !== descriptor.start) return true;
+        if (await this.#reshaping.merge(false)) throw new RetryError("The merge has begun.");
+        return false;
+      case "absorb":
+        return this.#reshaping.absorb(request.state);
+      case "move":
+        return this.#move(request.from, request.to);
+      case "transfer": {
+        const member = memberOn(descriptor, request.to)?.id ?? 0;
+        if (this.members.handOver(member)) throw new RetryError("The transfer has begun.");
+        return member === this.holder.raft.id;
+      }
+    }
+  }
+
+  async #move(from: string, to: string): Promise<boolean> {
+    const { state, context } = this.holder;
+    const [old, added] = [memberOn(state.descriptor, from), memberOn(state.descriptor, to)];
+    if (added !== undefined)
+      return old === undefined || (state.change?.add === added.id && state.change.remove === old.id);
+    const target = context.nodes.find((node) => node.name === to && isUsable(node));
+    return old !== undefined && target !== undefined && this.members.begin({ add: placeOf(target), remove: old.id });
+  }
+}

@@ -1,0 +1,101 @@
+/** The state machine of one replica: applies committed commands to the range's state, and reports them. */
+import type { RangeStateRecord, RangeStepRecord, RangeWriteRecord } from "../../checkers/ranges/record.ts";
+import { concatenate } from "../kit/bytes.ts";
+import { crc32 } from "../kit/checksum.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+import { decode, encode } from "../kit/shape.ts";
+import type { Entry } from "../raft/message.ts";
+import type { StateMachine } from "../raft/state-machine.ts";
+import { COMMAND, type Command, type Step, type Write } from "./command.ts";
+import type { NodeContext } from "./context.ts";
+import { serviceSpan } from "./keys.ts";
+import { ServiceRows } from "./sorted-rows.ts";
+import type { RangeState } from "./state.ts";
+import { applyStep } from "./steps.ts";
+
+/** What a command gave: for a write, its service's response. Null: it had no effect. */
+export type Outcome = { readonly response: unknown } | null;
+
+export class RangeMachine implements StateMachine {
+  /** Null until the first snapshot: every group starts from one. */
+  state: RangeState | null = null;
+  readonly #context: NodeContext;
+  readonly #onApplied: (entry: Entry, outcome: Outcome) => void;
+
+  constructor(context: NodeContext, onApplied: (entry: Entry, outcome: Outcome) => void) {
+    this.#context = context;
+    this.#onApplied = onApplied;
+  }
+
+  apply(entry: Entry): number {
+    const state = this.state!;
+    const command = decode(COMMAND, entry.data);
+    const { action, lease, generation, timestamp } = command;
+    state.index = entry.index;
+    this.#context.clock.update(timestamp);
+    let outcome: Outcome = null;
+    if (lease !== state.lease.sequence || generation !== state.descriptor.generation)
+      this.#context.host.mark("ranges.command-outdated");
+    else outcome = action.kind === "write" ? this.#write(state, command, action) : this.#step(state, command, action);
+    this.#reportState(state);
+    this.#onApplied(entry, outcome);
+    return outcome === null ? 0 : state.rows.bytes + 1;
+  }
+
+  snapshot(): readonly Uint8Array[] {
+    return [this.#context.codec.encode(this.state!)];
+  }
+
+  restore(chunks: readonly Uint8Array[]): void {
+    this.state = this.#context.codec.decode(concatenate(chunks));
+    this.#reportState(this.state);
+  }
+
+  checksum(): number {
+    return crc32(this.#context.codec.encode(this.state!));
+  }
+
+  #write(state: RangeState, { lease, generation, timestamp }: Command, write: Write): Outcome {
+    const { host, services, writes } = this.#context;
+    const { descriptor, results, index } = state;
+    const { call } = write;
+    const service = services.get(write.service);
+    if (service === undefined) throw new DecodeError(0, `this node has no service ${write.service}.`);
+    if (state.freeze !== null) return null;
+    if (call !== null && (results.responseTo(call.id) !== undefined || call.issued <= results.horizon)) return null;
+    const rows = new ServiceRows(state, service);
+    const range = descriptor.id;
+    const at = { range, index, bounds: serviceSpan(service.prefix, descriptor), timestamp, host };
+    const response: unknown = service.apply(rows, decode(service.command, write.body), at);
+    if (call !== null) results.add({ ...call, response: encode(service.response, response) });
+    if (writes.hasSubscribers) {
+      const served = { host: host.name, range, generation, lease, index };
+      writes.publish({
+        ...served,
+        keys: rows.written,
+        timestamp,
+        request: call?.id ?? null,
+      } satisfies RangeWriteRecord);
+    }
+    return { response };
+  }
+
+  #step(state: RangeState, { timestamp }: Command, action: Step): Outcome {
+    const { host, codec } = this.#context;
+    const step = applyStep(state, action, timestamp, codec);
+    if (step === null) {
+      host.mark("ranges.step-refused");
+      return null;
+    }
+    const { index, descriptor, lease, floor } = state;
+    host.observe("ranges.step", (): RangeStepRecord => ({ ...step, host: host.name, index, descriptor, lease, floor }));
+    return { response: null };
+  }
+
+  #reportState({ descriptor, index }: RangeState): void {
+    const { host, states } = this.#context;
+    if (!states.hasSubscribers) return;
+    const checksum = (): number => this.checksum();
+    states.publish({ host: host.name, range: descriptor.id, index, checksum } satisfies RangeStateRecord);
+  }
+}

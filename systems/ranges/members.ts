@@ -1,0 +1,117 @@
+/**
+ * The members of a range, as its leader keeps them: who is silent, who must be replaced, and the change under way.
+ *
+ * A change begins and ends with a command, so the descriptor always lists everyone in Raft's configuration. In between,
+ * whoever leads adds the learner, promotes it, and removes the old voter.
+ */
+import { membersOf } from "../raft/configuration.ts";
+import { type Member, memberOf } from "./descriptor.ts";
+import type { Leaseholder } from "./leaseholder.ts";
+import { type Move, repairOf, type Situation } from "./placement.ts";
+import { type Change, underWayOf } from "./state.ts";
+
+/** A member that misses this many heartbeats is invited, and is given no lease. */
+const MISSED_HEARTBEATS = 3;
+
+export class Members {
+  readonly #holder: Leaseholder;
+  /** Silence is counted in ticks, so that a pause of this node is not held against the others. */
+  readonly #silentTicks: Map<number, number> = new Map();
+  readonly #heard: Set<number> = new Set();
+  readonly #gone: Set<number> = new Set();
+
+  constructor(holder: Leaseholder) {
+    this.#holder = holder;
+  }
+
+  get situation(): Situation {
+    const { state, context } = this.#holder;
+    return { descriptor: state.descriptor, nodes: context.nodes, random: context.host.random };
+  }
+
+  heard(member: number): void {
+    this.#silentTicks.set(member, 0);
+    this.#heard.add(member);
+  }
+
+  noteGone(member: number): void {
+    if (memberOf(this.#holder.state.descriptor, member) !== undefined) this.#gone.add(member);
+  }
+
+  isResponsive(member: number): boolean {
+    const { raft, context } = this.#holder;
+    if (member === raft.id) return true;
+    return this.#heard.has(member) && this.#silentUs(member) <= MISSED_HEARTBEATS * context.raft.heartbeatUs;
+  }
+
+  tick(): void {
+    const { state, context, raft } = this.#holder;
+    const { descriptor, change } = state;
+    for (const { id, node } of descriptor.members) {
+      if (id === raft.id) continue;
+      if (!this.isResponsive(id) && id !== change?.remove)
+        context.wire.send(node, { kind: "invite", descriptor, member: id });
+      this.#silentTicks.set(id, (this.#silentTicks.get(id) ?? 0) + 1);
+    }
+    if (change !== null) this.#holder.job("members", () => this.#continue(change));
+    else if (underWayOf(state) === null) this.#repair();
+  }
+
+  /** Resolves with whether the move has begun. */
+  async begin(move: Move): Promise<boolean> {
+    return underWayOf(this.#holder.state) === null && this.#holder.commit({ kind: "begin-change", ...move });
+  }
+
+  /** Hands the lease to a voter that answers. False if nothing has begun. */
+  handOver(member: number): boolean {
+    const { raft, state } = this.#holder;
+    const isFit = raft.configuration.voters.includes(member) && member !== state.change?.remove;
+    return member !== raft.id && isFit && this.isResponsive(member) && this.#holder.handOver(member);
+  }
+
+  #silentUs(member: number): number {
+    return (this.#silentTicks.get(member) ?? 0) * this.#holder.context.limits.tickUs;
+  }
+
+  #healthOf({ id }: Pick<Member, "id">): "up" | "dead" | "gone" {
+    if (this.#gone.has(id)) return "gone";
+    return this.#silentUs(id) > this.#holder.context.limits.deadUs ? "dead" : "up";
+  }
+
+  #repair(): void {
+    const { limits, host } = this.#holder.context;
+    const move = repairOf(this.situation, limits.replicas, (member) => this.#healthOf(member));
+    if (move === null) return;
+    const health = move.remove === 0 ? "missing" : this.#healthOf({ id: move.remove });
+    this.#holder.job("members", async () => {
+      if (await this.begin(move)) host.mark(`ranges.repair-${health === "up" ? "unwanted" : health}`);
+    });
+  }
+
+  /** Takes the next step of the change, once the one before is applied. */
+  async #continue({ add, remove }: Change): Promise<void> {
+    const { raft, state, context } = this.#holder;
+    const { configuration } = raft;
+    if (configuration !== raft.appliedConfiguration) return;
+    if (add !== 0 && !configuration.voters.includes(add)) return this.#admit(add);
+    if (remove === raft.id) {
+      configuration.voters.some((voter) => this.handOver(voter));
+    } else if (membersOf(configuration).includes(remove)) {
+      raft.changeMembers({ remove: [remove] });
+    } else {
+      const removed = memberOf(state.descriptor, remove);
+      if (!(await this.#holder.commit({ kind: "end-change" })) || removed === undefined) return;
+      context.host.mark("ranges.member-removed");
+      context.wire.send(removed.node, { kind: "dismiss", range: state.descriptor.id, member: remove, fate: "removed" });
+    }
+  }
+
+  async #admit(member: number): Promise<void> {
+    const { raft, context } = this.#holder;
+    if (this.#healthOf({ id: member }) !== "up") {
+      if (await this.#holder.commit({ kind: "abort-change" })) context.host.mark("ranges.change-aborted");
+    } else if (!raft.configuration.learners.includes(member)) {
+      if (raft.changeMembers({ add: [member] }) === null) context.host.mark("ranges.learner-added");
+    } else if (raft.changeMembers({ promote: [member] }) === null) context.host.mark("ranges.learner-promoted");
+  }
+}

@@ -1,0 +1,172 @@
+/** One tenure of a range as a whole: it opens the services, hands requests to them, and answers retries. */
+import type { RangeTenureRecord } from "../../checkers/ranges/record.ts";
+import type { Address } from "../../sim/host.ts";
+import type { Bytes } from "../kit/byte-string.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { decode, encode } from "../kit/shape.ts";
+import type { NodeContext } from "./context.ts";
+import type { Descriptor } from "./descriptor.ts";
+import { ignoreExpected, RangesError } from "./errors.ts";
+import { overlaps, wholeSpan } from "./keys.ts";
+import { Latches } from "./latches.ts";
+import { Load } from "./load.ts";
+import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.ts";
+import { type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
+import type { RangeState } from "./state.ts";
+import { ServiceTenure, type TenureBase } from "./tenure.ts";
+import type { Answer, RequestMessage } from "./wire.ts";
+
+export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
+  /** The present if the lease covers it, else null. */
+  leasedNow(): Timestamp | null;
+  control(request: ControlRequest, key: Bytes): Promise<ControlResponse>;
+};
+
+type Desk = {
+  readonly protocol: Protocol<unknown, unknown>;
+  readonly handler: Handler<unknown, unknown>;
+  isTicking: boolean;
+};
+type Asked = { readonly request: RequestMessage; readonly from: Address };
+
+export class Office {
+  readonly load: Load;
+  readonly latches: Latches;
+  readonly #context: NodeContext;
+  readonly #state: RangeState;
+  readonly #record: Omit<RangeTenureRecord, "isOpen">;
+  readonly #desks: Map<number, Desk> = new Map();
+  /** The requests that are being handled, by id. */
+  readonly #active: Map<string, Asked> = new Map();
+  #isOpen = true;
+
+  constructor({ context, state, propose, leasedNow, control }: OfficeInit) {
+    const { host, limits, services } = context;
+    const { id: range, generation, start, end } = state.descriptor;
+    this.#context = context;
+    this.#state = state;
+    this.load = new Load(limits, host.clock.monotonicUs());
+    this.latches = new Latches(leasedNow);
+    this.#record = { host: host.name, range, generation, lease: state.lease.sequence, start, end, floor: state.floor };
+    this.#report();
+    const handler: Handler<ControlRequest, unknown> = { handle: (request, call) => control(request, call.key) };
+    this.#desks.set(CONTROL.prefix, { protocol: CONTROL, handler, isTicking: false });
+    const base = { context, state, latches: this.latches, isOpen: () => this.#isOpen, propose };
+    for (const service of services.values()) {
+      if (!overlaps(state.descriptor, wholeSpan(service.prefix, { start: "", end: null }))) continue;
+      const handler = service.open(new ServiceTenure(base, service));
+      this.#desks.set(service.prefix, { protocol: service, handler, isTicking: false });
+    }
+  }
+
+  /** The request's key must be within the range. */
+  serve(request: RequestMessage, from: Address): void {
+    const { host, limits } = this.#context;
+    const { id, key, service } = request;
+    const asked = { request, from };
+    const answer = this.#answerAtOnce(request);
+    if (answer !== null) this.#send(asked, answer);
+    else if (this.#active.has(id)) host.mark("ranges.retry-under-way");
+    else if (this.#active.size >= limits.requestsMax) {
+      host.mark("ranges.overloaded");
+      this.#send(asked, this.#redirect());
+    } else {
+      if (service !== CONTROL.prefix) this.load.add(key);
+      this.#active.set(id, asked);
+      void this.#handle(this.#desks.get(service)!, asked);
+    }
+  }
+
+  tick(): void {
+    this.latches.advance();
+    for (const desk of this.#desks.values()) {
+      if (desk.isTicking || desk.handler.tick === undefined || !this.#isOpen) continue;
+      desk.isTicking = true;
+      void this.#tick(desk);
+    }
+  }
+
+  close(): void {
+    this.#isOpen = false;
+    this.#report();
+    for (const asked of this.#active.values()) this.#send(asked, this.#redirect());
+    this.#active.clear();
+    this.latches.failAll();
+    for (const { handler } of this.#desks.values()) handler.close?.();
+  }
+
+  async #tick(desk: Desk): Promise<void> {
+    try {
+      await desk.handler.tick?.();
+    } catch (error) {
+      ignoreExpected(error);
+    }
+    desk.isTicking = false;
+  }
+
+  #answerAtOnce(request: RequestMessage): Answer | null {
+    const { host, limits } = this.#context;
+    const { results, descriptor } = this.#state;
+    const stored = results.responseTo(request.id);
+    if (stored !== undefined) {
+      host.mark("ranges.retry-answered");
+      return this.#response(request, descriptor, stored);
+    }
+    if (
+      request.issued > results.horizon &&
+      request.issued <= host.clock.wallUs() + 2 * limits.resultUs + request.offsetUsMax
+    )
+      return null;
+    host.mark("ranges.request-expired");
+    const reason =
+      "The range cannot tell whether it has applied the request: it is too old, or the client's clock is wrong.";
+    return { kind: "refusal", code: "ambiguous", reason };
+  }
+
+  async #handle({ protocol, handler }: Desk, asked: Asked): Promise<void> {
+    const { request } = asked;
+    const { id, issued, key, body } = request;
+    const { descriptor } = this.#state;
+    let answer: Answer;
+    try {
+      const call = { id, issued, key: protocol.prefix === CONTROL.prefix ? key : key.slice(1) };
+      const response = await handler.handle(decodeRequest(protocol, body), call);
+      answer = this.#response(request, descriptor, encode(protocol.response, response));
+    } catch (error) {
+      ignoreExpected(error);
+      const isInvalid = error instanceof RangesError && error.code === "invalid";
+      answer = isInvalid ? { kind: "refusal", code: "invalid", reason: error.message } : this.#redirect();
+    }
+    // A response is valid even after the tenure, but one redirect is enough.
+    if (this.#active.delete(id) || answer.kind === "response") this.#send(asked, answer);
+  }
+
+  #response({ range, revision }: RequestMessage, descriptor: Descriptor, body: Uint8Array): Answer {
+    if (body.length > MESSAGE_BYTES_MAX)
+      return { kind: "refusal", code: "ambiguous", reason: `The response exceeds ${MESSAGE_BYTES_MAX} bytes.` };
+    const isKnown = range === descriptor.id && revision === descriptor.revision;
+    return { kind: "response", now: this.#context.clock.now(), descriptor: isKnown ? null : descriptor, body };
+  }
+
+  #redirect(): Answer {
+    return { kind: "redirect", descriptor: this.#state.descriptor, leader: this.#context.name };
+  }
+
+  #send({ request: { id, to }, from }: Asked, answer: Answer): void {
+    this.#context.wire.send(from, { id, to, ...answer });
+  }
+
+  #report(): void {
+    this.#context.host.observe("ranges.tenure", (): RangeTenureRecord => ({ ...this.#record, isOpen: this.#isOpen }));
+  }
+}
+
+function decodeRequest(protocol: Protocol<unknown, unknown>, body: Uint8Array): unknown {
+  try {
+    return decode(protocol.request, body);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new RangesError("invalid", `The request is malformed: ${error.message}`);
+  }
+}

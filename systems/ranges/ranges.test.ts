@@ -1,0 +1,128 @@
+/** Each path of the store once, on a small cluster. The scenarios `ranges*` run them together and under faults. */
+import { expect, test } from "vitest";
+import { BLOB } from "../kit/shape.ts";
+import { type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
+import { CONTROL } from "./protocols.ts";
+import { openRouter } from "./router.ts";
+
+const KEYS = [..."abcdefgh"];
+const startsOf = ({ serving }: Cluster): string[] => serving().map(({ state }) => state!.descriptor.start);
+const isSettled = ({ serving }: Cluster, count: number): boolean =>
+  serving().length === count && serving().every(({ state, voters }) => state!.underWay === null && voters.length === 3);
+const addToAll = ({ ask }: Cluster, amount: number): Promise<number[]> =>
+  ask(({ add }) => Promise.all(KEYS.map((key) => add(key, amount))));
+
+test("rows survive a split, a move, a transfer, a merge and a power loss of all nodes", () =>
+  withCluster({}, async (cluster) => {
+    const { control, ask, until, serving, replicasOn } = cluster;
+    cluster.join("n4");
+    await addToAll(cluster, 1);
+    expect(await ask(({ admin }) => admin.split("\x01e"))).toBe(true);
+    await until(() => isSettled(cluster, 3));
+    const from = serving()[2]!.node;
+    expect(await ask(({ admin }) => admin.move("\x01e", from, "n4"))).toBe(true);
+    await until(() => isSettled(cluster, 3) && replicasOn(from).length === 2);
+    expect(await ask(({ admin }) => admin.transferLease("\x01e", "n4"))).toBe(true);
+    expect(serving()[2]!.node).toBe("n4");
+    await addToAll(cluster, 1);
+    expect(await ask(({ admin }) => admin.merge("\x01e"))).toBe(true);
+    await until(() => replicasOn("n4").length === 0);
+    for (const name of ["n1", "n2", "n3", "n4"]) control.powerLoss(name);
+    for (const name of ["n1", "n2", "n3", "n4"]) control.boot(name);
+    expect(await addToAll(cluster, 0)).toEqual(KEYS.map(() => 2));
+    expect(await ask(({ admin }) => admin.ranges())).toMatchObject([{ id: 1 }, { id: 2, end: null, generation: 3 }]);
+  }));
+
+test("a write whose responses are lost is applied once, although its key has moved to another range", () =>
+  withCluster({}, async (cluster) => {
+    const { control, ask, until } = cluster;
+    await ask(({ add }) => add("x", 0));
+    const pairs = ["n1", "n2", "n3"].map((node) => [node, "client"] as const);
+    const heal = control.network.addRule({ pairs, props: { block: true }, fault: null });
+    let sum: Promise<number>;
+    await ask(async ({ add, admin }) => {
+      sum = add("x", 5);
+      void admin.split("\x01x");
+    });
+    await until(() => isSettled(cluster, 3));
+    heal();
+    expect(await ask(async ({ add }) => [await sum, await add("x", 0)])).toEqual([5, 5]);
+  }));
+
+test("ranges split when they are large, and when they are hot; small quiet ones merge", async () => {
+  await withCluster({ limits: { splitBytes: 20 } }, async (cluster) => {
+    await addToAll(cluster, 1);
+    await cluster.until(() => isSettled(cluster, 3));
+    expect(startsOf(cluster)).toEqual(["", "\x01", "\x01e"]);
+  });
+  const limits = { splitRequestsPerSecond: 20, loadWindowUs: 1_000_000, mergeBytes: 100 };
+  await withCluster({ limits }, async (cluster) => {
+    for (let round = 0; round < 4; round++) await addToAll(cluster, 0);
+    await cluster.until(() => isSettled(cluster, 3));
+    await cluster.until(() => cluster.replicasOn("n1").length === 2);
+  });
+});
+
+test("a wiped node, a dead node and a leaving node are each replaced", () =>
+  withCluster({ limits: { deadUs: 1_000_000 } }, async (cluster) => {
+    const { control, ask, until, serving, replicasOn } = cluster;
+    const isOn = (node: string): boolean =>
+      serving().some(({ state }) => state!.descriptor.members.some((one) => one.node === node));
+    await addToAll(cluster, 1);
+    control.kill("n1");
+    control.wipe("n1");
+    control.boot("n1");
+    await until(() => replicasOn("n1").filter(({ member, state }) => member > 3 && state !== null).length === 2);
+    await until(() => isSettled(cluster, 2));
+    control.kill("n2");
+    cluster.join("n4");
+    await until(() => isSettled(cluster, 2) && !isOn("n2"));
+    cluster.join("n5");
+    await ask(({ admin }) => admin.setLeaving("n3", true));
+    await until(() => isSettled(cluster, 2) && replicasOn("n3").length === 0);
+    control.boot("n2");
+    await until(() => replicasOn("n2").length === 2);
+    await until(() => replicasOn("n2").length === 0);
+    expect(await addToAll(cluster, 0)).toEqual(KEYS.map(() => 1));
+  }));
+
+test("replicas and leases spread over nodes that join", () =>
+  withCluster({ initialSplits: ["\x01b", "\x01c", "\x01d"], limits: { isBalancing: true } }, async (cluster) => {
+    const { until, serving, replicasOn } = cluster;
+    cluster.join("n4");
+    cluster.join("n5");
+    await until(
+      () =>
+        isSettled(cluster, 5) &&
+        new Set(serving().map(({ node }) => node)).size === 5 &&
+        ["n1", "n2", "n3", "n4", "n5"].every((name) => replicasOn(name).length === 3),
+    );
+    expect(await addToAll(cluster, 1)).toEqual(KEYS.map(() => 1));
+  }));
+
+test("bad requests are refused, and a silent cluster gives unavailable or ambiguous", () =>
+  withCluster({ timeoutUs: 1_000_000 }, async ({ ask, control }) => {
+    const raw = { ...COUNTERS, request: BLOB };
+    const errors = await ask(({ router, add, admin, host }) => {
+      const calls = [
+        add("é€", 1),
+        add("k".repeat(2_049), 1),
+        add("k", -1),
+        router.send(raw, "k", Uint8Array.of(9)),
+        router.send(raw, "k", new Uint8Array(1_048_576)),
+        router.send({ ...COUNTERS, prefix: 9 }, "k", { key: "k", amount: 1 }),
+        router.send(CONTROL, "\x01", { kind: "absorb", state: Uint8Array.of(1, 2) }),
+        admin.setLeaving("nobody", true),
+        openRouter(host, { nodes: ["n1"], offsetUsMax: 1 }).send(COUNTERS, "k", { key: "k", amount: 1 }),
+      ];
+      return Promise.all(calls.map((call) => call.catch((error) => error.code)));
+    });
+    expect(errors).toEqual(errors.map(() => "invalid"));
+    expect(await ask(({ add }) => add("k", 1))).toBe(1);
+    for (const name of ["n1", "n2", "n3"]) control.kill(name);
+    expect(await ask(({ add }) => add("k", 1))).toMatchObject({ code: "ambiguous" });
+    const fresh = await ask(({ host }) =>
+      openRouter(host, { nodes: ["n1"] }).send(COUNTERS, "k", { key: "k", amount: 1 }),
+    );
+    expect(fresh).toMatchObject({ code: "unavailable" });
+  }));

@@ -1,0 +1,128 @@
+/**
+ * A node's durable record of its replicas, in one file that is replaced as a whole.
+ *
+ * A member of a Raft group must never start twice with empty files, since it would forget its votes. So a replica is
+ * recorded before it says anything, and leaves a tombstone. A node that loses this file becomes another store.
+ */
+import type { Host } from "../../sim/host.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+import { orExit, readFile, replaceFile } from "../kit/files.ts";
+import { makeFolders } from "../kit/folders.ts";
+import { FLAG, listOf, type Shape, struct, UINT } from "../kit/shape.ts";
+import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
+import { seal, unseal, VersionError, versioned } from "./version.ts";
+
+/** A replica on this node. `joined` is a descriptor that lists the member. */
+export type Holding = { readonly member: number; readonly joined: Descriptor };
+type Tombstone = { readonly range: number; readonly member: number };
+
+type Content = {
+  readonly name: string;
+  readonly store: number;
+  readonly isFounding: boolean;
+  readonly holdings: readonly Holding[];
+  readonly tombstones: readonly Tombstone[];
+  readonly peers: readonly string[];
+};
+
+export const FOLDER = "/ranges";
+const NAME = "registry";
+/** The founders' first stores are numbered from 1. All others are drawn above this. */
+const DRAWN_STORE_MIN = 0x1_0000_0000;
+
+const CONTENT: Shape<Content> = versioned(
+  struct<Content>({
+    name: NODE_NAME,
+    store: UINT,
+    isFounding: FLAG,
+    holdings: listOf(struct<Holding>({ member: UINT, joined: DESCRIPTOR })),
+    tombstones: listOf(struct<Tombstone>({ range: UINT, member: UINT })),
+    peers: listOf(NODE_NAME),
+  }),
+);
+
+export class Registry {
+  readonly store: number;
+  /** By range. */
+  readonly holdings: Map<number, Holding>;
+  /** By range, the highest member that was destroyed here. */
+  readonly tombstones: Map<number, number>;
+  /** Some of the cluster's first ranges may still have to be founded here. */
+  isFounding: boolean;
+  /** The nodes last heard of, through which a restarted node finds the metadata range. */
+  peers: readonly string[];
+  readonly #host: Host;
+  readonly #name: string;
+  #last: Promise<void> = Promise.resolve();
+  /** A write that has not begun, and so will include every change until then. */
+  #next: Promise<void> | null = null;
+
+  private constructor(host: Host, content: Content) {
+    this.#host = host;
+    this.#name = content.name;
+    this.store = content.store;
+    this.holdings = new Map(content.holdings.map((holding) => [holding.joined.id, holding]));
+    this.tombstones = new Map(content.tombstones.map(({ range, member }) => [range, member]));
+    this.isFounding = content.isFounding;
+    this.peers = content.peers;
+  }
+
+  /**
+   * `founder` is the node's place among the founders at the cluster's first boot, and otherwise 0. Rejects with
+   * DiskError, and with RangeError for the disk of another node or version.
+   */
+  static async open(host: Host, name: string, founder: number): Promise<Registry> {
+    await makeFolders(host, FOLDER);
+    const bytes = await readFile(host, `${FOLDER}/${NAME}`);
+    const content = bytes === null ? null : contentOf(host, bytes);
+    if (content !== null && content.name !== name)
+      throw new RangeError(`The data belongs to the node ${content.name}; this one is named ${name}.`);
+    const isFounding = bytes === null && founder !== 0;
+    const store = isFounding ? founder : DRAWN_STORE_MIN * host.random.between(1, 0xf_ffff) + host.random.uint32();
+    const registry = new Registry(
+      host,
+      content ?? { name, store, isFounding, holdings: [], tombstones: [], peers: [] },
+    );
+    // What was read may not be durable yet.
+    await registry.save();
+    return registry;
+  }
+
+  /** Resolves once all changes so far are durable. A disk error ends the boot. */
+  save(): Promise<void> {
+    if (this.#next !== null) return this.#next;
+    this.#next = this.#last.then(() => {
+      this.#next = null;
+      return orExit(this.#host, () => replaceFile(this.#host, { folder: FOLDER, name: NAME }, this.#encode()));
+    });
+    this.#last = this.#next;
+    return this.#next;
+  }
+
+  #encode(): Uint8Array {
+    const { store, isFounding, peers } = this;
+    const tombstones = [...this.tombstones].map(([range, member]) => ({ range, member }));
+    return seal(CONTENT, {
+      name: this.#name,
+      store,
+      isFounding,
+      holdings: [...this.holdings.values()],
+      tombstones,
+      peers,
+    });
+  }
+}
+
+function contentOf(host: Host, bytes: Uint8Array): Content | null {
+  try {
+    return unseal(CONTENT, bytes);
+  } catch (error) {
+    if (error instanceof VersionError) throw new RangeError(`${FOLDER}/${NAME} cannot be read: ${error.message}`);
+    if (!(error instanceof DecodeError)) throw error;
+    host.mark("ranges.registry-damaged");
+    host.log(
+      `${FOLDER}/${NAME} is damaged, so the node joins as a new store and leaves the old folders: ${error.message}`,
+    );
+    return null;
+  }
+}

@@ -1,0 +1,141 @@
+/** One member of one range on this node: a Raft node on a nested host, with the node's socket as its transport. */
+import type { ReplicaView } from "../../checkers/ranges/record.ts";
+import type { Address } from "../../sim/host.ts";
+import { type NestedHost, nestHost } from "../kit/nested-host.ts";
+import type { Message } from "../raft/message.ts";
+import { type RaftNode, startRaftNode } from "../raft/node.ts";
+import type { NodeContext } from "./context.ts";
+import { type Descriptor, memberOf } from "./descriptor.ts";
+import { Leader, type Neighbourhood } from "./leader.ts";
+import { RangeMachine } from "./machine.ts";
+import type { Holding } from "./registry.ts";
+import { type RangeState, underWayOf } from "./state.ts";
+
+export class Replica {
+  readonly range: number;
+  readonly member: number;
+  /** A descriptor that lists this member. */
+  readonly joined: Descriptor;
+  readonly folder: string;
+  readonly #context: NodeContext;
+  readonly #neighbourhood: Neighbourhood;
+  readonly #machine: RangeMachine;
+  readonly #nested: NestedHost;
+  /** Where messages came from: a replica that lags may not know its leader from the descriptor. */
+  readonly #senders: Map<number, Address> = new Map();
+  #deliver: (message: Message) => void = () => undefined;
+  #raft: RaftNode | null = null;
+  #leader: Leader | null = null;
+  #isOpen = false;
+
+  constructor(context: NodeContext, { joined, member }: Holding, folder: string, neighbourhood: Neighbourhood) {
+    this.range = joined.id;
+    this.member = member;
+    this.joined = joined;
+    this.folder = folder;
+    this.#context = context;
+    this.#neighbourhood = neighbourhood;
+    this.#machine = new RangeMachine(context, (entry, outcome) => this.#leader?.holder.applied(entry, outcome));
+    this.#nested = nestHost(context.host, { label: this.#label, directory: folder });
+  }
+
+  get #label(): string {
+    return `r${this.range}`;
+  }
+  get state(): RangeState | null {
+    return this.#machine.state;
+  }
+  get raft(): RaftNode | null {
+    return this.#raft;
+  }
+  get leader(): Leader | null {
+    return this.#leader;
+  }
+  /** The node that leads the range, as far as this replica knows. */
+  get leaderNode(): string | null {
+    return memberOf(this.state?.descriptor ?? this.joined, this.#raft?.leader ?? 0)?.node ?? null;
+  }
+
+  /**
+   * Opens the replica's files, or creates them: with the first state of its group, or empty. It stays silent until
+   * `open`. Resolves with false if the files cannot be trusted.
+   */
+  async start(files: "existing" | "empty" | Uint8Array): Promise<boolean> {
+    const { raft: options } = this.#context;
+    const founders = this.joined.members.map(({ id, node }) => ({ id, address: { host: node, port: 0 } }));
+    this.#raft = await startRaftNode(this.#nested.host, {
+      id: this.member,
+      ...(typeof files === "string" ? { members: [] } : { members: founders, firstState: [files] }),
+      isNew: files !== "existing",
+      options: { ...options, cluster: this.range },
+      directory: "/raft",
+      stateMachine: this.#machine,
+      transport: (onMessage) => {
+        this.#deliver = onMessage;
+        return { send: (message) => this.#send(message), setPeers: () => undefined, close: () => undefined };
+      },
+    });
+    return this.#raft !== null;
+  }
+
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  /** Takes effect at once, and resolves when the files are closed. */
+  stop(): Promise<void> {
+    this.#isOpen = false;
+    this.#raft?.stop();
+    this.#leader?.holder.end();
+    this.#leader = null;
+    return this.#nested.end();
+  }
+
+  receive(message: Message, from: Address): void {
+    if (!this.#isOpen || message.to !== this.member) return;
+    this.#senders.set(message.from, from);
+    this.#leader?.members.heard(message.from);
+    this.#deliver(message);
+    this.followRaft();
+  }
+
+  /** Starts or ends the leader's duties after a change of role. */
+  followRaft(): void {
+    const raft = this.#raft;
+    if (this.#leader?.holder.isCurrent === false) {
+      this.#leader.holder.end();
+      this.#leader = null;
+    }
+    if (this.#leader !== null || !this.#isOpen || raft?.isLeader !== true || raft.appliedTerm !== raft.term) return;
+    this.#leader = new Leader(this.#context, this.state!, raft, this.#neighbourhood);
+    this.#leader.holder.advance();
+  }
+
+  view(): ReplicaView {
+    const { range, member, folder, state } = this;
+    const { voters = [], learners = [] } = this.#raft?.configuration ?? {};
+    const isLeader = this.#raft?.isLeader ?? false;
+    const isServing = isLeader && this.#leader?.holder.office != null;
+    const common = { range, member, label: this.#label, folder, isLeader, isServing, voters, learners };
+    if (state === null) return { ...common, state };
+    const { descriptor, lease, index, rows } = state;
+    return {
+      ...common,
+      state: {
+        descriptor,
+        lease,
+        index,
+        underWay: underWayOf(state),
+        bytes: rows.bytes,
+        checksum: () => this.#machine.checksum(),
+        rows: () => rows.items.map(({ key, row }) => [key, row]),
+      },
+    };
+  }
+
+  #send(message: Message): void {
+    if (!this.#isOpen) return;
+    const to = memberOf(this.state?.descriptor ?? this.joined, message.to)?.node ?? this.#senders.get(message.to);
+    if (to !== undefined) this.#context.wire.send(to, { kind: "raft", envelope: { cluster: this.range, message } });
+  }
+}

@@ -1,0 +1,49 @@
+/** A client's descriptors, each with the node to ask next. They never overlap, and there may be gaps. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Descriptor } from "./descriptor.ts";
+import { contains } from "./keys.ts";
+import { countBefore } from "./sorted-rows.ts";
+
+const ROUTES_MAX = 16_384;
+
+export class Route {
+  readonly descriptor: Descriptor;
+  /** The presumed leaseholder. */
+  target: string;
+  /** Whether the metadata range is being asked for a newer descriptor. */
+  isRefreshing = false;
+  #turn = 0;
+
+  constructor(descriptor: Descriptor, target: string | undefined) {
+    const { members } = descriptor;
+    this.descriptor = descriptor;
+    this.target = (members.find(({ node }) => node === target) ?? members[0]!).node;
+  }
+
+  /** Goes on to another member, unless a concurrent request has done so. */
+  avoid(node: string): void {
+    const { members } = this.descriptor;
+    for (let left = members.length; left > 0 && this.target === node; left--)
+      this.target = members[++this.#turn % members.length]!.node;
+  }
+}
+
+export class RouteCache {
+  #routes: Route[] = [];
+
+  find(key: Bytes): Route | undefined {
+    const route = this.#routes[countBefore(this.#routes, ({ descriptor }) => descriptor.start <= key) - 1];
+    return route !== undefined && contains(route.descriptor, key) ? route : undefined;
+  }
+
+  /** Replaces the routes that a descriptor overlaps, unless one of them is as recent. */
+  learn(descriptor: Descriptor): void {
+    if (this.#routes.length >= ROUTES_MAX) this.#routes = [];
+    const routes = this.#routes;
+    const first = countBefore(routes, ({ descriptor: { end } }) => end !== null && end <= descriptor.start);
+    const after = countBefore(routes, ({ descriptor: { start } }) => descriptor.end === null || start < descriptor.end);
+    const old = routes.slice(first, after);
+    if (old.some((route) => route.descriptor.revision >= descriptor.revision)) return;
+    routes.splice(first, old.length, new Route(descriptor, old[0]?.target));
+  }
+}

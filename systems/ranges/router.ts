@@ -1,0 +1,266 @@
+/** The client's side of a request: finds the key's leaseholder, follows redirects, and retries under one id. */
+import type { Host, Timer } from "../../sim/host.ts";
+import type { Bytes } from "../kit/byte-string.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+import { HybridClock } from "../kit/hybrid-clock.ts";
+import { decode, encode } from "../kit/shape.ts";
+import { DATA_START, type Descriptor } from "./descriptor.ts";
+import { ignoreExpected, RangesError } from "./errors.ts";
+import { contains, KEY, type Span, serviceSpan, WHOLE_KEY, wholeKey } from "./keys.ts";
+import { checkInteger, NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
+import { CONTROL, CONTROL_BYTES_MAX, METADATA } from "./protocols.ts";
+import { type Route, RouteCache } from "./route-cache.ts";
+import { MESSAGE_BYTES_MAX, type Protocol, type Routed, type Router } from "./service.ts";
+import { openWire, type Reply, type RequestMessage, type Wire, type WireMessage } from "./wire.ts";
+
+/** Opens a client on a free port. Throws RangeError for invalid options. */
+export function openRouter(host: Host, options: RouterOptions): Router {
+  return new RangeRouter(host, options);
+}
+
+const REQUESTS_MAX = 16_384;
+/** Descriptors that one look-up fetches. */
+const LOOK_UP_COUNT = 8;
+const PAUSE_US_FIRST = 2_000;
+/** Attempts that may follow each other without a pause. */
+const HOPS_MAX = 3;
+
+type Pending = {
+  readonly request: Omit<RequestMessage, "to" | "range" | "revision">;
+  readonly deadlineUs: number;
+  /** The node whose redirect is awaited. A response counts from any node, at any time. */
+  asked: string | null;
+  /** The descriptor that each node was asked by, which its response may leave out. */
+  readonly known: Map<string, Descriptor>;
+  isSent: boolean;
+  reply: Reply | null;
+  wake: (() => void) | null;
+};
+
+export class RangeRouter implements Router {
+  readonly clock: HybridClock;
+  readonly #host: Host;
+  readonly #settings: RouterSettings;
+  readonly #wire: Wire;
+  readonly #cache = new RouteCache();
+  readonly #nodes: Set<string>;
+  readonly #pending: Map<string, Pending> = new Map();
+  readonly #name: string;
+  #count = 0;
+  #replies = 0;
+  #isClosed = false;
+
+  constructor(host: Host, options: RouterOptions) {
+    this.#host = host;
+    this.#settings = routerSettingsOf(host, options);
+    this.clock = new HybridClock(host, this.#settings.offsetUsMax);
+    this.#nodes = new Set(options.nodes);
+    this.#name = `${host.random.uint32().toString(36)}.${host.random.uint32().toString(36)}`;
+    this.#wire = openWire(host, 0, options, (message) => this.#receive(message));
+  }
+
+  async send<Request, Response>(
+    protocol: Protocol<Request, Response>,
+    own: Bytes,
+    request: Request,
+    { timeoutUs = this.#settings.timeoutUs }: { readonly timeoutUs?: number } = {},
+  ): Promise<Routed<Response>> {
+    const { prefix: service } = protocol;
+    const body = bodyOf(protocol, own, request, timeoutUs);
+    const key = service === CONTROL.prefix ? own : wholeKey(service, own);
+    if (this.#pending.size >= REQUESTS_MAX)
+      throw new RangesError("unavailable", `${REQUESTS_MAX} requests are waiting.`);
+    const id = `${this.#name}.${(++this.#count).toString(36)}`;
+    const { offsetUsMax } = this.clock;
+    const pending: Pending = {
+      request: { kind: "request", id, service, key, issued: this.clock.now(), offsetUsMax, body },
+      deadlineUs: this.#host.clock.monotonicUs() + timeoutUs,
+      asked: null,
+      known: new Map(),
+      isSent: false,
+      reply: null,
+      wake: null,
+    };
+    this.#pending.set(id, pending);
+    await this.#deliver(pending);
+    this.#pending.delete(id);
+    return resultOf(protocol, pending);
+  }
+
+  async boundsOf(prefix: number, own: Bytes): Promise<Span> {
+    const key = wholeKey(prefix, own);
+    const bounds = this.cached(key) ?? (await this.send(CONTROL, key, { kind: "describe" })).bounds;
+    return serviceSpan(prefix, bounds);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#wire.close();
+    for (const pending of this.#pending.values()) pending.wake?.();
+  }
+
+  cached(key: Bytes): Descriptor | undefined {
+    return this.#cache.find(key)?.descriptor;
+  }
+
+  /** Adds a node to those that are asked when there is no route. */
+  learnNode(name: string): void {
+    if (this.#nodes.size < NODES_MAX) this.#nodes.add(name);
+  }
+
+  /** Asks the metadata range. Resolves with what it holds for the key, if anything. */
+  async lookUp(key: Bytes, timeoutUs: number = this.#settings.timeoutUs): Promise<Descriptor | undefined> {
+    const { response } = await this.send(METADATA, "", { kind: "look-up", key, limit: LOOK_UP_COUNT }, { timeoutUs });
+    const descriptors = response.kind === "ranges" ? response.descriptors : [];
+    for (const descriptor of descriptors) this.#learn(descriptor);
+    return descriptors.find((descriptor) => contains(descriptor, key));
+  }
+
+  #learn(descriptor: Descriptor): void {
+    this.#cache.learn(descriptor);
+    for (const { node } of descriptor.members) this.learnNode(node);
+  }
+
+  #leftUs({ deadlineUs, reply }: Pending): number {
+    const isOver = this.#isClosed || (reply !== null && reply.kind !== "redirect");
+    return isOver ? 0 : deadlineUs - this.#host.clock.monotonicUs();
+  }
+
+  async #deliver(pending: Pending): Promise<void> {
+    const { key } = pending.request;
+    const { attemptUs } = this.#settings;
+    let pauseUs = PAUSE_US_FIRST;
+    for (let attempt = 1; this.#leftUs(pending) > 0; attempt++) {
+      if (this.#cache.find(key) === undefined && !(await this.#discover(pending))) {
+        await this.#wait(pending, pauseUs);
+        continue;
+      }
+      const route = this.#routeFor(key, attempt);
+      const node = route?.target ?? this.#host.random.pick([...this.#nodes]);
+      await this.#ask(pending, node, route?.descriptor);
+      if (this.#leftUs(pending) <= 0) return;
+      if (pending.reply === null) {
+        this.#host.mark("ranges.request-repeated");
+        this.#cache.find(key)?.avoid(node);
+      } else if (attempt % HOPS_MAX === 0 || this.#cache.find(key)?.target === node) {
+        await this.#wait(pending, this.#host.random.between(pauseUs >> 1, pauseUs));
+        pauseUs = Math.min(2 * pauseUs, Math.ceil(attemptUs / 2));
+      }
+    }
+  }
+
+  /** Whether it is worth sending: with a route, or to any node if the metadata range is the only one that is silent. */
+  async #discover(pending: Pending): Promise<boolean> {
+    const { key } = pending.request;
+    if (key < DATA_START) return true;
+    const replies = this.#replies;
+    await this.lookUp(key, Math.max(1, Math.min(this.#leftUs(pending), 2 * this.#settings.attemptUs))).catch(
+      ignoreExpected,
+    );
+    return this.#replies > replies;
+  }
+
+  /** After a round of the members in vain, the route is suspect: they may all have moved. */
+  #routeFor(key: Bytes, attempt: number): Route | undefined {
+    const route = this.#cache.find(key);
+    if (route === undefined || attempt % (route.descriptor.members.length + 1) !== 0) return route;
+    if (key < DATA_START) return undefined;
+    if (route.isRefreshing) return route;
+    this.#host.mark("ranges.route-refreshed");
+    route.isRefreshing = true;
+    this.#host.spawn("look-up", async () => {
+      await this.lookUp(key).catch(ignoreExpected);
+      route.isRefreshing = false;
+    });
+    return route;
+  }
+
+  #ask(pending: Pending, to: string, descriptor: Descriptor | undefined): Promise<void> {
+    if (this.#leftUs(pending) <= 0) return Promise.resolve();
+    // A late response does not say which attempt it answers, so each node is always told the same descriptor.
+    if (descriptor !== undefined && !pending.known.has(to)) pending.known.set(to, descriptor);
+    const known = pending.known.get(to);
+    pending.asked = to;
+    pending.reply = null;
+    pending.isSent = true;
+    this.#wire.send(to, { ...pending.request, to, range: known?.id ?? 0, revision: known?.revision ?? 0 });
+    return this.#wait(pending, this.#settings.attemptUs);
+  }
+
+  #wait(pending: Pending, durationUs: number): Promise<void> {
+    const leftUs = this.#leftUs(pending);
+    if (leftUs <= 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        pending.asked = null;
+        pending.wake = null;
+        resolve();
+      };
+      const timer: Timer = this.#host.timers.after(Math.min(durationUs, leftUs), wake);
+      pending.wake = wake;
+    });
+  }
+
+  #receive(reply: WireMessage): void {
+    if (reply.kind !== "response" && reply.kind !== "redirect" && reply.kind !== "refusal") return;
+    const pending = this.#pending.get(reply.id);
+    if (pending === undefined || (pending.reply !== null && pending.reply.kind !== "redirect")) return;
+    if (reply.kind === "redirect" && reply.to !== pending.asked) return;
+    this.#replies += 1;
+    if (reply.kind !== "refusal") this.#follow(reply, pending.request.key);
+    pending.reply = reply;
+    pending.wake?.();
+  }
+
+  #follow(reply: Exclude<Reply, { kind: "refusal" }>, key: Bytes): void {
+    const { descriptor, to } = reply;
+    if (descriptor !== null) this.#learn(descriptor);
+    const route = this.#cache.find(key);
+    if (reply.kind === "response") this.clock.update(reply.now);
+    if (route === undefined) return;
+    if (reply.kind === "response") route.target = to;
+    else if (reply.leader !== null && descriptor?.id === route.descriptor.id) route.target = reply.leader;
+    else route.avoid(to);
+  }
+}
+
+function bodyOf<Request>(
+  protocol: Protocol<Request, unknown>,
+  key: Bytes,
+  request: Request,
+  timeoutUs: number,
+): Uint8Array {
+  const isControl = protocol.prefix === CONTROL.prefix;
+  const bytesMax = isControl ? CONTROL_BYTES_MAX : MESSAGE_BYTES_MAX;
+  try {
+    checkInteger("timeoutUs", timeoutUs, 1);
+    (isControl ? WHOLE_KEY : KEY).size(key);
+    const body = encode(protocol.request, request);
+    if (body.length > bytesMax) throw new RangeError(`It has ${body.length} bytes; the limit is ${bytesMax}.`);
+    return body;
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new RangesError("invalid", `The request is invalid. ${error.message}`);
+  }
+}
+
+function resultOf<Response>(
+  protocol: Omit<Protocol<unknown, Response>, "request">,
+  { reply, known, isSent }: Pending,
+): Routed<Response> {
+  if (reply?.kind === "refusal") throw new RangesError(reply.code, reply.reason);
+  const descriptor = reply?.kind === "response" ? (reply.descriptor ?? known.get(reply.to)) : undefined;
+  if (reply?.kind !== "response" || descriptor === undefined) {
+    if (!isSent) throw new RangesError("unavailable", "No node has answered in time.");
+    throw new RangesError("ambiguous", "The range has not answered in time. The request may still take effect.");
+  }
+  const bounds = protocol.prefix === CONTROL.prefix ? descriptor : serviceSpan(protocol.prefix, descriptor);
+  try {
+    return { response: decode(protocol.response, reply.body), range: descriptor.id, bounds };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new RangesError("ambiguous", `The response is malformed: ${error.message}`);
+  }
+}

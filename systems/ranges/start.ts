@@ -1,0 +1,89 @@
+/** Boots a node of the range store. */
+import type { RangeNodeRecord, ReplicaView } from "../../checkers/ranges/record.ts";
+import type { Host } from "../../sim/host.ts";
+import { orExit } from "../kit/files.ts";
+import type { NodeContext } from "./context.ts";
+import { DATA_START } from "./descriptor.ts";
+import { dispatch } from "./dispatch.ts";
+import { firstRanges } from "./first-ranges.ts";
+import { WHOLE_KEY } from "./keys.ts";
+import { metadataService } from "./metadata.ts";
+import { checkNodeName, limitsOf, type RangeLimits, type RangeNodeOptions, raftOptionsOf } from "./options.ts";
+import { CONTROL } from "./protocols.ts";
+import { Registry } from "./registry.ts";
+import { RangeRouter } from "./router.ts";
+import type { AnyService, Router } from "./service.ts";
+import { type Services, StateCodec } from "./state.ts";
+import { Store } from "./store.ts";
+import { Upkeep } from "./upkeep.ts";
+import { addressOf, openWire } from "./wire.ts";
+
+export type RangeNode = {
+  readonly name: string;
+  /** A client on this node, with the node's clock. */
+  readonly router: Router;
+  /** The replicas on this node. */
+  inspect(): readonly ReplicaView[];
+};
+
+/**
+ * Recovers the node from the folder /ranges of the host's disk, and serves until the boot ends. Rejects with RangeError
+ * for invalid options or another node's data, and with NetError if the port is taken. A disk error ends the boot.
+ */
+export async function startRangeNode(host: Host, options: RangeNodeOptions): Promise<RangeNode> {
+  const { name = host.name, nodes, initialSplits = [], isNew = host.boot.isClusterFirst } = options;
+  checkNodeName(name);
+  for (const key of initialSplits) {
+    WHOLE_KEY.size(key);
+    if (key < DATA_START) throw new RangeError(`The initial split ${JSON.stringify(key)} is in the metadata range.`);
+  }
+  const limits = limitsOf(options);
+  const raft = raftOptionsOf(options);
+  const services = servicesOf(options.services, limits);
+  const router = new RangeRouter(host, options);
+  let isBooted = false;
+  const context: NodeContext = {
+    host,
+    name,
+    limits,
+    raft,
+    services,
+    codec: new StateCodec(services),
+    clock: router.clock,
+    router,
+    wire: openWire(host, addressOf(name, options).port, options, (message, from) => {
+      if (isBooted) dispatch(context, store, message, from);
+    }),
+    reads: host.channel("ranges.read"),
+    writes: host.channel("ranges.write"),
+    states: host.channel("ranges.state"),
+    nodes: [],
+  };
+  if (host.boot.incarnation > 1) await router.clock.outwaitEarlierBoots();
+  const registry = await orExit(host, () => Registry.open(host, name, isNew ? nodes.indexOf(name) + 1 : 0));
+  for (const peer of [name, ...registry.peers]) router.learnNode(peer);
+  const store = new Store(context, registry);
+  await orExit(host, () => store.boot());
+  if (registry.isFounding) {
+    await Promise.all(firstRanges(context, nodes, initialSplits).map((range) => store.found(range)));
+    registry.isFounding = false;
+    await registry.save();
+  }
+  isBooted = true;
+  new Upkeep(context, store, registry).start();
+  const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());
+  host.observe("ranges.node", (): RangeNodeRecord => ({ host: host.name, store: registry.store, inspect }));
+  return { name, router, inspect };
+}
+
+function servicesOf(given: readonly AnyService[], limits: RangeLimits): Services {
+  const metadata = metadataService(limits);
+  const services = new Map<number, AnyService>([[metadata.prefix, metadata]]);
+  for (const service of given) {
+    const { prefix } = service;
+    if (!Number.isInteger(prefix) || prefix < 1 || prefix >= CONTROL.prefix || services.has(prefix))
+      throw new RangeError(`The prefix ${prefix} is taken, or is not an integer from 1 to 254.`);
+    services.set(prefix, service);
+  }
+  return services;
+}

@@ -1,0 +1,134 @@
+/** The replicated state of a range, and its bytes in snapshots, splits and merges. Raft adds the checksum. */
+import type { LeaseRecord } from "../../checkers/ranges/record.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { BLOB, BYTES, decode, encode, listOf, nullable, type Shape, struct, UINT } from "../kit/shape.ts";
+import { sizeOfUint } from "../kit/sizes.ts";
+import { DESCRIPTOR, type Descriptor } from "./descriptor.ts";
+import { contains } from "./keys.ts";
+import { type Result, Results } from "./results.ts";
+import type { AnyService } from "./service.ts";
+import { type Item, SortedRows } from "./sorted-rows.ts";
+import { versioned } from "./version.ts";
+
+export type Services = ReadonlyMap<number, AnyService>;
+export type Lease = LeaseRecord;
+/** The right half of a split, with the first state of its group. */
+export type Child = { readonly descriptor: Descriptor; readonly state: Uint8Array };
+export type Freeze = { readonly left: number; readonly leftGeneration: number };
+/** Member ids, or 0. Both are in the descriptor until the change ends. */
+export type Change = { readonly add: number; readonly remove: number };
+
+type Head = {
+  descriptor: Descriptor;
+  /** The id of the range that starts where this one ends; 0 for the last range. */
+  next: number;
+  nextMember: number;
+  /** Of the last command that was applied. */
+  index: number;
+  lease: Lease;
+  floor: Timestamp;
+  /** Kept until that group is known to be founded. */
+  child: Child | null;
+  freeze: Freeze | null;
+  change: Change | null;
+};
+
+export type RangeState = Head & {
+  readonly rows: SortedRows;
+  readonly results: Results;
+  /** By the prefix of the service. */
+  readonly thresholds: Map<number, number>;
+};
+
+type Threshold = { readonly prefix: number; readonly value: number };
+type Image = Head & {
+  readonly thresholds: readonly Threshold[];
+  readonly horizon: Timestamp;
+  readonly results: readonly Result[];
+  readonly rows: readonly Item[];
+};
+
+/** The state of a range without rows, whose lease is free from `floor` on. */
+export function emptyState(descriptor: Descriptor, next: number, floor: Timestamp): RangeState {
+  return {
+    descriptor,
+    next,
+    nextMember: descriptor.members.length + 1,
+    index: 1,
+    lease: { sequence: 0, member: 0, start: floor, expiration: floor },
+    floor,
+    child: null,
+    freeze: null,
+    change: null,
+    rows: new SortedRows([]),
+    results: new Results(0, []),
+    thresholds: new Map(),
+  };
+}
+
+export function underWayOf({ child, freeze, change }: RangeState): "split" | "merge" | "change" | null {
+  if (child !== null) return "split";
+  if (freeze !== null) return "merge";
+  return change === null ? null : "change";
+}
+
+function itemShape(services: Services): Shape<Item> {
+  return {
+    size: ({ key, bytes }) => sizeOfUint(key.length) + bytes,
+    write: (writer, { key, row }) => {
+      BYTES.write(writer, key);
+      services.get(key.charCodeAt(0))!.row.write(writer, row);
+    },
+    read: (reader) => {
+      const key = BYTES.read(reader);
+      const { offset } = reader;
+      const service = services.get(key.charCodeAt(0)) ?? reader.fail(`this node has no service ${key.charCodeAt(0)}.`);
+      const row: unknown = service.row.read(reader);
+      return { key, row, bytes: key.length + reader.offset - offset };
+    },
+  };
+}
+
+export class StateCodec {
+  readonly #image: Shape<Image>;
+
+  constructor(services: Services) {
+    const image = struct<Image>({
+      descriptor: DESCRIPTOR,
+      next: UINT,
+      nextMember: UINT,
+      index: UINT,
+      lease: struct<Lease>({ sequence: UINT, member: UINT, start: UINT, expiration: UINT }),
+      floor: UINT,
+      child: nullable(struct<Child>({ descriptor: DESCRIPTOR, state: BLOB })),
+      freeze: nullable(struct<Freeze>({ left: UINT, leftGeneration: UINT })),
+      change: nullable(struct<Change>({ add: UINT, remove: UINT })),
+      thresholds: listOf(struct<Threshold>({ prefix: UINT, value: UINT })),
+      horizon: UINT,
+      results: listOf(struct<Result>({ id: BYTES, key: BYTES, issued: UINT, response: BLOB })),
+      rows: listOf(itemShape(services)),
+    });
+    this.#image = versioned(image);
+  }
+
+  encode(state: RangeState): Uint8Array {
+    const { rows, results } = state;
+    const thresholds = [...state.thresholds].map(([prefix, value]) => ({ prefix, value }));
+    const image = { ...state, thresholds, horizon: results.horizon, results: results.all, rows: rows.items };
+    return encode(this.#image, image);
+  }
+
+  /** Throws DecodeError. */
+  decode(bytes: Uint8Array): RangeState {
+    const { thresholds, horizon, results, rows, ...head } = decode(this.#image, bytes);
+    if (rows.some(({ key }, i) => !contains(head.descriptor, key) || (i > 0 && key <= rows[i - 1]!.key)))
+      throw new DecodeError(0, `the rows of range ${head.descriptor.id} are out of order or outside its bounds.`);
+    return {
+      ...head,
+      rows: new SortedRows(rows),
+      results: new Results(horizon, results),
+      thresholds: new Map(thresholds.map(({ prefix, value }) => [prefix, value])),
+    };
+  }
+}

@@ -1,0 +1,128 @@
+/** The replicas on one node: it starts, creates and destroys them, at most one for each range. */
+import type { RangeReplicaRecord } from "../../checkers/ranges/record.ts";
+import { orExit } from "../kit/files.ts";
+import { makeFolders, removeTree } from "../kit/folders.ts";
+import type { NodeContext } from "./context.ts";
+import { type Descriptor, memberOf } from "./descriptor.ts";
+import type { Neighbourhood } from "./leader.ts";
+import { FOLDER, type Holding, type Registry } from "./registry.ts";
+import { Replica } from "./replica.ts";
+import type { Child } from "./state.ts";
+
+/** The term of a group's first state. Any later one has had a leader. */
+const FIRST_TERM = 1;
+
+export class Store implements Neighbourhood {
+  /** By range. A damaged replica stays here, without a Raft node, until its range has removed it. */
+  readonly replicas: Map<number, Replica> = new Map();
+  readonly #context: NodeContext;
+  readonly #registry: Registry;
+  /** Ranges whose replica is being started, created or destroyed. */
+  readonly #busy: Set<number>;
+
+  constructor(context: NodeContext, registry: Registry) {
+    this.#context = context;
+    this.#registry = registry;
+    this.#busy = new Set(registry.holdings.keys());
+  }
+
+  /** Removes what an interrupted creation or destruction has left, and starts the recorded replicas. */
+  async boot(): Promise<void> {
+    const { host } = this.#context;
+    const holdings = [...this.#registry.holdings.values()];
+    const kept = new Set(holdings.map((holding) => this.#folderOf(holding)));
+    for (const name of await host.disk.list(FOLDER)) {
+      if (!name.startsWith(`${this.#registry.store}-`) || kept.has(`${FOLDER}/${name}`)) continue;
+      host.mark("ranges.orphan-removed");
+      await removeTree(host, `${FOLDER}/${name}`);
+    }
+    await Promise.all(holdings.map((holding) => this.#restart(holding)));
+  }
+
+  /** Creates this node's replica of a new range, unless the node has, or has had, one. */
+  async found({ descriptor, state }: Child): Promise<void> {
+    const { holdings, tombstones, store } = this.#registry;
+    const { id: range, members } = descriptor;
+    if (holdings.has(range) || tombstones.has(range) || this.#busy.has(range)) return;
+    const member = members.find((one) => one.store === store && one.node === this.#context.name);
+    if (member !== undefined)
+      await this.#work(range, () => this.#create({ member: member.id, joined: descriptor }, state));
+  }
+
+  /** Creates an empty replica if this member has never existed. Returns false if it has, and cannot run again. */
+  accept(descriptor: Descriptor, member: number): boolean {
+    const { tombstones, store } = this.#registry;
+    const { id: range } = descriptor;
+    const replica = this.replicas.get(range);
+    if (memberOf(descriptor, member)?.store !== store || member <= (tombstones.get(range) ?? 0)) return false;
+    if (this.#busy.has(range)) return true;
+    if (replica === undefined) void this.#work(range, () => this.#create({ member, joined: descriptor }, "empty"));
+    // A range has at most one member on a node, so the earlier one has been removed.
+    else if (replica.member < member) this.dismiss(range, replica.member, "removed");
+    else return replica.member === member && replica.raft !== null;
+    return true;
+  }
+
+  dismiss(range: number, member: number, fate: "removed" | "retired"): void {
+    const replica = this.replicas.get(range);
+    if (replica?.member === member && !this.#busy.has(range))
+      void this.#work(range, () => this.#destroy(replica, fate));
+  }
+
+  isFounded(range: number): boolean {
+    return this.#registry.tombstones.has(range) || (this.replicas.get(range)?.raft?.appliedTerm ?? 0) > FIRST_TERM;
+  }
+
+  #folderOf({ joined, member }: Holding): string {
+    return `${FOLDER}/${this.#registry.store}-${joined.id}-${member}`;
+  }
+
+  async #work(range: number, work: () => Promise<void>): Promise<void> {
+    this.#busy.add(range);
+    await orExit(this.#context.host, work);
+    this.#busy.delete(range);
+  }
+
+  async #restart(holding: Holding): Promise<void> {
+    const replica = new Replica(this.#context, holding, this.#folderOf(holding), this);
+    if (await replica.start("existing")) replica.open();
+    else {
+      await replica.stop();
+      this.#report("damaged", replica);
+    }
+    this.replicas.set(replica.range, replica);
+    this.#busy.delete(replica.range);
+  }
+
+  async #create(holding: Holding, files: "empty" | Uint8Array): Promise<void> {
+    const folder = this.#folderOf(holding);
+    await makeFolders(this.#context.host, folder);
+    const replica = new Replica(this.#context, holding, folder, this);
+    if (!(await replica.start(files))) return this.#context.host.exit(`${folder} cannot be created.`);
+    this.#context.host.mark("ranges.replica-unrecorded");
+    this.#registry.holdings.set(replica.range, holding);
+    await this.#registry.save();
+    this.#report(files === "empty" ? "invited" : "founded", replica);
+    this.replicas.set(replica.range, replica);
+    replica.open();
+  }
+
+  async #destroy(replica: Replica, fate: "removed" | "retired"): Promise<void> {
+    const { range, member, folder } = replica;
+    this.replicas.delete(range);
+    await replica.stop();
+    this.#registry.holdings.delete(range);
+    this.#registry.tombstones.set(range, member);
+    await this.#registry.save();
+    this.#report(fate, replica);
+    await removeTree(this.#context.host, folder);
+  }
+
+  #report(kind: RangeReplicaRecord["kind"], { member, state, joined }: Replica): void {
+    const { host } = this.#context;
+    const { store } = this.#registry;
+    const descriptor = state !== null && state.descriptor.revision > joined.revision ? state.descriptor : joined;
+    host.mark(`ranges.replica-${kind}`);
+    host.observe("ranges.replica", (): RangeReplicaRecord => ({ kind, host: host.name, store, member, descriptor }));
+  }
+}

@@ -1,0 +1,140 @@
+/** The reads and writes that one service makes during one tenure. */
+import type { Host } from "../../sim/host.ts";
+import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";
+import { encode } from "../kit/shape.ts";
+import type { Write } from "./command.ts";
+import type { NodeContext } from "./context.ts";
+import { RangesError, RetryError } from "./errors.ts";
+import { covers, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
+import type { Claim, Latches } from "./latches.ts";
+import type { Outcome } from "./machine.ts";
+import { type AnyService, type Call, MESSAGE_BYTES_MAX, type ReadRows, type Router, type Tenure } from "./service.ts";
+import { ServiceRows } from "./sorted-rows.ts";
+import type { RangeState } from "./state.ts";
+
+/** What the services of one tenure share. */
+export type TenureBase = {
+  readonly context: NodeContext;
+  readonly state: RangeState;
+  readonly latches: Latches;
+  isOpen(): boolean;
+  /** Null if Raft takes no command now. */
+  propose(write: Write, timestamp: Timestamp): Promise<Outcome> | null;
+};
+
+const COMMAND_BYTES_MAX = 2 * MESSAGE_BYTES_MAX;
+/** For each request that a range may handle at a time. */
+const CLAIMS_PER_REQUEST = 16;
+
+type Build = Parameters<Tenure<unknown, unknown, unknown>["write"]>[1];
+
+export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
+  readonly range: number;
+  readonly bounds: Span;
+  readonly floor: Timestamp;
+  readonly clock: HybridClock;
+  readonly host: Host;
+  readonly router: Router;
+  readonly rows: ReadRows<unknown>;
+  readonly #base: TenureBase;
+  readonly #service: AnyService;
+
+  constructor(base: TenureBase, service: AnyService) {
+    const { context, state } = base;
+    this.range = state.descriptor.id;
+    this.bounds = serviceSpan(service.prefix, state.descriptor);
+    this.floor = state.floor;
+    this.clock = context.clock;
+    this.host = context.host;
+    this.router = context.router;
+    this.rows = new ServiceRows(state, service);
+    this.#base = base;
+    this.#service = service;
+  }
+
+  isOpen(): boolean {
+    return this.#base.isOpen();
+  }
+
+  read<T>(spans: readonly Span[], timestamp: Timestamp | null, query: (rows: ReadRows<unknown>) => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (timestamp !== null && !this.clock.update(timestamp))
+        throw new RetryError("The timestamp is further ahead than the clock offset allows.");
+      this.#claim(spans, false, reject, (now, claim) => {
+        this.#reportRead(claim.spans, timestamp ?? now);
+        resolve(query(this.rows));
+        return false;
+      });
+    });
+  }
+
+  write(spans: readonly Span[], build: Build, call?: Call): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#claim(spans, true, reject, (now, claim) => {
+        const built = build(this.rows, now);
+        if ("response" in built) {
+          resolve(built.response);
+          return false;
+        }
+        void this.#propose(built.command, now, call).then((outcome) => {
+          if (outcome === null) reject(new RetryError("The command was lost or refused."));
+          else resolve(outcome.response);
+          this.#base.latches.release(claim);
+        });
+        return true;
+      });
+    });
+  }
+
+  #propose(command: unknown, now: Timestamp, call: Call | undefined): Promise<Outcome> {
+    const { prefix } = this.#service;
+    const body = encode(this.#service.command, command);
+    if (body.length > COMMAND_BYTES_MAX)
+      throw new RangesError("invalid", `The command has ${body.length} bytes; the limit is ${COMMAND_BYTES_MAX}.`);
+    const once = call === undefined ? null : { key: wholeKey(prefix, call.key), id: call.id, issued: call.issued };
+    const proposal = this.#base.propose({ kind: "write", service: prefix, call: once, body }, now);
+    if (proposal === null) throw new RetryError("The range takes no commands now.");
+    return proposal;
+  }
+
+  #claim(
+    own: readonly Span[],
+    isWrite: boolean,
+    reject: (error: unknown) => void,
+    run: (now: Timestamp, claim: Claim) => boolean,
+  ): void {
+    const { latches, context } = this.#base;
+    if (!this.isOpen()) throw new RetryError("The tenure has ended.");
+    if (latches.waitingCount >= CLAIMS_PER_REQUEST * context.limits.requestsMax)
+      throw new RetryError("Too many calls are waiting.");
+    if (!own.every((span) => covers(this.bounds, span)))
+      throw new RangesError("invalid", "A key is outside the range.");
+    const claim: Claim = {
+      spans: own.map((span) => wholeSpan(this.#service.prefix, span)),
+      isWrite,
+      run: (now) => {
+        try {
+          return run(now, claim);
+        } catch (error) {
+          reject(error);
+          return false;
+        }
+      },
+      fail: () => reject(new RetryError("The tenure has ended.")),
+    };
+    latches.add(claim);
+  }
+
+  #reportRead(spans: readonly Span[], timestamp: Timestamp): void {
+    const { reads } = this.#base.context;
+    if (!reads.hasSubscribers) return;
+    const { descriptor, lease, index } = this.#base.state;
+    const served = {
+      host: this.host.name,
+      range: this.range,
+      generation: descriptor.generation,
+      lease: lease.sequence,
+    };
+    reads.publish({ ...served, index, spans, timestamp });
+  }
+}

@@ -1,0 +1,107 @@
+/** A node's periodic work: the ticks of its ranges, its reports, rebalancing, and the removal of stale replicas. */
+import type { NodeContext } from "./context.ts";
+import { fateOf } from "./descriptor.ts";
+import { ignoreExpected } from "./errors.ts";
+import type { Leader } from "./leader.ts";
+import { leaseTargetOf, replicaMoveOf } from "./placement.ts";
+import { METADATA } from "./protocols.ts";
+import type { Registry } from "./registry.ts";
+import type { Replica } from "./replica.ts";
+import { underWayOf } from "./state.ts";
+import type { Store } from "./store.ts";
+
+/** All nodes decide from the same counts, so each acts only on some of its reports, or they would overshoot together. */
+const BALANCE_PER_MILLION = 500_000;
+
+export class Upkeep {
+  readonly #context: NodeContext;
+  readonly #store: Store;
+  readonly #registry: Registry;
+  /** The replicas that knew no leader at the last report. */
+  #leaderless: readonly Replica[] = [];
+
+  constructor(context: NodeContext, store: Store, registry: Registry) {
+    this.#context = context;
+    this.#store = store;
+    this.#registry = registry;
+  }
+
+  start(): void {
+    const { host, limits } = this.#context;
+    this.#tick();
+    host.spawn("reports", async () => {
+      for (;;) {
+        await this.#report().catch(ignoreExpected);
+        await host.timers.sleep(host.random.between(Math.ceil(limits.reportUs * 0.75), limits.reportUs));
+      }
+    });
+  }
+
+  #tick(): void {
+    this.#context.host.timers.after(this.#context.limits.tickUs, () => this.#tick());
+    for (const replica of this.#store.replicas.values()) {
+      replica.followRaft();
+      replica.leader?.tick();
+      if (replica.state?.child != null) void this.#store.found(replica.state.child);
+    }
+  }
+
+  #leaders(): Leader[] {
+    return [...this.#store.replicas.values()].flatMap(({ leader }) => leader ?? []);
+  }
+
+  async #report(): Promise<void> {
+    const context = this.#context;
+    const { name, router, limits, host } = context;
+    const registry = this.#registry;
+    const report = { kind: "report", name, store: registry.store, leases: this.#leaders().length } as const;
+    const { response } = await router.send(METADATA, "", report);
+    if (response.kind !== "nodes") return;
+    context.nodes = response.nodes;
+    const peers = response.nodes.map((node) => node.name);
+    if (peers.join() !== registry.peers.join()) {
+      for (const peer of peers) router.learnNode(peer);
+      registry.peers = peers;
+      void registry.save();
+    }
+    if (limits.isBalancing && response.isComplete && host.random.chance(BALANCE_PER_MILLION)) this.#balance();
+    await this.#removeStale();
+  }
+
+  /** Starts at most one move of a replica and one of a lease. */
+  #balance(): void {
+    const { host, name } = this.#context;
+    const leaders = this.#leaders();
+    const first = host.random.below(Math.max(1, leaders.length));
+    const idle = [...leaders.slice(first), ...leaders.slice(0, first)].filter(
+      ({ holder }) => holder.office !== null && underWayOf(holder.state) === null,
+    );
+    const moved = idle.find(({ holder, members }) => {
+      const move = replicaMoveOf(members.situation);
+      if (move !== null) holder.job("members", () => members.begin(move));
+      return move !== null;
+    });
+    if (moved !== undefined) host.mark("ranges.replica-balanced");
+    for (const leader of idle) {
+      const target = leader === moved ? null : leaseTargetOf(leader.members.situation, name, leaders.length);
+      if (target === null || !leader.members.handOver(target.id)) continue;
+      host.mark("ranges.lease-balanced");
+      return;
+    }
+  }
+
+  /** A replica that has missed its dismissal hears of no leader again. The metadata range then shows its fate. */
+  async #removeStale(): Promise<void> {
+    const before = this.#leaderless;
+    this.#leaderless = [...this.#store.replicas.values()].filter(({ raft }) => (raft?.leader ?? 0) === 0);
+    const suspects = this.#leaderless.filter((replica) => before.includes(replica));
+    const check = async ({ range, member, joined }: Replica): Promise<void> => {
+      const current = await this.#context.router.lookUp(joined.start).catch(ignoreExpected);
+      const fate = current === undefined ? null : fateOf(joined, member, current);
+      if (fate === null) return;
+      this.#context.host.mark("ranges.stale-replica-found");
+      this.#store.dismiss(range, member, fate);
+    };
+    await Promise.all(suspects.map(check));
+  }
+}

@@ -1,0 +1,132 @@
+/** The messages of nodes and clients: CRC-32, version, the hash of the cluster's name, then the message. */
+import type { Address, Codec, Host } from "../../sim/host.ts";
+import { arrayOfBytes, type Bytes, bytesOfText } from "../kit/byte-string.ts";
+import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { openLarge } from "../kit/large-datagrams.ts";
+import { BLOB, bytesUpTo, nullable, oneOf, type Shape, struct, TEXT, UINT, union } from "../kit/shape.ts";
+import { readAddress } from "../kit/single-port.ts";
+import { sizeOfUint } from "../kit/sizes.ts";
+import { raftCodec } from "../raft/codec.ts";
+import type { Envelope } from "../raft/message.ts";
+import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
+import { WHOLE_KEY } from "./keys.ts";
+import { PORT_DEFAULT, type RouterOptions } from "./options.ts";
+import { seal, unseal, versioned } from "./version.ts";
+
+/** `to` is the name under which the client asked the node. Replies repeat both fields. */
+type Exchange = { readonly id: string; readonly to: string };
+
+export type RequestMessage = Exchange & {
+  readonly kind: "request";
+  readonly service: number;
+  readonly key: Bytes;
+  readonly issued: Timestamp;
+  readonly offsetUsMax: number;
+  /** The descriptor that the client routed by, or zeros. */
+  readonly range: number;
+  readonly revision: number;
+  readonly body: Uint8Array;
+};
+
+export type Answer =
+  /** `descriptor` is null if it is the one that the client routed by. */
+  | {
+      readonly kind: "response";
+      readonly now: Timestamp;
+      readonly descriptor: Descriptor | null;
+      readonly body: Uint8Array;
+    }
+  /** The node cannot serve the request now. It adds what it knows of the key's range. */
+  | { readonly kind: "redirect"; readonly descriptor: Descriptor | null; readonly leader: string | null }
+  | { readonly kind: "refusal"; readonly code: "invalid" | "ambiguous"; readonly reason: string };
+
+export type Reply = Exchange & Answer;
+
+export type WireMessage =
+  /** The envelope's `cluster` is the id of the range. */
+  | { readonly kind: "raft"; readonly envelope: Envelope }
+  | RequestMessage
+  | Reply
+  /** A leader asks a silent member's node to create that replica. */
+  | { readonly kind: "invite"; readonly descriptor: Descriptor; readonly member: number }
+  /** The answer if the replica was lost, and so can never run again. */
+  | { readonly kind: "gone"; readonly range: number; readonly member: number }
+  | { readonly kind: "dismiss"; readonly range: number; readonly member: number; readonly fate: "removed" | "retired" };
+
+const ENVELOPE: Shape<Envelope> = {
+  size: (envelope) => {
+    const size = raftCodec.sizeOf!(envelope);
+    return sizeOfUint(size) + size;
+  },
+  write: (writer, envelope) => writer.blob(raftCodec.encode(envelope)),
+  read: (reader) => raftCodec.decode(reader.blob("a Raft message")),
+};
+
+const EXCHANGE = { id: bytesUpTo(32), to: NODE_NAME };
+
+type Packet = { readonly cluster: number; readonly message: WireMessage };
+
+const PACKET: Shape<Packet> = versioned(
+  struct<Packet>({
+    cluster: UINT,
+    message: union<WireMessage>({
+      raft: { envelope: ENVELOPE },
+      request: {
+        ...EXCHANGE,
+        service: UINT,
+        key: WHOLE_KEY,
+        issued: UINT,
+        offsetUsMax: UINT,
+        range: UINT,
+        revision: UINT,
+        body: BLOB,
+      },
+      response: { ...EXCHANGE, now: UINT, descriptor: nullable(DESCRIPTOR), body: BLOB },
+      redirect: { ...EXCHANGE, descriptor: nullable(DESCRIPTOR), leader: nullable(NODE_NAME) },
+      refusal: { ...EXCHANGE, code: oneOf(["invalid", "ambiguous"]), reason: TEXT },
+      invite: { descriptor: DESCRIPTOR, member: UINT },
+      gone: { range: UINT, member: UINT },
+      dismiss: { range: UINT, member: UINT, fate: oneOf(["removed", "retired"]) },
+    }),
+  }),
+);
+
+export const PACKET_CODEC: Codec<Packet> = {
+  typeOf: ({ message }) => (message.kind === "raft" ? message.envelope.message.kind : message.kind),
+  sizeOf: (packet) => CHECKSUM_BYTES + PACKET.size(packet),
+  encode: (packet) => seal(PACKET, packet),
+  decode: (bytes) => unseal(PACKET, bytes),
+};
+
+export type Wire = {
+  /** Sends to an address, or to a node by its name. */
+  send(to: Address | string, message: WireMessage): void;
+  close(): void;
+};
+
+export function addressOf(node: string, { port = PORT_DEFAULT }: Pick<RouterOptions, "port">): Address {
+  return (node.includes(":") ? readAddress(node) : null) ?? { host: node, port };
+}
+
+/** Throws NetError if the port is taken. */
+export function openWire(
+  host: Host,
+  port: number,
+  options: RouterOptions,
+  onMessage: (message: WireMessage, from: Address) => void,
+): Wire {
+  const cluster = crc32(arrayOfBytes(bytesOfText(options.cluster ?? "ranges")));
+  const socket = openLarge<Packet>(host, {
+    port,
+    codec: PACKET_CODEC,
+    onMessage: (packet, from) => {
+      if (packet.cluster === cluster) onMessage(packet.message, from);
+      else host.mark("ranges.foreign-message");
+    },
+  });
+  return {
+    send: (to, message) => socket.send(typeof to === "string" ? addressOf(to, options) : to, { cluster, message }),
+    close: () => socket.close(),
+  };
+}
