@@ -46,8 +46,8 @@ export type Cluster = {
   readonly control: Control;
   /** Adds a host and boots it. */
   join(name: string): void;
-  /** Runs a call on the client until it settles, and returns its result or its error. */
-  ask<T>(call: (client: Client) => Promise<T>): Promise<T>;
+  /** Runs a call on the client, or on a node, until it settles, and returns its result or its error. */
+  ask<T>(call: (client: Client) => Promise<T>, node?: string): Promise<T>;
   /** Runs until the condition holds, and fails after 30 virtual seconds. */
   until(condition: () => boolean): Promise<void>;
   /** The replicas of a running node. */
@@ -58,27 +58,29 @@ export type Cluster = {
 
 export type ClusterOptions = Partial<RangeNodeOptions> & { readonly seed?: string };
 
+function clientOf(host: Host, router: Router): Client {
+  const add: Client["add"] = async (key, amount) => (await router.send(COUNTERS, key, { key, amount })).response;
+  return { host, router, admin: adminOf(router), add };
+}
+
 export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => Promise<void>): Promise<void> {
   const limits = { mergeBytes: 0, isBalancing: false, reportUs: 300_000, ...given.limits };
   const options = { nodes: ["n1", "n2", "n3"], services: [COUNTERS], ...given, limits };
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: given.seed ?? "ranges", engine, clocks: { offsetUsMax: 50_000 } });
     const nodes = new Map<string, RangeNode>();
+    const clients = new Map<string, Client>();
     const join = (name: string, isFirst = false): void => {
       const program = async (host: Host): Promise<void> => {
         nodes.delete(name);
         nodes.set(name, await startRangeNode(host, options));
+        clients.set(name, clientOf(host, nodes.get(name)!.router));
       };
       control.addHost({ name, program });
       control.boot(name, isFirst);
     };
     for (const name of options.nodes) join(name, true);
-    let client: Client;
-    const program = (host: Host): void => {
-      const router = openRouter(host, options);
-      const add: Client["add"] = async (key, amount) => (await router.send(COUNTERS, key, { key, amount })).response;
-      client = { host, router, admin: adminOf(router), add };
-    };
+    const program = (host: Host): void => void clients.set("client", clientOf(host, openRouter(host, options)));
     control.addHost({ name: "client", program });
     control.boot("client", true);
     const until: Cluster["until"] = async (condition) => {
@@ -87,11 +89,11 @@ export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => P
         if (control.nowUs > endUs) expect.fail(`Never true: ${condition}`);
       }
     };
-    const ask = async <T>(call: (client: Client) => Promise<T>): Promise<T> => {
+    const ask = async <T>(call: (client: Client) => Promise<T>, node = "client"): Promise<T> => {
       const outcomes: T[] = [];
       const keep = (value: T): number => outcomes.push(value);
-      const run = (): void => void call(client).then(keep, keep);
-      const owner = control.host("client").incarnation;
+      const run = (): void => void call(clients.get(node)!).then(keep, keep);
+      const owner = control.host(node).incarnation;
       control.world.at(control.nowUs, { owner, kind: { name: "call", sync: false, run } });
       await until(() => outcomes.length > 0);
       return outcomes[0]!;

@@ -93,10 +93,15 @@ export class Members {
     const { raft, state, context } = this.#holder;
     const { configuration } = raft;
     if (configuration !== raft.appliedConfiguration) return;
-    if (add !== 0 && !configuration.voters.includes(add)) return this.#admit(add);
-    if (remove === raft.id) {
+    const isAdding = add !== 0 && !configuration.voters.includes(add);
+    const isRemoving = membersOf(configuration).includes(remove);
+    if (add !== 0 && this.#healthOf({ id: add }) !== "up" && (isAdding || isRemoving)) {
+      if (await this.#holder.commit({ kind: "abort-change" })) context.host.mark("ranges.change-aborted");
+    } else if (isAdding) {
+      this.#admit(add);
+    } else if (remove === raft.id) {
       configuration.voters.some((voter) => this.handOver(voter));
-    } else if (membersOf(configuration).includes(remove)) {
+    } else if (isRemoving) {
       raft.changeMembers({ remove: [remove] });
     } else {
       const removed = memberOf(state.descriptor, remove);
@@ -106,11 +111,9 @@ export class Members {
     }
   }
 
-  async #admit(member: number): Promise<void> {
+  #admit(member: number): void {
     const { raft, context } = this.#holder;
-    if (this.#healthOf({ id: member }) !== "up") {
-      if (await this.#holder.commit({ kind: "abort-change" })) context.host.mark("ranges.change-aborted");
-    } else if (!raft.configuration.learners.includes(member)) {
+    if (!raft.configuration.learners.includes(member)) {
       if (raft.changeMembers({ add: [member] }) === null) context.host.mark("ranges.learner-added");
     } else if (raft.changeMembers({ promote: [member] }) === null) context.host.mark("ranges.learner-promoted");
   }

@@ -77,7 +77,8 @@ export class Registry {
     const content = bytes === null ? null : contentOf(host, bytes);
     if (content !== null && content.name !== name)
       throw new RangeError(`The data belongs to the node ${content.name}; this one is named ${name}.`);
-    const isFounding = bytes === null && founder !== 0;
+    const isEmpty = (await host.disk.list(FOLDER)).every((file) => file === `${NAME}.tmp`);
+    const isFounding = isEmpty && founder !== 0;
     const store = isFounding ? founder : DRAWN_STORE_MIN * host.random.between(1, 0xf_ffff) + host.random.uint32();
     const registry = new Registry(
       host,
