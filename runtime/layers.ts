@@ -140,6 +140,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/blink": "systems/blink/node",
   "seedbed/etcd": "systems/etcd",
   "seedbed/ranges": "systems/ranges",
+  "seedbed/transactions": "systems/transactions",
   "seedbed/supervisor": "systems/supervisor",
   "seedbed/gateway": "systems/gateway/node",
   "seedbed/level": "systems/storage/level",

@@ -28,6 +28,11 @@ export class HybridClock {
     return this.#latest;
   }
 
+  /** At or above every timestamp that any clock within the bound has reached. */
+  upperBound(): Timestamp {
+    return Math.max(this.#latest, this.#host.clock.wallUs() + this.offsetUsMax + COUNTED_US_MAX);
+  }
+
   /** Moves the clock up to a timestamp. False, with no effect, if no clock within the bound can have reached it. */
   update(timestamp: Timestamp): boolean {
     if (timestamp <= this.#latest) return true;

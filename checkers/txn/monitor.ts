@@ -1,0 +1,132 @@
+/** The monitor of transactions. It follows each one from its coordinator to its rows; a violation names its rule. */
+import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
+import { type Demand, type Known, newTransaction, quoted } from "./ledger.ts";
+import { checkMissing, checkRecord, checkRemoval } from "./record-rules.ts";
+import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnStep } from "./record.ts";
+import { RowRules } from "./row-rules.ts";
+import { VersionRules } from "./version-rules.ts";
+
+export class TransactionMonitor implements Monitor<TxnRecords> {
+  readonly name: string = "transactions";
+  readonly violations: Violation[] = [];
+  readonly listens: Listeners<TxnRecords & HostRecords> = {
+    "txn.coordinator": (record) => this.#coordinator(record),
+    "txn.served": (record) => this.#served(record),
+    "txn.applied": (record) => this.#applied(record),
+  };
+  /** How often each path of the protocol was taken. */
+  readonly paths: Map<string, number> = new Map();
+  readonly #demand: Demand = (condition, property, message) => {
+    if (!condition) this.violations.push({ property, message: message() });
+  };
+  readonly #transactions = new Map<string, Known>();
+  readonly #appliedIndex = new Map<number, number>();
+  readonly #versions = new VersionRules(this.#demand);
+  readonly #rows: RowRules;
+
+  /** `retentionUs` is that of the service. */
+  constructor(retentionUs: number) {
+    this.#rows = new RowRules(this.#demand, retentionUs);
+  }
+
+  judged(): number {
+    return this.#transactions.size;
+  }
+
+  /** What a store without running transactions has yet to clean up, or null. */
+  leftover(): string | null {
+    for (const [key, { txn }] of this.#rows.intents) return `the intent of ${txn} on ${quoted(key)} is not resolved`;
+    for (const { id, record } of this.#transactions.values())
+      if (record !== null) return `the ${record.status} record of ${id} is not removed`;
+    const key = this.#rows.keyWithGarbage();
+    return key === undefined ? null : `the old versions of ${quoted(key)} are not collected`;
+  }
+
+  #coordinator(record: CoordinatorRecord): void {
+    const { txn } = record;
+    if (record.kind === "begin") this.#transactions.set(txn, newTransaction(txn, record.isolation, record.priority));
+    const known = this.#known(txn);
+    if (record.kind === "snapshot") this.#versions.snapshot(txn, record.limit);
+    if (record.kind === "snapshot" || record.kind === "advance") known.timestamp = record.timestamp;
+    if (record.kind === "read") known.reads.push(record);
+    if (record.kind === "commit") known.writes = record.writes;
+    if (record.kind === "prepare") known.deadline = record.expires;
+    if (record.kind === "prepare" || record.kind === "heartbeat")
+      known.askedExpiry = Math.max(known.askedExpiry, record.expires);
+    if (record.kind === "advance") this.#take(known.writes === null ? "uncertainty" : "refresh");
+    if (record.kind === "outcome") this.#outcome(known, record.outcome, record.timestamp);
+  }
+
+  #outcome(known: Known, outcome: string, timestamp: number): void {
+    known.outcome = outcome;
+    const isReadOnly = known.writes?.length === 0;
+    const truth = isReadOnly ? timestamp : known.committedAt;
+    const isTrue = outcome === "ambiguous" || truth === (outcome === "committed" ? timestamp : null);
+    this.#demand(isTrue, "true-outcome", () => {
+      const what = known.committedAt === null ? "has not committed" : `committed at ${known.committedAt}`;
+      return `${known.id} was reported as ${outcome}, but it ${what}.`;
+    });
+    if (outcome === "committed" && known.isolation !== "read-committed") this.#versions.advance(known, known.timestamp);
+    if (outcome === "ambiguous") this.#take("ambiguous");
+  }
+
+  #served(record: ServedRecord): void {
+    const known = this.#known(record.txn);
+    if (record.kind === "read") this.#versions.read(record);
+    if (record.kind === "refresh") this.#versions.refresh(record.txn, record.span, record.from, record.timestamp);
+    if (record.kind === "blocked") known.blockers.add(record.by);
+    if (record.kind === "missing") checkMissing(this.#demand, known, record.at);
+    if (record.kind === "missing" && known.committedAt === null) this.#take("missing");
+  }
+
+  #applied({ range, index, at, steps }: AppliedRecord): void {
+    if (index <= (this.#appliedIndex.get(range) ?? 0)) return;
+    this.#appliedIndex.set(range, index);
+    for (const step of steps) {
+      if (step.kind === "collected") this.#rows.collect(step, at);
+      else this.#step(this.#known(step.txn), step, at);
+      this.#take(step.kind === "record" ? step.cause : step.kind);
+    }
+  }
+
+  #step(known: Known, step: Exclude<TxnStep, { kind: "collected" }>, at: number): void {
+    if (step.kind === "intents") this.#rows.writeIntents(known.id, step.timestamp, step.writes);
+    if (step.kind === "intents" && known.committedAt !== null) this.#take("late-intent");
+    if (step.kind === "resolved") this.#rows.resolve(known, step.key, step.timestamp);
+    if (step.kind === "removed") checkRemoval(this.#demand, known, at);
+    if (step.kind === "one-phase") {
+      this.#commit(known, step.timestamp);
+      this.#rows.commitInOnePhase(known, step.timestamp, step.writes);
+    }
+    if (step.kind !== "record") return;
+    checkRecord(this.#demand, known, step, this.#transactions.get(step.by), at);
+    if (step.status !== "committed") return;
+    this.#commit(known, step.timestamp);
+    this.#rows.commitRecord(known, step.timestamp);
+    if (at >= known.deadline) this.#take("kept-alive");
+  }
+
+  #commit(known: Known, timestamp: number): void {
+    const { id, committedAt, outcome } = known;
+    this.#demand(
+      committedAt === null,
+      "atomicity",
+      () => `${id} committed at ${committedAt} and again at ${timestamp}.`,
+    );
+    this.#demand(known.writes !== null && outcome !== "aborted", "true-outcome", () => {
+      return `${id} committed, though it was reported as aborted or was not asked to commit.`;
+    });
+    known.committedAt = timestamp;
+    this.#versions.commit(known, timestamp);
+  }
+
+  #known(txn: string): Known {
+    const known = this.#transactions.get(txn);
+    this.#demand(known !== undefined, "atomicity", () => `${txn} took a step, but no coordinator has begun it.`);
+    return known ?? newTransaction(txn, "read-committed", 0);
+  }
+
+  #take(path: string): void {
+    this.paths.set(path, (this.paths.get(path) ?? 0) + 1);
+  }
+}

@@ -1,0 +1,61 @@
+/** The rules about a transaction's record: how its status may move, and what justifies a push, an abort and a removal. */
+import type { Demand, Known } from "./ledger.ts";
+import type { TxnStep } from "./record.ts";
+
+type RecordStep = Extract<TxnStep, { kind: "record" }>;
+
+/** `by` is the transaction that asked for the step, and `at` the leaseholder's time. */
+export function checkRecord(demand: Demand, known: Known, step: RecordStep, by: Known | undefined, at: number): void {
+  const { id } = known;
+  const before = known.record ?? { status: "pending", timestamp: 0, expires: known.deadline };
+  demand(!known.isClosed && (known.record !== null || at < known.deadline), "record-status", () => {
+    return `the record of ${id} was created at ${at}, when it counted as aborted or had been removed.`;
+  });
+  demand(before.status === "pending", "record-status", () => {
+    return `the record of ${id} was written as ${step.status} after it was ${before.status}.`;
+  });
+  demand(step.timestamp >= before.timestamp && step.expires >= before.expires, "record-status", () => {
+    return `the record of ${id} went from timestamp ${before.timestamp} and expiry ${before.expires} to ${step.timestamp} and ${step.expires}.`;
+  });
+  demand(step.expires <= known.askedExpiry, "record-status", () => {
+    return `the record of ${id} lives until ${step.expires}, which its coordinator never asked for.`;
+  });
+  if (step.status === "aborted") {
+    const isWounded = by?.blockers.has(id) === true && isOlder(by, known);
+    const causes = { rollback: known.outcome !== null, wound: isWounded, expired: at >= before.expires };
+    demand(causes[step.cause as keyof typeof causes] === true, "justified-abort", () => {
+      return `${id} was aborted (${step.cause}) at ${at} without that cause; it expires at ${before.expires}.`;
+    });
+  }
+  if (step.status === "pending" && step.timestamp > before.timestamp) {
+    const mustRefresh = known.isolation === "serializable" && known.reads.length > 0;
+    demand(by !== undefined && (!mustRefresh || isOlder(by, known)), "justified-abort", () => {
+      return `${id} was pushed to ${step.timestamp}, though not by an older transaction, and has reads to refresh.`;
+    });
+  }
+  known.record = step;
+}
+
+/** A leaseholder has answered "aborted" because it found no record. */
+export function checkMissing(demand: Demand, known: Known, at: number): void {
+  demand(known.record === null && at >= known.deadline, "justified-abort", () => {
+    return `${known.id} counted as aborted at ${at}, but it has a record or may create one until ${known.deadline}.`;
+  });
+  known.isClosed = true;
+}
+
+export function checkRemoval(demand: Demand, known: Known, at: number): void {
+  const { id, record, deadline } = known;
+  demand(record !== null && record.status !== "pending" && at >= deadline, "justified-removal", () => {
+    return `the record of ${id} was removed at ${at} while ${record?.status ?? "missing"}; it can be created until ${deadline}.`;
+  });
+  demand(known.committedAt === null || known.resolved.size === known.writes?.length, "justified-removal", () => {
+    return `the record of the committed ${id} was removed before all its intents were resolved.`;
+  });
+  known.record = null;
+  known.isClosed = true;
+}
+
+function isOlder(a: Known, b: Known): boolean {
+  return a.priority === b.priority ? a.id < b.id : a.priority < b.priority;
+}

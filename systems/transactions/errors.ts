@@ -1,0 +1,46 @@
+/** How a transaction can fail. */
+
+/**
+ * - `conflict`: another transaction changed a key that this one read or wrote.
+ * - `aborted`: an older transaction needed its keys, or its heartbeats did not arrive.
+ * - `timeout`: it waited for other transactions for longer than `timeoutUs`.
+ * - `too-old`: versions that it needs may have been collected.
+ * - `overloaded`: a key that it writes has too many recent versions.
+ * - `unavailable`: a range did not answer.
+ */
+export type RetryReason = "conflict" | "aborted" | "timeout" | "too-old" | "overloaded" | "unavailable";
+
+const EXPLANATIONS: { readonly [Reason in RetryReason]: string } = {
+  conflict: "another transaction changed a key that it read or wrote",
+  aborted: "an older transaction needed its keys, or its heartbeats did not arrive",
+  timeout: "it waited too long for other transactions",
+  "too-old": "its snapshot is older than the store's retention time",
+  overloaded: "a key that it writes has too many recent versions",
+  unavailable: "a range did not answer",
+};
+
+/** The transaction has had no effect and never will. Running it again may succeed. */
+export class TransactionRetryError extends Error {
+  readonly reason: RetryReason;
+  constructor(reason: RetryReason) {
+    super(`The transaction was aborted: ${EXPLANATIONS[reason]}.`);
+    this.name = "TransactionRetryError";
+    this.reason = reason;
+  }
+}
+
+/** The commit was sent and not answered. The transaction may take effect, also later: entirely, and at most once. */
+export class AmbiguousCommitError extends Error {
+  constructor() {
+    super("The commit was not answered: the transaction may or may not take effect.");
+    this.name = "AmbiguousCommitError";
+  }
+}
+
+/** A call was invalid, exceeded a limit, or came at the wrong time. The call has had no effect. */
+export class TransactionUsageError extends Error {
+  constructor(message: string) {
+    super(message);
+    this.name = "TransactionUsageError";
+  }
+}

@@ -1,0 +1,9 @@
+/** `seedbed/transactions`: distributed transactions on the range store. See docs/transactions.md. */
+export type { TransactionClient, TransactionClientOptions, TransactionOptions } from "./client.ts";
+export { transactionClient } from "./client.ts";
+export type { Encoding, ScanOptions } from "./encoding.ts";
+export { AmbiguousCommitError, type RetryReason, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+export type { ClientLimits, ServiceLimits } from "./options.ts";
+export { TRANSACTION_LIMITS } from "./protocol.ts";
+export { transactionService } from "./service.ts";
+export type { Isolation, Operations, Transaction } from "./transaction.ts";

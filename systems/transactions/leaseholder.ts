@@ -1,0 +1,57 @@
+/** What the parts of the service share during one tenure of a range. */
+import type { ServedRecord } from "../../checkers/txn/record.ts";
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { RangesError, RetryError } from "../ranges/errors.ts";
+import { contains } from "../ranges/keys.ts";
+import type { Tenure } from "../ranges/service.ts";
+import type { Command } from "./commands.ts";
+import type { ServiceLimits } from "./options.ts";
+import type { Response } from "./protocol.ts";
+import type { Row } from "./rows.ts";
+import type { TimestampCache } from "./timestamp-cache.ts";
+
+export type Leaseholder = {
+  readonly tenure: Tenure<Row, Response, Command>;
+  readonly limits: ServiceLimits;
+  readonly cache: TimestampCache;
+  /** Names the node's clock. */
+  readonly node: number;
+};
+
+/** Of one response. */
+export const BLOCKERS_MAX = 32;
+/** How far ahead a transaction may place its expiry: for so long its intents can block others. */
+const LIFE_US_MAX = 600_000_000;
+
+export function observeServed({ tenure }: Leaseholder, record: () => ServedRecord): void {
+  tenure.host.observe("txn.served", record);
+}
+
+/** Moves the node's clock up to a timestamp that is about to be stored. */
+export function admit({ tenure }: Leaseholder, timestamp: Timestamp): void {
+  if (!tenure.clock.update(timestamp)) throw new RetryError("A timestamp is beyond the bound on the clock offset.");
+}
+
+export function demandNearExpiry({ tenure }: Leaseholder, expires: Timestamp): void {
+  demand(expires <= tenure.clock.now() + LIFE_US_MAX, "A transaction must expire within ten minutes.");
+}
+
+export function demand(condition: boolean, message: string): void {
+  if (!condition) throw new RangesError("invalid", message);
+}
+
+export function demandAscending(keys: readonly Bytes[]): void {
+  demand(
+    keys.every((key, i) => i === 0 || keys[i - 1]! < key),
+    "The keys of a request must ascend.",
+  );
+}
+
+/** The items that this range holds. They must ascend, and begin in the range. */
+export function heldItems<T>({ tenure }: Leaseholder, items: readonly T[], keyOf: (item: T) => Bytes): T[] {
+  const keys = items.map(keyOf);
+  demandAscending(keys);
+  demand(keys.length > 0 && contains(tenure.bounds, keys[0]!), "A request must be routed by its first key.");
+  return items.filter((item) => contains(tenure.bounds, keyOf(item)));
+}

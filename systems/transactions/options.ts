@@ -1,0 +1,64 @@
+/** The settings of the service and of a client. */
+import { checkInteger } from "../ranges/options.ts";
+
+export type ServiceLimits = {
+  /** How long a replaced version is kept, which limits how long a transaction can last. Default: 60 s. */
+  readonly retentionUs: number;
+  /** The pause between two searches of a range for old versions, records and intents. Default: 5 s. */
+  readonly sweepUs: number;
+  /** The keys in the timestamp cache of one range. Default: 8,192. */
+  readonly cacheEntriesMax: number;
+  /** Writes to a key are refused while its versions exceed this size. Default: 16 MiB. */
+  readonly historyBytesMax: number;
+};
+
+export type ClientLimits = {
+  /** How long one read or commit waits for other transactions. Default: 10 s. */
+  readonly timeoutUs: number;
+  /** The interval of a committing transaction's heartbeats. After four are missed, others abort it. Default: 0.5 s. */
+  readonly heartbeatUs: number;
+  /** How often `run` tries a transaction. Default: 20. */
+  readonly attemptsMax: number;
+  /** Beyond this size, the keys that a transaction has read count as one span from the first to the last. Default: 64 KiB. */
+  readonly readBytesMax: number;
+};
+
+const SERVICE_LIMITS: ServiceLimits = {
+  retentionUs: 60_000_000,
+  sweepUs: 5_000_000,
+  cacheEntriesMax: 8_192,
+  historyBytesMax: 16_777_216,
+};
+
+const CLIENT_LIMITS: ClientLimits = {
+  timeoutUs: 10_000_000,
+  heartbeatUs: 500_000,
+  attemptsMax: 20,
+  readBytesMax: 65_536,
+};
+
+/** A commit carries its reads next to its writes, in one message. */
+const READ_BYTES_MAX = 262_144;
+const HEARTBEAT_US_MAX = 60_000_000;
+
+/** Throws RangeError for an unknown or invalid limit. */
+export function serviceLimitsOf(options: Partial<ServiceLimits>): ServiceLimits {
+  return withDefaults(SERVICE_LIMITS, options);
+}
+
+/** Throws RangeError for an unknown or invalid limit. */
+export function clientLimitsOf(options: Partial<ClientLimits>): ClientLimits {
+  const limits = withDefaults(CLIENT_LIMITS, options);
+  if (limits.readBytesMax > READ_BYTES_MAX) throw new RangeError(`readBytesMax must not exceed ${READ_BYTES_MAX}.`);
+  if (limits.heartbeatUs > HEARTBEAT_US_MAX) throw new RangeError(`heartbeatUs must not exceed ${HEARTBEAT_US_MAX}.`);
+  return limits;
+}
+
+function withDefaults<Limits extends object>(defaults: Limits, options: Partial<Limits>): Limits {
+  const limits = { ...defaults, ...options };
+  for (const [name, value] of Object.entries(limits)) {
+    if (!Object.hasOwn(defaults, name)) throw new RangeError(`There is no option ${name}.`);
+    checkInteger(name, value, 1);
+  }
+  return limits;
+}

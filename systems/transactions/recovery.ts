@@ -1,0 +1,47 @@
+/** What anybody does about another transaction's intents: ask its record, and finish what the record has decided. */
+import { type Bytes, compareBytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { RangesError, RetryError } from "../ranges/errors.ts";
+import type { Router } from "../ranges/service.ts";
+import { type Blocker, type Contender, type Owner, recordKeyOf } from "./protocol.ts";
+import { expected, resolveIntents, send } from "./scatter.ts";
+
+/** The intents of one transaction, and the highest of their timestamps. */
+export type Obstacle = { readonly owner: Owner; readonly keys: readonly Bytes[]; readonly timestamp: Timestamp };
+
+export function obstaclesOf(blockers: readonly Blocker[]): Obstacle[] {
+  const byId = new Map<Bytes, { owner: Owner; keys: Set<Bytes>; timestamp: Timestamp }>();
+  for (const { key, owner, timestamp } of blockers) {
+    const obstacle = byId.get(owner.id) ?? { owner, keys: new Set(), timestamp };
+    obstacle.keys.add(key);
+    obstacle.timestamp = Math.max(obstacle.timestamp, timestamp);
+    byId.set(owner.id, obstacle);
+  }
+  return [...byId.values()].map((obstacle) => ({ ...obstacle, keys: [...obstacle.keys].sort(compareBytes) }));
+}
+
+/**
+ * Pushes the owner as the request "push" describes. If it has ended, resolves the intents and returns null. Otherwise
+ * returns the lowest timestamp at which it can commit.
+ */
+export async function push(
+  router: Router,
+  obstacle: Obstacle,
+  by: Contender | null,
+  timestamp: Timestamp | null,
+): Promise<Timestamp | null> {
+  const { owner, keys } = obstacle;
+  const record = expected(await send(router, recordKeyOf(owner), { kind: "push", owner, by, timestamp }), "status");
+  if (record.status === "pending") return Math.max(record.timestamp, obstacle.timestamp);
+  await resolveIntents(router, owner.id, record.status === "committed" ? record.timestamp : null, keys);
+  return null;
+}
+
+/** For work that somebody will repeat if a range does not answer. */
+export async function bestEffort(work: Promise<unknown>): Promise<void> {
+  try {
+    await work;
+  } catch (error) {
+    if (!(error instanceof RangesError || error instanceof RetryError)) throw error;
+  }
+}

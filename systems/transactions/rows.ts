@@ -1,0 +1,104 @@
+/** Multi-version storage: the row of one key, with its versions, its intent, and a transaction record if one has that key. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { nullable, type Shape, struct, UINT } from "../kit/shape.ts";
+import { OWNER, type Owner, STATUS, type Status, USER_KEYS, VALUE } from "./protocol.ts";
+
+export type Version = {
+  readonly timestamp: Timestamp;
+  /** The leaseholder's clock when the value arrived. A push can move `timestamp` beyond it. */
+  readonly written: Timestamp;
+  readonly value: Bytes | null;
+};
+
+/** A key's versions, newest first. As a linked list with its size, it takes a new version in constant time. */
+export type History = Version & { readonly older: History | null; readonly bytes: number };
+
+/** A version that is not committed yet. It keeps other writers away. */
+export type Intent = Version & { readonly owner: Owner };
+
+export type TransactionRecord = {
+  readonly owner: Owner;
+  readonly status: Status;
+  /** That of the commit; while pending, the lowest that the commit may have. */
+  readonly timestamp: Timestamp;
+  /** From this time on, anybody may abort it while it is pending. Heartbeats raise it. */
+  readonly expires: Timestamp;
+  /** Once committed: its keys in other ranges, whose intents must be resolved before the record is removed. */
+  readonly keys: readonly Bytes[];
+};
+
+/** Records share the key space with users' keys, and need no escaping because a row has room for both. */
+export type Row = {
+  readonly history: History | null;
+  readonly intent: Intent | null;
+  readonly record: TransactionRecord | null;
+};
+
+export const EMPTY_ROW: Row = { history: null, intent: null, record: null };
+
+const VERSION = struct<Version>({ timestamp: UINT, written: UINT, value: VALUE });
+
+/** Each version follows a byte 1, and a byte 0 ends the list. */
+const HISTORY: Shape<History | null> = {
+  size: (history) => (history?.bytes ?? 0) + 1,
+  write: (writer, history) => {
+    for (let version = history; version !== null; version = version.older) {
+      writer.byte(1);
+      VERSION.write(writer, version);
+    }
+    writer.byte(0);
+  },
+  read: (reader) => {
+    const versions: Version[] = [];
+    while (reader.flag()) versions.push(VERSION.read(reader));
+    return historyOf(versions);
+  },
+};
+
+export const RECORD: Shape<TransactionRecord> = struct<TransactionRecord>({
+  owner: OWNER,
+  status: STATUS,
+  timestamp: UINT,
+  expires: UINT,
+  keys: USER_KEYS,
+});
+
+export const ROW: Shape<Row> = struct<Row>({
+  history: HISTORY,
+  intent: nullable(struct<Intent>({ timestamp: UINT, written: UINT, value: VALUE, owner: OWNER })),
+  record: nullable(RECORD),
+});
+
+/** Adds a version that is newer than all others. */
+export function withVersion(older: History | null, version: Version): History {
+  const { timestamp, written, value } = version;
+  return { timestamp, written, value, older, bytes: (older?.bytes ?? 0) + 1 + VERSION.size(version) };
+}
+
+/** From versions, newest first. */
+export function historyOf(versions: readonly Version[]): History | null {
+  return versions.reduceRight<History | null>(withVersion, null);
+}
+
+/** The newest version at or below a timestamp. */
+export function versionAt(history: History | null, timestamp: Timestamp): History | null {
+  let version = history;
+  while (version !== null && version.timestamp > timestamp) version = version.older;
+  return version;
+}
+
+/** Whether the history has a version that no read at or above `threshold` needs. */
+export function hasGarbage(history: History | null, threshold: Timestamp): boolean {
+  const last = versionAt(history, threshold);
+  return last !== null && (last.older !== null || last.value === null);
+}
+
+/** The versions that reads at or above `threshold` need, newest first. */
+export function neededVersions(history: History | null, threshold: Timestamp): Version[] {
+  const needed: Version[] = [];
+  let version = history;
+  for (; version !== null && version.timestamp > threshold; version = version.older) needed.push(version);
+  if (version !== null && version.value !== null) needed.push(version);
+  return needed;
+}

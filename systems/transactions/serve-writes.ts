@@ -1,0 +1,95 @@
+/** A leaseholder's writes: intents, their resolution, and commits in one phase. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { covers, spanOf } from "../ranges/keys.ts";
+import type { Call, ReadRows } from "../ranges/service.ts";
+import type { Command } from "./commands.ts";
+import { admit, BLOCKERS_MAX, demandNearExpiry, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
+import type { Blocker, GuardedWrite, RequestOf, Response, Write } from "./protocol.ts";
+import { EMPTY_ROW, type Row } from "./rows.ts";
+import { refresh } from "./serve-reads.ts";
+
+type Writing = { readonly txn: Bytes; readonly timestamp: Timestamp; readonly writes: readonly GuardedWrite[] };
+
+/** Writing an intent again changes nothing, so copies of this request need no deduplication. */
+export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">): Promise<Response> {
+  const { owner } = request;
+  demandNearExpiry(holder, owner.expires);
+  const held = heldItems(holder, request.writes, ({ key }) => key);
+  return holder.tenure.write(
+    held.map(({ key }) => spanOf(key)),
+    (rows) => {
+      let { timestamp } = request;
+      const writes: GuardedWrite[] = [];
+      for (const write of held) {
+        const { intent } = rows.get(write.key) ?? EMPTY_ROW;
+        if (intent?.owner.id === owner.id) timestamp = Math.max(timestamp, intent.timestamp);
+        else writes.push(write);
+      }
+      if (writes.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp } };
+      const placed = place(holder, rows, { txn: owner.id, timestamp, writes });
+      if (typeof placed !== "number") return { response: noteBlockers(holder, owner.id, placed) };
+      return { command: { kind: "intents", owner, timestamp: placed, writes: writes.map(unguarded) } };
+    },
+  );
+}
+
+/** A refusal goes through the log too. Otherwise a late copy of the request could commit what was reported as aborted. */
+export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase">, call: Call): Promise<Response> {
+  const { txn, writes, reads, timestamp: from } = request;
+  const heldWrites = heldItems(holder, writes, ({ key }) => key);
+  const heldReads = reads.filter((span) => covers(holder.tenure.bounds, span));
+  const decide = (rows: ReadRows<Row>): Timestamp | Response => {
+    if (heldWrites.length < writes.length) return { kind: "declined" };
+    const timestamp = place(holder, rows, request);
+    if (typeof timestamp !== "number" || timestamp === from || reads.length === 0) return timestamp;
+    if (heldReads.length < reads.length) return { kind: "declined" };
+    return refresh(holder, rows, { txn, spans: reads, from, timestamp, skipped: [] }) ?? timestamp;
+  };
+  const build = (rows: ReadRows<Row>): { command: Command } => {
+    const decided = decide(rows);
+    if (typeof decided !== "number")
+      return { command: { kind: "answer", response: noteBlockers(holder, txn, decided) } };
+    return { command: { kind: "one-phase", txn, timestamp: decided, writes: writes.map(unguarded) } };
+  };
+  return holder.tenure.write([...heldWrites.map(({ key }) => spanOf(key)), ...heldReads], build, call);
+}
+
+export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">): Promise<Response> {
+  const { txn, timestamp } = request;
+  const held = heldItems(holder, request.keys, (key) => key);
+  admit(holder, timestamp ?? 0);
+  return holder.tenure.write(held.map(spanOf), (rows) => {
+    const keys = held.filter((key) => rows.get(key)?.intent?.owner.id === txn);
+    if (keys.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp: 0 } };
+    return { command: { kind: "resolve", txn, timestamp, keys } };
+  });
+}
+
+/** The lowest timestamp for the writes that is above the versions and the reads of their keys, or why there is none. */
+function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing): Timestamp | Response {
+  const blockers: Blocker[] = [];
+  let timestamp = Math.max(writing.timestamp, rows.threshold + 1);
+  for (const { key, since } of writing.writes) {
+    const { history, intent } = rows.get(key) ?? EMPTY_ROW;
+    const newest = history?.timestamp ?? 0;
+    if (since !== null && since < rows.threshold) return { kind: "refused", reason: "too-old" };
+    if (since !== null && since < newest) return { kind: "refused", reason: "conflict" };
+    if ((history?.bytes ?? 0) > holder.limits.historyBytesMax) return { kind: "refused", reason: "overloaded" };
+    if (intent !== null) blockers.push({ key, timestamp: intent.timestamp, owner: intent.owner });
+    timestamp = Math.max(timestamp, newest + 1, holder.cache.highestRead(key, writing.txn) + 1);
+  }
+  if (blockers.length > 0) return { kind: "blocked", blockers: blockers.slice(0, BLOCKERS_MAX) };
+  admit(holder, timestamp);
+  return timestamp;
+}
+
+function noteBlockers(holder: Leaseholder, txn: Bytes, response: Response): Response {
+  for (const { owner } of response.kind === "blocked" ? response.blockers : [])
+    observeServed(holder, () => ({ kind: "blocked", txn, range: holder.tenure.range, by: owner.id }));
+  return response;
+}
+
+function unguarded({ key, value }: GuardedWrite): Write {
+  return { key, value };
+}

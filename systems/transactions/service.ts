@@ -1,0 +1,79 @@
+/** Transactions as a service of the range store. */
+import type { HybridClock } from "../kit/hybrid-clock.ts";
+import { contains } from "../ranges/keys.ts";
+import type { AnyService, Call, Service } from "../ranges/service.ts";
+import { applyCommand, COMMAND, type Command } from "./commands.ts";
+import { demandAscending, type Leaseholder } from "./leaseholder.ts";
+import { type ServiceLimits, serviceLimitsOf } from "./options.ts";
+import { PROTOCOL, type Request, type RequestOf, type Response } from "./protocol.ts";
+import { ROW, type Row } from "./rows.ts";
+import { serveRead, serveRefresh } from "./serve-reads.ts";
+import { serveCommit, serveHeartbeat, servePush, serveRollback } from "./serve-records.ts";
+import { serveIntents, serveOnePhase, serveResolve } from "./serve-writes.ts";
+import { Sweeper } from "./sweeper.ts";
+import { TimestampCache } from "./timestamp-cache.ts";
+
+/** For the `services` of every node. Throws RangeError for an unknown or invalid option. */
+export function transactionService(options: Partial<ServiceLimits> = {}): AnyService {
+  const limits = serviceLimitsOf(options);
+  /** A random name for the clock of each running node. Host names would not tell two processes apart. */
+  const nodes = new WeakMap<HybridClock, number>();
+  const service: Service<Row, Request, Response, Command> = {
+    ...PROTOCOL,
+    row: ROW,
+    command: COMMAND,
+    apply: applyCommand,
+    open: (tenure) => {
+      const { clock, host } = tenure;
+      const node = nodes.get(clock) ?? host.random.uint32() * 0x10_0000 + host.random.below(0x10_0000);
+      nodes.set(clock, node);
+      const holder = { tenure, limits, node, cache: new TimestampCache(tenure.floor, limits.cacheEntriesMax) };
+      const sweeper = new Sweeper(holder);
+      return { handle: async (request, call) => serve(holder, sweeper, request, call), tick: () => sweeper.tick() };
+    },
+  };
+  return service;
+}
+
+function serve(holder: Leaseholder, sweeper: Sweeper, request: Request, call: Call): Promise<Response> {
+  switch (request.kind) {
+    case "read":
+      return serveRead(holder, request, call);
+    case "refresh":
+      return serveRefresh(holder, request);
+    case "one-phase":
+      return serveOnePhase(holder, request, call);
+    case "intents":
+      return serveIntents(holder, request);
+    case "resolve":
+      return serveResolve(holder, request);
+    case "heartbeat":
+      return serveHeartbeat(holder, request);
+    case "push":
+      return servePush(holder, request);
+    case "commit":
+    case "rollback":
+      return serveEnd(holder, sweeper, request, call);
+  }
+}
+
+/** The record's leaseholder resolves the intents, so the coordinator may exit as soon as it has the answer. */
+async function serveEnd(
+  holder: Leaseholder,
+  sweeper: Sweeper,
+  request: RequestOf<"commit" | "rollback">,
+  call: Call,
+): Promise<Response> {
+  const { owner, keys } = request;
+  demandAscending(keys);
+  const response = await (request.kind === "commit"
+    ? serveCommit(holder, request, call)
+    : serveRollback(holder, request));
+  if (response.kind !== "status") return response;
+  if (response.status === "aborted" && request.kind === "rollback") sweeper.finish(owner, null, keys);
+  if (response.status === "committed" && request.kind === "commit") {
+    const others = keys.filter((key) => !contains(holder.tenure.bounds, key));
+    sweeper.finish(owner, response.timestamp, others);
+  }
+  return response;
+}

@@ -1,0 +1,102 @@
+/**
+ * A leaseholder's background work: it resolves the intents of transactions that have ended, recovers abandoned ones,
+ * removes their records, and collects old versions.
+ */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { spanOf } from "../ranges/keys.ts";
+import type { Command } from "./commands.ts";
+import type { Leaseholder } from "./leaseholder.ts";
+import { type Blocker, type Owner, recordKeyOf } from "./protocol.ts";
+import { bestEffort, obstaclesOf, push } from "./recovery.ts";
+import { hasGarbage, type Row, type TransactionRecord } from "./rows.ts";
+import { resolveIntents } from "./scatter.ts";
+
+/** One tick looks at this many rows, or stops earlier with this many that need work. */
+const ROWS_MAX = 4_096;
+const FOUND_MAX = 256;
+/** Transactions whose intents are being resolved or recovered at a time. The next sweep finds the others. */
+const TASKS_MAX = 256;
+
+type Found = { garbage: Bytes[]; removable: Bytes[]; unfinished: TransactionRecord[]; intents: Blocker[] };
+
+export class Sweeper {
+  readonly #holder: Leaseholder;
+  /** The ids of committed transactions that have a record here and no intent left. */
+  readonly #resolved = new Set<Bytes>();
+  readonly #tasks = new Set<string>();
+  /** Where the current sweep continues; null between sweeps. */
+  #cursor: Bytes | null = null;
+  #dueUs = 0;
+
+  constructor(holder: Leaseholder) {
+    this.#holder = holder;
+  }
+
+  /** Starts to resolve the intents of a transaction that has committed at `timestamp`, or (null) was aborted. */
+  finish(owner: Owner, timestamp: Timestamp | null, keys: readonly Bytes[]): void {
+    const { router, rows } = this.#holder.tenure;
+    this.#start(`finish ${owner.id}`, async () => {
+      await resolveIntents(router, owner.id, timestamp, keys);
+      if (timestamp !== null && rows.get(recordKeyOf(owner))?.record) this.#resolved.add(owner.id);
+    });
+  }
+
+  async tick(): Promise<void> {
+    const { tenure, limits } = this.#holder;
+    if (this.#cursor === null && tenure.host.clock.monotonicUs() < this.#dueUs) return;
+    this.#dueUs = tenure.host.clock.monotonicUs() + limits.sweepUs;
+    const now = tenure.clock.now();
+    const threshold = now - limits.retentionUs;
+    const { garbage, removable, unfinished, intents } = this.#search(now, threshold);
+    for (const { owner, status, timestamp, keys } of unfinished) {
+      if (status === "committed") this.finish(owner, timestamp, keys);
+      else this.#start(`expire ${owner.id}`, () => push(tenure.router, { owner, keys, timestamp }, null, null));
+    }
+    for (const obstacle of obstaclesOf(intents))
+      this.#start(`recover ${obstacle.owner.id}`, () => push(tenure.router, obstacle, null, null));
+    await Promise.all([
+      this.#write({ kind: "remove", keys: removable }),
+      this.#write({ kind: "collect", threshold, keys: garbage }),
+    ]);
+  }
+
+  #search(now: Timestamp, threshold: Timestamp): Found {
+    const { bounds, rows } = this.#holder.tenure;
+    const found: Found = { garbage: [], removable: [], unfinished: [], intents: [] };
+    const span = { start: this.#cursor ?? bounds.start, end: bounds.end };
+    let visited = 0;
+    this.#cursor = null;
+    rows.scan(span, (key, row) => {
+      const count = found.garbage.length + found.removable.length + found.unfinished.length + found.intents.length;
+      if (visited++ === ROWS_MAX || count >= FOUND_MAX) this.#cursor = key;
+      else this.#examine(key, row, found, now, threshold);
+      return this.#cursor === null;
+    });
+    return found;
+  }
+
+  #examine(key: Bytes, { history, intent, record }: Row, found: Found, now: Timestamp, threshold: Timestamp): void {
+    if (hasGarbage(history, threshold)) found.garbage.push(key);
+    if (intent !== null && now >= intent.owner.expires)
+      found.intents.push({ key, timestamp: intent.timestamp, owner: intent.owner });
+    if (record === null || now < (record.status === "pending" ? record.expires : record.owner.expires)) return;
+    const isDone = record.status !== "pending" && (this.#resolved.delete(record.owner.id) || record.keys.length === 0);
+    if (isDone) found.removable.push(key);
+    else found.unfinished.push(record);
+  }
+
+  /** What the search found stays true: a record that has ended never changes, and garbage stays garbage. */
+  async #write(command: Command & { readonly keys: readonly Bytes[] }): Promise<void> {
+    if (command.keys.length > 0) await this.#holder.tenure.write(command.keys.map(spanOf), () => ({ command }));
+  }
+
+  #start(name: string, work: () => Promise<unknown>): void {
+    if (this.#tasks.has(name) || this.#tasks.size >= TASKS_MAX) return;
+    this.#tasks.add(name);
+    this.#holder.tenure.host.spawn("txn-sweep", async () => {
+      await bestEffort(work());
+      this.#tasks.delete(name);
+    });
+  }
+}

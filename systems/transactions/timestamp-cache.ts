@@ -1,0 +1,64 @@
+/**
+ * The timestamp cache: for each key, the highest timestamp at which it was read. A write must go above it. What the
+ * cache forgets raises its floor, which holds for all keys.
+ */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { contains, type Span } from "../ranges/keys.ts";
+
+/** `txn` is null if several transactions have read at this timestamp. */
+type Read = { readonly span: Span; readonly timestamp: Timestamp; readonly txn: Bytes | null };
+
+/** Every write looks through all spans that are wider than one key. */
+const SPANS_MAX = 128;
+
+export class TimestampCache {
+  readonly #entriesMax: number;
+  readonly #points = new Map<string, Read>();
+  readonly #spans = new Map<string, Read>();
+  #floor: Timestamp;
+
+  /** `floor` covers the reads that were served before this cache existed. */
+  constructor(floor: Timestamp, entriesMax: number) {
+    this.#floor = floor;
+    this.#entriesMax = entriesMax;
+  }
+
+  add(span: Span, timestamp: Timestamp, txn: Bytes): void {
+    const { start, end } = span;
+    if (end === `${start}\0`) this.#enter(this.#points, start, { span, timestamp, txn }, this.#entriesMax);
+    // U+0100 is in no byte string.
+    else this.#enter(this.#spans, `${start}\u0100${end ?? ""}`, { span, timestamp, txn }, SPANS_MAX);
+  }
+
+  /**
+   * At or above every read of the key by another transaction. A read that `txn` has replaced with its own does not
+   * count, since no transaction writes below its own reads.
+   */
+  highestRead(key: Bytes, txn: Bytes): Timestamp {
+    let highest = this.#floor;
+    const point = this.#points.get(key);
+    if (point !== undefined && point.txn !== txn) highest = Math.max(highest, point.timestamp);
+    for (const read of this.#spans.values())
+      if (read.txn !== txn && contains(read.span, key)) highest = Math.max(highest, read.timestamp);
+    return highest;
+  }
+
+  #enter(reads: Map<string, Read>, name: string, read: Read, sizeMax: number): void {
+    const known = reads.get(name);
+    if (known !== undefined && known.timestamp > read.timestamp) return;
+    const isShared = known?.timestamp === read.timestamp && known.txn !== read.txn;
+    reads.delete(name);
+    reads.set(name, isShared ? { ...read, txn: null } : read);
+    if (reads.size > Math.min(sizeMax, this.#entriesMax)) this.#forgetOlderHalf(reads);
+  }
+
+  #forgetOlderHalf(reads: Map<string, Read>): void {
+    const kept = reads.size >> 1;
+    for (const [name, { timestamp }] of reads) {
+      if (reads.size === kept) return;
+      reads.delete(name);
+      this.#floor = Math.max(this.#floor, timestamp);
+    }
+  }
+}

@@ -1,0 +1,188 @@
+/** One attempt of a transaction, as the application sees it. The isolation levels differ only here. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { RangesError } from "../ranges/errors.ts";
+import { spanOf } from "../ranges/keys.ts";
+import { Commit } from "./commit.ts";
+import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
+import { decodeText, type Encoding, encodeKey, encodeValue, type ScanOptions, spanOfScan } from "./encoding.ts";
+import { AmbiguousCommitError, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+import type { Entry } from "./protocol.ts";
+import { type Reading, Snapshot } from "./snapshot.ts";
+import { overlaid, WriteBuffer } from "./write-buffer.ts";
+
+/**
+ * - `serializable`: as if the transactions ran one at a time.
+ * - `snapshot`: all reads see one snapshot, and of two concurrent writers of a key at most one commits.
+ * - `read-committed`: each read sees a new snapshot, and a write replaces whatever was committed in between.
+ */
+export type Isolation = "serializable" | "snapshot" | "read-committed";
+
+/**
+ * Reads see the transaction's own writes, and may run concurrently. A read that rejects with TransactionRetryError
+ * ends the transaction. Any method fails with TransactionUsageError for an invalid argument.
+ */
+export type Operations = {
+  readonly isolation: Isolation;
+  /** Null if the key has no value. */
+  get(key: string): Promise<string | null>;
+  scan(options?: ScanOptions): Promise<{ readonly key: string; readonly value: string }[]>;
+  /** Writes are kept in the client until the commit. */
+  put(key: string, value: string): void;
+  delete(key: string): void;
+  /**
+   * Replaces a value by what `change` makes of it (null: none), and returns that. At every isolation level, the commit
+   * fails if another transaction writes the key in between.
+   */
+  update(key: string, change: (value: string | null) => string | null): Promise<string | null>;
+};
+
+export type Transaction = Operations & {
+  /** Resolves with the commit's timestamp. Rejects with TransactionRetryError or AmbiguousCommitError. */
+  commit(): Promise<Timestamp>;
+  /** Discards the writes. It does nothing once `commit` has been called or the transaction has ended. */
+  rollback(): void;
+};
+
+const ALL_KEYS = { start: "", end: null };
+
+export class Attempt implements Transaction {
+  readonly isolation: Isolation;
+  readonly #coordinator: Coordinator;
+  readonly #encoding: Encoding;
+  /** Null under read committed. */
+  readonly #snapshot: Snapshot | null;
+  readonly #writes = new WriteBuffer();
+  #readsRunning = 0;
+  #isOpen = true;
+  /** Why it has ended, if a read has failed. */
+  #failure: unknown = null;
+
+  constructor(coordinator: Coordinator, isolation: Isolation, encoding: Encoding) {
+    this.isolation = isolation;
+    this.#coordinator = coordinator;
+    this.#encoding = encoding;
+    observeStep(coordinator, { kind: "begin", isolation, priority: coordinator.self.priority });
+    this.#snapshot = isolation === "read-committed" ? null : new Snapshot(coordinator);
+  }
+
+  async get(key: string): Promise<string | null> {
+    const { value } = await this.#readKey(encodeKey(key, this.#encoding));
+    return this.#decode(value);
+  }
+
+  async scan(options: ScanOptions = {}): Promise<{ readonly key: string; readonly value: string }[]> {
+    this.#demandOpen();
+    const span = spanOfScan(options, this.#encoding);
+    const { limit = Number.MAX_SAFE_INTEGER } = options;
+    const isBackward = Boolean(options.isBackward);
+    if (limit === 0 || (span.end !== null && span.end <= span.start)) return [];
+    const writes = this.#writes.within(span);
+    const deletions = writes.filter(({ value }) => value === null).length;
+    const entriesMax = Math.min(limit + deletions, Number.MAX_SAFE_INTEGER);
+    const entries = overlaid((await this.#read({ span, entriesMax, isBackward })).entries, writes);
+    return (isBackward ? entries.reverse() : entries)
+      .slice(0, limit)
+      .map(({ key, value }) => ({ key: decodeText(key, this.#encoding), value: decodeText(value, this.#encoding) }));
+  }
+
+  put(key: string, value: string): void {
+    this.#write(encodeKey(key, this.#encoding), encodeValue(value, this.#encoding), null);
+  }
+
+  delete(key: string): void {
+    this.#write(encodeKey(key, this.#encoding), null, null);
+  }
+
+  async update(key: string, change: (value: string | null) => string | null): Promise<string | null> {
+    const bytes = encodeKey(key, this.#encoding);
+    const read = await this.#readKey(bytes);
+    // A concurrent call may have written the key during the read.
+    const next = change(this.#decode((this.#writes.get(bytes) ?? read).value));
+    this.#write(bytes, next === null ? null : encodeValue(next, this.#encoding), read.since);
+    return next;
+  }
+
+  async commit(): Promise<Timestamp> {
+    this.#demandOpen();
+    if (this.#readsRunning > 0) throw new TransactionUsageError("Await every read before the commit.");
+    this.#isOpen = false;
+    try {
+      const timestamp = await this.#commitWrites();
+      this.#coordinator.router.clock.update(timestamp);
+      observeStep(this.#coordinator, { kind: "outcome", outcome: "committed", timestamp });
+      return timestamp;
+    } catch (error) {
+      const outcome = error instanceof AmbiguousCommitError ? "ambiguous" : "aborted";
+      observeStep(this.#coordinator, { kind: "outcome", outcome, timestamp: 0 });
+      throw asFailure(error);
+    }
+  }
+
+  rollback(): void {
+    if (this.#isOpen) observeStep(this.#coordinator, { kind: "outcome", outcome: "aborted", timestamp: 0 });
+    this.#isOpen = false;
+  }
+
+  async #commitWrites(): Promise<Timestamp> {
+    const snapshot = this.#snapshot;
+    const timestamp = snapshot?.timestamp ?? this.#coordinator.router.clock.now();
+    const buffered = this.#writes.within(ALL_KEYS);
+    observeStep(this.#coordinator, { kind: "commit", writes: buffered });
+    if (buffered.length === 0) return timestamp;
+    // Under snapshot isolation the first committer of a key wins.
+    const writes = this.isolation === "snapshot" ? buffered.map((write) => ({ ...write, since: timestamp })) : buffered;
+    const mustRefresh = this.isolation === "serializable" && snapshot!.spans().length > 0;
+    return new Commit(this.#coordinator, { writes, timestamp, snapshot: mustRefresh ? snapshot : null }).run();
+  }
+
+  #write(key: Bytes, value: Bytes | null, since: Timestamp | null): void {
+    this.#demandOpen();
+    this.#writes.set(key, value, since);
+  }
+
+  /** `since` is the timestamp of the read, or null for the transaction's own write. */
+  async #readKey(key: Bytes): Promise<{ readonly value: Bytes | null; readonly since: Timestamp | null }> {
+    this.#demandOpen();
+    const own = this.#writes.get(key);
+    if (own !== undefined) return { value: own.value, since: null };
+    const { entries, timestamp } = await this.#read({ span: spanOf(key), entriesMax: 1, isBackward: false });
+    return { value: entries[0]?.value ?? null, since: timestamp };
+  }
+
+  async #read(reading: Reading): Promise<{ readonly entries: Entry[]; readonly timestamp: Timestamp }> {
+    const patience = new Patience(this.#coordinator);
+    this.#readsRunning += 1;
+    try {
+      for (; ; patience.check()) {
+        const snapshot = this.#snapshot ?? new Snapshot(this.#coordinator);
+        try {
+          return { entries: await snapshot.read(reading, patience), timestamp: snapshot.timestamp };
+        } catch (error) {
+          // Under read committed a scan whose refresh fails starts again, since nothing else rests on its snapshot.
+          if (this.#snapshot !== null || !(error instanceof TransactionRetryError && error.reason === "conflict"))
+            throw error;
+        }
+      }
+    } catch (error) {
+      this.#failure ??= asFailure(error);
+      this.rollback();
+      throw this.#failure;
+    } finally {
+      this.#readsRunning -= 1;
+    }
+  }
+
+  #decode(value: Bytes | null): string | null {
+    return value === null ? null : decodeText(value, this.#encoding);
+  }
+
+  #demandOpen(): void {
+    if (!this.#isOpen) throw this.#failure ?? new TransactionUsageError("The transaction has ended.");
+  }
+}
+
+/** An unanswered request that cannot commit the transaction only aborts it. */
+function asFailure(error: unknown): unknown {
+  return error instanceof RangesError && error.code !== "invalid" ? new TransactionRetryError("unavailable") : error;
+}
