@@ -10,8 +10,9 @@ import * as lessons from "./lessons/index.ts";
 import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
 import type { Listed } from "./listed.ts";
+import * as ranges from "./ranges/index.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

@@ -10,7 +10,7 @@ import { Findings, isOverlapping, isWithin, type RangeRecords, showSpan } from "
 type Served = RangeReadRecord | RangeWriteRecord;
 
 /** `latest` is the highest timestamp that it has served, or -1. */
-type Tenure = RangeTenureRecord & { latest: number; readonly successors: Tenure[] };
+type Tenure = RangeTenureRecord & { readonly boot: number; latest: number; readonly successors: Tenure[] };
 
 const nameOf = ({ range, generation, lease }: Served | Tenure): string => `${range}/${generation}/${lease}`;
 const show = ({ host, range, lease }: Served | Tenure): string => `${host} (range ${range}, lease ${lease})`;
@@ -23,7 +23,7 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
   readonly name = "ranges-leases";
   readonly listens: Monitor<RangeRecords>["listens"] = {
     "ranges.step": (step) => this.#step(step),
-    "ranges.tenure": (tenure) => void (tenure.isOpen && this.#open(tenure)),
+    "ranges.tenure": (tenure, { incarnation }) => void (tenure.isOpen && this.#open(tenure, incarnation)),
     "ranges.read": (read) => this.#read(read),
     "ranges.write": (write) => this.#write(write),
   };
@@ -63,15 +63,17 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
     this.#leases.set(name, { node, end: lease.expiration });
   }
 
-  #open(record: RangeTenureRecord): void {
-    const tenure: Tenure = { ...record, latest: -1, successors: [] };
+  #open(record: RangeTenureRecord, boot: number): void {
+    const tenure: Tenure = { ...record, boot, latest: -1, successors: [] };
+    // After a step that was refused, a tenure follows another on the same lease and generation.
+    const isResumed = (this.#tenures.get(nameOf(tenure))?.boot ?? boot) !== boot;
     this.require(
-      !this.#tenures.has(nameOf(tenure)) && this.#leases.get(`${record.range}/${record.lease}`)?.node === record.host,
-      () => `${show(tenure)} began to serve under a lease that is not its own, or that it had stopped using.`,
+      !isResumed && this.#leases.get(`${record.range}/${record.lease}`)?.node === record.host,
+      () => `${show(tenure)} began to serve under a lease that is not its own, or is from an earlier boot.`,
     );
     for (const other of this.#tenures.values()) {
       if (!isOverlapping(other, tenure)) continue;
-      const [earlier, later] = isEarlier(other, tenure) ? [other, tenure] : [tenure, other];
+      const [earlier, later] = isEarlier(tenure, other) ? [tenure, other] : [other, tenure];
       earlier.successors.push(later);
       this.#requireBelow(earlier, later);
     }

@@ -57,7 +57,7 @@ function violationsOf(changes) {
     new ReplicaMonitor(layout, () => false),
   ];
   for (const [kind, record] of Object.values({ ...STORY, ...changes }).filter(Boolean)) {
-    for (const { listens } of monitors) listens[`ranges.${kind}`]?.(record);
+    for (const { listens } of monitors) listens[`ranges.${kind}`]?.(record, { incarnation: 1 });
     if (kind === "step") layout.apply(record);
     if (kind === "replica") layout.found(record);
   }

@@ -3,6 +3,7 @@ export type { ReplicaView } from "../../checkers/ranges/record.ts";
 export { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 export { HybridClock, type Timestamp } from "../kit/hybrid-clock.ts";
 export { type Admin, adminOf } from "./admin.ts";
+export * from "./collections/index.ts";
 export type { Descriptor } from "./descriptor.ts";
 export { RangesError, type RangesErrorCode } from "./errors.ts";
 export { KEY_BYTES_MAX, PREFIXES, type Span, wholeKey } from "./keys.ts";

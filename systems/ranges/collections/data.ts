@@ -29,7 +29,12 @@ export function bytesOfName(name: string, bytesMax: number): Bytes {
   return bytes;
 }
 
-export function requireInteger(name: string, value: number, min: number, max = Number.MAX_SAFE_INTEGER): number {
+export function requireInteger(
+  name: string,
+  value: number,
+  min: number,
+  max: number = Number.MAX_SAFE_INTEGER,
+): number {
   if (Number.isInteger(value) && value >= min && value <= max) return value;
   throw new RangesError("invalid", `${name} is ${value}: it must be an integer from ${min} to ${max}.`);
 }

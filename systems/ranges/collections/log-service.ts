@@ -23,7 +23,7 @@ import {
   type Tail,
   tailOf,
 } from "./log-rows.ts";
-import { sweep, workThrough } from "./sweep.ts";
+import { prepareSweep, sweep, workThrough } from "./sweep.ts";
 
 export type LogServiceOptions = {
   /** A tail of this size moves to the archive. Appends wait while it has 16 times as much. Default: 64 KiB. */
@@ -75,6 +75,7 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   async handle(request: LogRequest, call: Call): Promise<LogResponse> {
     const { key } = call;
     if (!suits(request, key)) throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
+    if (request.kind === "sweep") prepareSweep(this.#tenure.clock, request);
     if (request.kind === "store" || request.kind === "sweep") return this.#write(key, request);
     if (request.kind === "read") return this.#read(key, request);
     if (request.kind === "load") {
@@ -86,7 +87,7 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
     }
     if (request.kind === "append" && this.#tailAt(key).bytes >= BACKLOG_FACTOR * this.#options.tailBytes) {
       this.#tenure.host.mark("logs.append-held");
-      throw new RetryError("the log's tail is full");
+      throw new RetryError("The log's tail is full.");
     }
     const response = await this.#write(key, request, call);
     this.#tails.add(key);

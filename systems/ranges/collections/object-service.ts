@@ -20,7 +20,7 @@ import {
   type ObjectResponse,
   type ObjectRow,
 } from "./object-rows.ts";
-import { sweep, workThrough } from "./sweep.ts";
+import { prepareSweep, sweep, workThrough } from "./sweep.ts";
 
 export type ObjectServiceOptions = {
   /** An upload that is not committed within this time is abandoned. Default: 10 minutes. */
@@ -67,7 +67,10 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
     if (key[0] !== (isForChunks ? CHUNK : HEAD) || (request.kind === "sweep" && request.end[0] !== CHUNK))
       throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
     if (request.kind === "store") return this.#write(key, request, call);
-    if (request.kind === "sweep") return this.#write(key, request);
+    if (request.kind === "sweep") {
+      prepareSweep(this.#tenure.clock, request);
+      return this.#write(key, request);
+    }
     if (request.kind === "find" || request.kind === "load") {
       const row = await this.#tenure.read([spanOf(key)], null, (rows) => rows.get(key));
       if (request.kind === "find") return { kind: "found", version: headOf(row).visible };

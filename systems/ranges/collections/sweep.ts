@@ -3,8 +3,9 @@
  * refuses them after it. A sweep comes after every such deadline, so a delayed write cannot leave a row behind.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
-import type { Timestamp } from "../../kit/hybrid-clock.ts";
+import type { HybridClock, Timestamp } from "../../kit/hybrid-clock.ts";
 import { type Fields, UINT } from "../../kit/shape.ts";
+import { RetryError } from "../errors.ts";
 import { intersection, KEY } from "../keys.ts";
 import type { Applying, Protocol, Router, Rows } from "../service.ts";
 import { expectKind } from "./data.ts";
@@ -15,7 +16,7 @@ export type Swept = { readonly kind: "swept"; readonly end: Bytes };
 
 export const SWEEP_FIELDS: Fields<Omit<Sweep, "kind">> = { end: KEY, after: UINT };
 
-/** The router's clock must be past `after`. A request then moves the leaseholder's clock past it too. */
+/** The router's clock must be past `after`. */
 export async function sweep<Request, Response extends { readonly kind: string }>(
   router: Router,
   protocol: Protocol<Request | Sweep, Response | Swept>,
@@ -28,8 +29,12 @@ export async function sweep<Request, Response extends { readonly kind: string }>
   }
 }
 
-export function applySweep<Row>(rows: Rows<Row>, start: Bytes, { end, after }: Sweep, at: Applying): Swept {
-  if (at.timestamp <= after) return { kind: "swept", end: start };
+/** Moves the leaseholder's clock past the deadlines, so that the sweep and all later commands are after them. */
+export function prepareSweep(clock: HybridClock, { after }: Sweep): void {
+  if (!clock.update(after)) throw new RetryError("The sweep is too early.");
+}
+
+export function applySweep<Row>(rows: Rows<Row>, start: Bytes, { end }: Sweep, at: Applying): Swept {
   const span = intersection(at.bounds, { start, end });
   if (span.end !== end) at.host.mark("ranges.sweep-continued");
   deleteRows(rows, start, span.end!);

@@ -1,0 +1,130 @@
+/** The range store as a scenario: the nodes, operator, faults and monitors that `ranges*` and `txn*` share. */
+import { FAULT_KINDS, type FaultKind } from "../../nemesis/kinds/registry.ts";
+import {
+  type Check,
+  type Client,
+  type Outcome,
+  type PlannedOperation,
+  type Scenario,
+  type Specification,
+  scenario,
+  type Watch,
+  type WatchOptions,
+} from "../../run/scenario.ts";
+import type { NoSettings, SettingsSpec } from "../../run/settings.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host, Program } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
+import { type Bytes, compareBytes } from "../../systems/kit/byte-string.ts";
+import { RangesError } from "../../systems/ranges/errors.ts";
+import { openRouter, startRangeNode } from "../../systems/ranges/index.ts";
+import type { AnyService, Router } from "../../systems/ranges/service.ts";
+import { floorsOf } from "../floors.ts";
+import type { Listing } from "../listed.ts";
+import { combineWatches } from "../raft/groups.ts";
+import { RAFT_STATES } from "../raft/watch.ts";
+import { boundaryOf } from "./nodes.ts";
+import { operate } from "./operator.ts";
+import { groupOptions, RANGES_SETTINGS, type RangesContext, rangeLimits, routerOptions } from "./settings.ts";
+import { RANGES_STATES, RANGES_TARGETS, watchRanges } from "./watch.ts";
+
+export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
+  readonly settings?: Own;
+  readonly services: (context: RangesContext<Own>) => readonly AnyService[];
+  /** Whole keys at which the first ranges are divided, and at which the operator splits. */
+  readonly splitKeys: (context: RangesContext<Own>) => readonly Bytes[];
+  readonly client: (host: Host, router: Router, context: RangesContext<Own>) => Client;
+  readonly operations: (random: Random, context: RangesContext<Own>) => readonly PlannedOperation[];
+  readonly livenessOperations: (process: number, context: RangesContext<Own>) => readonly PlannedOperation[];
+  readonly finalOperations: (context: RangesContext<Own>) => readonly PlannedOperation[];
+  readonly checks: readonly Check[];
+  /** What is watched besides the ranges and their Raft groups. */
+  readonly watch?: (control: Control, context: RangesContext<Own>, options: WatchOptions) => Watch;
+  /** Default: all. */
+  readonly kinds?: readonly FaultKind[];
+  /** The marks of the services that may trigger a fault. */
+  readonly marks?: readonly string[];
+  readonly killsClients?: boolean;
+  readonly intensityPerMille?: number;
+  readonly plan?: (random: Random, context: RangesContext<Own>) => unknown;
+  readonly specification?: Specification;
+  readonly operationsMin?: number;
+};
+
+export function rangesScenario<const Own extends SettingsSpec = NoSettings>(variant: RangesVariant<Own>): Scenario;
+export function rangesScenario(variant: RangesVariant): Scenario {
+  const { plan, specification } = variant;
+  return scenario<typeof RANGES_SETTINGS>({
+    name: variant.name,
+    title: variant.title,
+    default: variant.default,
+    hasProductionLimits: true,
+    settings: { ...RANGES_SETTINGS, ...variant.settings },
+    clocks: ({ settings }) => ({ offsetUsMax: settings.offsetUsMax }),
+    node: (name, context) => nodeProgram(name, context, variant),
+    client: (host, context) => {
+      if (host.name === context.clients[0]) operate(host, context, variant.splitKeys(context));
+      return variant.client(host, openRouter(host, routerOptions(context)), context);
+    },
+    operations: variant.operations,
+    livenessOperations: variant.livenessOperations,
+    finalOperations: variant.finalOperations,
+    faults: {
+      kinds: variant.kinds ?? FAULT_KINDS,
+      // Any two nodes may hold the majority of a range.
+      lastingHarmMax: () => 1,
+      // A node with an empty disk is a new store, and has no vote in any group.
+      selfQuarantined: ["wipe"],
+      intensityPerMille: variant.intensityPerMille ?? 1500,
+      killsClients: variant.killsClients ?? false,
+      points: { state: [...RAFT_STATES, ...RANGES_STATES], mark: ["raft.snapshot-taken", ...(variant.marks ?? [])] },
+      episodes: ({ leaseUs, deadUs }) => ({
+        recovery: { disk: ["rename", "unlink", "sync"], state: ["snapshot-installed", ...RANGES_STATES] },
+        deposedUs: Math.max(leaseUs, deadUs) + 300_000,
+      }),
+    },
+    targets: RANGES_TARGETS,
+    watch: (control, context, options) =>
+      combineWatches(
+        watchRanges(control, context, options, variant.services(context)),
+        variant.watch?.(control, context, options) ?? {},
+      ),
+    checks: variant.checks,
+    ...(specification === undefined ? {} : { specification }),
+    ...(plan === undefined ? {} : { plan }),
+    floors: floorsOf(variant.operationsMin ?? 30),
+  });
+}
+
+function nodeProgram(name: string, context: RangesContext, variant: RangesVariant): Program {
+  const { settings } = context;
+  const router = routerOptions(context);
+  const draw = new Random(String(settings.operatorDraw), "first-splits");
+  const keys = variant.splitKeys(context).map((key) => boundaryOf(variant.services(context), key));
+  const splits = Array.from({ length: keys.length === 0 ? 0 : settings.firstRanges - 1 }, () => draw.pick(keys));
+  const initialSplits = [...new Set(splits)].sort(compareBytes);
+  const joinUs = new Random(String(settings.operatorDraw), `join/${name}`).between(0, settings.chaosUs);
+  return async (host) => {
+    if (host.boot.isClusterFirst && !router.nodes.includes(name)) await host.timers.sleep(joinUs);
+    await startRangeNode(host, {
+      ...router,
+      services: variant.services(context),
+      initialSplits,
+      limits: rangeLimits(context),
+      raft: groupOptions(context),
+    });
+  };
+}
+
+/** A client whose operations may reject with RangesError. Any other error fails the run. */
+export function collectionClient(host: Host, invoke: Client["invoke"]): Client {
+  return {
+    invoke: (operation) =>
+      invoke(operation).catch((error: unknown): Outcome => {
+        if (error instanceof RangesError && error.code !== "invalid")
+          return { type: error.code === "ambiguous" ? "info" : "fail", error: error.code };
+        host.always(false, "errors-have-a-cause", () => String(error));
+        return { type: "info", error: "unexpected" };
+      }),
+  };
+}

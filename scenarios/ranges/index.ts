@@ -1,0 +1,25 @@
+/** The scenarios of the range store and its collections. */
+import { type Listed, type Listing, listingIn } from "../listed.ts";
+
+export const SCENARIOS: readonly Listed[] = [
+  {
+    name: "ranges",
+    title: "range store: keys and scans while ranges split, merge and move, under all faults",
+    default: false,
+    load: async () => (await import("./kv.ts")).ranges,
+  },
+  {
+    name: "ranges-objects",
+    title: "range store: objects in chunks, with abandoned uploads, under all faults",
+    default: false,
+    load: async () => (await import("./objects.ts")).rangesObjects,
+  },
+  {
+    name: "ranges-logs",
+    title: "range store: logs with trimming and subscriptions, under all faults",
+    default: false,
+    load: async () => (await import("./logs.ts")).rangesLogs,
+  },
+];
+
+export const listed: (name: string) => Listing = listingIn(SCENARIOS);

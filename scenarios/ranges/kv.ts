@@ -1,0 +1,92 @@
+/** The key-value collection, while its ranges split, merge and move. */
+import { checkScannedKeys } from "../../checkers/ranges/scans.ts";
+import type { Check, Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import { bytesOfArray } from "../../systems/kit/byte-string.ts";
+import { collectionServices, kvCollection } from "../../systems/ranges/collections/index.ts";
+import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
+import type { Router } from "../../systems/ranges/service.ts";
+import type { Listing } from "../listed.ts";
+import { collectionClient, type RangesVariant, rangesScenario } from "./cluster.ts";
+import { listed } from "./index.ts";
+import type { RangesContext } from "./settings.ts";
+import { budgetOf, namesOf, plannedOperations } from "./workload.ts";
+
+type Scan = { readonly start: string; readonly end: string | null; readonly limit: number };
+
+const keysOf = (context: RangesContext): string[] => namesOf("k", context.settings.keys);
+
+const LINEARIZABLE: Check = {
+  name: "linearizable",
+  check: (run) => checkScannedKeys(run.history, budgetOf(run)),
+};
+
+export function kvVariant(listing: Listing): RangesVariant {
+  return {
+    ...listing,
+    services: () => collectionServices(),
+    splitKeys: (context) => keysOf(context).map((key) => wholeKey(PREFIXES.kv, key)),
+    client: kvClient,
+    operations: kvOperations,
+    livenessOperations: (process, context) => {
+      const keys = keysOf(context);
+      const at = { process, afterUs: 0, key: keys[(3 * process) % keys.length]! };
+      const value = `live.${process}`;
+      return [
+        { ...at, f: "put", value },
+        { ...at, f: "cas", value: [value, `${value}.swapped`] },
+        { process, afterUs: 0, f: "scan", value: { start: "", end: null, limit: keys.length } },
+      ];
+    },
+    finalOperations: (context) =>
+      keysOf(context).map((key, i) => ({
+        process: i % context.clients.length,
+        afterUs: 0,
+        f: "get",
+        key,
+        value: null,
+      })),
+    checks: [LINEARIZABLE],
+  };
+}
+
+export const ranges: Scenario = rangesScenario(kvVariant(listed("ranges")));
+
+function kvClient(host: Host, router: Router): Client {
+  const kv = kvCollection(router);
+  return collectionClient(host, async ({ f, key = "", value }): Promise<Outcome> => {
+    if (f === "get") {
+      const found = await kv.get(key);
+      return { type: "ok", value: found === null ? null : bytesOfArray(found) };
+    }
+    if (f === "scan") {
+      const { start, end, limit } = value as Scan;
+      const entries = await kv.scan({ start, limit, ...(end === null ? {} : { end }) });
+      return { type: "ok", result: entries.map((entry) => [entry.key, bytesOfArray(entry.value)]) };
+    }
+    if (f === "cas")
+      return { type: "ok", result: await kv.compareAndSwap(key, ...(value as [string | null, string | null])) };
+    await (f === "put" ? kv.put(key, String(value)) : kv.delete(key));
+    return { type: "ok" };
+  });
+}
+
+function kvOperations(random: Random, context: RangesContext): PlannedOperation[] {
+  const keys = keysOf(context);
+  const hot = random.pick(keys);
+  const latest = new Map<string, string | null>();
+  const weights = { get: 8, put: 7, cas: 4, delete: 1, scan: 2 };
+  const asRead = ({ key = hot }: PlannedOperation) => ({ f: "get", key, value: null });
+  return plannedOperations(random, context, { weights, asRead }, (f, unique) => {
+    if (f === "scan") {
+      const [start, end] = [random.pick(["", ...keys]), random.pick([null, null, ...keys])];
+      return { value: { start, end, limit: random.pick([1, 3, keys.length]) } };
+    }
+    const key = random.chance(300_000) ? hot : random.pick(keys);
+    const before = latest.get(key) ?? null;
+    if (f !== "get") latest.set(key, f === "delete" ? null : unique);
+    // A comparison expects what the workload wrote last: often right, and often overtaken.
+    return { key, value: f === "cas" ? [before, unique] : f === "put" ? unique : null };
+  });
+}

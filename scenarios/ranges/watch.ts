@@ -1,0 +1,79 @@
+/** Watches the range store from inside: its monitors, fault targets and triggers, and what must settle after healing. */
+import { RangeLayout } from "../../checkers/ranges/layout.ts";
+import { LeaseMonitor } from "../../checkers/ranges/lease-monitor.ts";
+import { OnceMonitor } from "../../checkers/ranges/once-monitor.ts";
+import type { RangeRecords } from "../../checkers/ranges/records.ts";
+import { ReplicaMonitor } from "../../checkers/ranges/replica-monitor.ts";
+import { TilingMonitor } from "../../checkers/ranges/tiling-monitor.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import { METADATA_RANGE } from "../../systems/ranges/descriptor.ts";
+import type { AnyService } from "../../systems/ranges/service.ts";
+import { combineWatches, watchRaftGroups } from "../raft/groups.ts";
+import { RAFT_TARGETS } from "../raft/watch.ts";
+import { inspectNodes } from "./nodes.ts";
+import type { RangesContext } from "./settings.ts";
+import { settledRanges } from "./settled.ts";
+
+/** `leaseholder` is the node that served the latest read outside the metadata range. */
+export const RANGES_TARGETS: readonly string[] = [...RAFT_TARGETS, "metadata-leader", "leaseholder"];
+
+/** A trigger fires on the node that applies such a step first, or whose replica changes in this way. */
+export const RANGES_STATES: readonly string[] = [
+  ...["acquire", "release", "split", "founded", "freeze", "merge", "begin-change", "end-change"],
+  ...["replica-founded", "replica-invited", "replica-removed", "replica-retired"],
+].map((state) => `range-${state}`);
+
+const REACHED = ["split", "merge", "thaw", "release", "end-change"];
+
+export function watchRanges(
+  control: Control,
+  context: RangesContext,
+  options: WatchOptions,
+  services: readonly AnyService[],
+): Watch {
+  const layout = new RangeLayout();
+  const isDamaged = (host: string): boolean => control.host(host).disk.hasLastingHarm;
+  const chosen = [
+    new TilingMonitor(layout),
+    new LeaseMonitor(layout),
+    new OnceMonitor(),
+    new ReplicaMonitor(layout, isDamaged),
+  ];
+  const { monitors } = watchMonitors<RangeRecords>(control, context.nodes, options, options.hasMonitors ? chosen : []);
+  const steps = new Map<string, number>();
+  let leaseholder: string[] = [];
+  const point = (state: string, host: string): void => {
+    steps.set(state, (steps.get(state) ?? 0) + 1);
+    control.world.point("state", `range-${state}`, control.host(host).incarnation);
+  };
+  // After the monitors, which compare each step with the layout before it.
+  listenTo<RangeRecords>(control, {
+    "ranges.step": (step) => void (layout.apply(step) && point(step.kind, step.host)),
+    "ranges.replica": (replica) => {
+      layout.found(replica);
+      point(`replica-${replica.kind}`, replica.host);
+    },
+    "ranges.read": ({ range, host }) => {
+      if (range !== METADATA_RANGE && leaseholder[0] !== host) leaseholder = [host];
+    },
+  });
+  const raft = watchRaftGroups(control, context, options, {
+    named: { "metadata-leader": `r${METADATA_RANGE}` },
+    isDue: (label) => layout.ranges.has(Number(label.slice(1))),
+  });
+  return combineWatches(raft, {
+    monitors,
+    targets: { leaseholder: () => leaseholder },
+    silently: [settledRanges(control, context, { layout, services, nodes: inspectNodes(control) })],
+    canRecover: (core) => context.nodes.length - core.length <= 1,
+    counts: () => ({
+      splits: steps.get("split") ?? 0,
+      merges: steps.get("merge") ?? 0,
+      moves: steps.get("end-change") ?? 0,
+      leases: steps.get("acquire") ?? 0,
+    }),
+    sometimes: () => Object.fromEntries(REACHED.map((step) => [`ranges: a range applies ${step}`, steps.has(step)])),
+  });
+}
