@@ -1,5 +1,5 @@
 /** The state machine of one replica: applies committed commands to the range's state, and reports them. */
-import type { RangeStateRecord, RangeStepRecord, RangeWriteRecord } from "../../checkers/ranges/record.ts";
+import type { RangeStateRecord, RangeStepRecord } from "../../checkers/ranges/record.ts";
 import { concatenate } from "../kit/bytes.ts";
 import { crc32 } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -67,15 +67,11 @@ export class RangeMachine implements StateMachine {
     const range = descriptor.id;
     const at = { range, index, bounds: serviceSpan(service.prefix, descriptor), timestamp, host };
     const response: unknown = service.apply(rows, decode(service.command, write.body), at);
-    if (call !== null) results.add({ ...call, response: encode(service.response, response) });
+    if (call !== null)
+      results.add({ id: call.id, key: call.key, issued: call.issued, response: encode(service.response, response) });
     if (writes.hasSubscribers) {
-      const served = { host: host.name, range, generation, lease, index };
-      writes.publish({
-        ...served,
-        keys: rows.written,
-        timestamp,
-        request: call?.id ?? null,
-      } satisfies RangeWriteRecord);
+      const request = call?.id ?? null;
+      writes.publish({ host: host.name, range, generation, lease, index, keys: rows.written, timestamp, request });
     }
     return { response };
   }

@@ -184,7 +184,9 @@ export class RangeRouter implements Router {
     pending.asked = to;
     pending.reply = null;
     pending.isSent = true;
-    this.#wire.send(to, { ...pending.request, to, range: known?.id ?? 0, revision: known?.revision ?? 0 });
+    const { kind, id, service, key, issued, offsetUsMax, body } = pending.request;
+    const { id: range = 0, revision = 0 } = known ?? {};
+    this.#wire.send(to, { kind, id, to, service, key, issued, offsetUsMax, range, revision, body });
     return this.#wait(pending, this.#settings.attemptUs);
   }
 

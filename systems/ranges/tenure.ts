@@ -129,12 +129,7 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
     const { reads } = this.#base.context;
     if (!reads.hasSubscribers) return;
     const { descriptor, lease, index } = this.#base.state;
-    const served = {
-      host: this.host.name,
-      range: this.range,
-      generation: descriptor.generation,
-      lease: lease.sequence,
-    };
-    reads.publish({ ...served, index, spans, timestamp });
+    const { id: range, generation } = descriptor;
+    reads.publish({ host: this.host.name, range, generation, lease: lease.sequence, index, spans, timestamp });
   }
 }

@@ -94,7 +94,11 @@ const PACKET: Shape<Packet> = versioned(
 
 export const PACKET_CODEC: Codec<Packet> = {
   typeOf: ({ message }) => (message.kind === "raft" ? message.envelope.message.kind : message.kind),
-  sizeOf: (packet) => CHECKSUM_BYTES + PACKET.size(packet),
+  // Most messages are Raft's. Theirs is the same sum without the walk through the shape: version and kind take a byte each.
+  sizeOf: (packet) =>
+    packet.message.kind === "raft"
+      ? CHECKSUM_BYTES + 2 + sizeOfUint(packet.cluster) + ENVELOPE.size(packet.message.envelope)
+      : CHECKSUM_BYTES + PACKET.size(packet),
   encode: (packet) => seal(PACKET, packet),
   decode: (bytes) => unseal(PACKET, bytes),
 };
