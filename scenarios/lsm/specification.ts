@@ -4,6 +4,7 @@
  */
 import { listenTo } from "../../run/monitors.ts";
 import type { Specification } from "../../run/scenario.ts";
+import { actionEvents } from "../action-events.ts";
 import type { LsmSpec } from "./settings.ts";
 import type { Step, StepRecord } from "./tap.ts";
 
@@ -35,10 +36,7 @@ export const LSM_SPECIFICATION: Specification<LsmSpec> = {
       "INVARIANTS ManifestIsUsable AckedSurvives RecoversAPrefix",
     ].join("\n"),
   mapping: {
-    events: {
-      start: { kind: "skip" },
-      ...Object.fromEntries(ACTIONS.map((action) => [action, { kind: "action", action }])),
-    },
+    events: actionEvents(ACTIONS),
     unobserved: "unchanged",
     ghosts: ["logs", "tables", "manifest", "earlier", "draft", "sequence", "acked", "isUp", "hasHole"],
     invariantsEvery: 8,
