@@ -20,6 +20,8 @@ import { RangesError } from "../../systems/ranges/errors.ts";
 import { openRouter, startRangeNode } from "../../systems/ranges/index.ts";
 import type { AnyService, Router } from "../../systems/ranges/service.ts";
 import { floorsOf } from "../floors.ts";
+import { groupsSpecification } from "../raft/group-specification.ts";
+import { rangesSpecification } from "./specification.ts";
 import type { Listing } from "../listed.ts";
 import { combineWatches } from "../raft/groups.ts";
 import { RAFT_STATES } from "../raft/watch.ts";
@@ -47,6 +49,7 @@ export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   readonly killsClients?: boolean;
   readonly intensityPerMille?: number;
   readonly plan?: (random: Random, context: RangesContext<Own>) => unknown;
+  /** What is validated besides the ranges and their Raft groups. */
   readonly specification?: Specification;
   readonly operationsMin?: number;
 };
@@ -54,6 +57,8 @@ export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
 export function rangesScenario<const Own extends SettingsSpec = NoSettings>(variant: RangesVariant<Own>): Scenario;
 export function rangesScenario(variant: RangesVariant): Scenario {
   const { plan, specification } = variant;
+  const ranges = rangesSpecification((context) => initialSplitsOf(context as RangesContext, variant));
+  const groups = groupsSpecification();
   return scenario<typeof RANGES_SETTINGS>({
     name: variant.name,
     title: variant.title,
@@ -90,19 +95,25 @@ export function rangesScenario(variant: RangesVariant): Scenario {
         variant.watch?.(control, context, options) ?? {},
       ),
     checks: variant.checks,
-    ...(specification === undefined ? {} : { specification }),
+    specification:
+      specification === undefined ? { ...ranges, also: [groups] } : { ...specification, also: [ranges, groups] },
     ...(plan === undefined ? {} : { plan }),
     floors: floorsOf(variant.operationsMin ?? 30),
   });
 }
 
-function nodeProgram(name: string, context: RangesContext, variant: RangesVariant): Program {
+function initialSplitsOf(context: RangesContext, variant: RangesVariant): Bytes[] {
   const { settings } = context;
-  const router = routerOptions(context);
   const draw = new Random(String(settings.operatorDraw), "first-splits");
   const keys = variant.splitKeys(context).map((key) => boundaryOf(variant.services(context), key));
   const splits = Array.from({ length: keys.length === 0 ? 0 : settings.firstRanges - 1 }, () => draw.pick(keys));
-  const initialSplits = [...new Set(splits)].sort(compareBytes);
+  return [...new Set(splits)].sort(compareBytes);
+}
+
+function nodeProgram(name: string, context: RangesContext, variant: RangesVariant): Program {
+  const { settings } = context;
+  const router = routerOptions(context);
+  const initialSplits = initialSplitsOf(context, variant);
   const joinUs = new Random(String(settings.operatorDraw), `join/${name}`).between(0, settings.chaosUs);
   return async (host) => {
     if (host.boot.isClusterFirst && !router.nodes.includes(name)) await host.timers.sleep(joinUs);

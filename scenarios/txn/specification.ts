@@ -3,7 +3,13 @@
  * it. All variables are ghosts, so the actions' guards and the invariants do the checking.
  */
 import { AppliedCommands } from "../../checkers/ranges/applied-commands.ts";
-import type { CoordinatorRecord, IsolationRecord, TxnRecords, TxnStep, WriteRecord } from "../../checkers/txn/record.ts";
+import type {
+  CoordinatorRecord,
+  IsolationRecord,
+  TxnRecords,
+  TxnStep,
+  WriteRecord,
+} from "../../checkers/txn/record.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Specification } from "../../run/scenario.ts";
 import type { Observation, PlainValue } from "../../tla/index.ts";
