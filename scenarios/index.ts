@@ -9,10 +9,11 @@ import * as kv from "./kv/index.ts";
 import * as lessons from "./lessons/index.ts";
 import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
+import * as supervisor from "./supervisor/index.ts";
 import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, supervisor, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

@@ -1,0 +1,59 @@
+/** A scheduler, a resource manager and five to seven agents keep an etcd cluster alive under client load. */
+import { splitByCluster } from "../../checkers/supervisor/clusters.ts";
+import { linearizable } from "../../run/checks.ts";
+import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
+import { floorsOf } from "../floors.ts";
+import { listed } from "./index.ts";
+import { programOf } from "./nodes.ts";
+import { drawPlan, KINDS, LOSSES, lossPlan, POINTS } from "./plans.ts";
+import { SUPERVISOR_SETTINGS } from "./settings.ts";
+import { TARGETS, watchSupervisor } from "./watch.ts";
+import { clientOf, finalReads, livenessOf, operationsOf } from "./workload.ts";
+
+const eachCluster: Check = {
+  name: "linearizable",
+  check: (run) => linearizable("kv").check({ ...run, history: splitByCluster(run.history) }),
+};
+
+const SHARED = {
+  node: programOf,
+  client: clientOf,
+  operations: operationsOf,
+  livenessOperations: livenessOf,
+  finalOperations: finalReads,
+  faults: {
+    kinds: KINDS,
+    lastingHarmMax: ({ size }: { readonly size: number }): number => size - 1,
+    // A task never starts again.
+    selfQuarantined: ["wipe"],
+    points: POINTS,
+  },
+  targets: TARGETS,
+  checks: [eachCluster],
+  floors: floorsOf(12),
+} as const;
+
+export const supervisor: Scenario = scenario({
+  ...listed("supervisor"),
+  ...SHARED,
+  settings: SUPERVISOR_SETTINGS,
+  plan: drawPlan,
+  watch: watchSupervisor,
+});
+
+export const supervisorLoss: Scenario = scenario({
+  ...listed("supervisor-loss"),
+  ...SHARED,
+  settings: {
+    ...SUPERVISOR_SETTINGS,
+    nodes: { ...SUPERVISOR_SETTINGS.nodes, max: 7 },
+    clients: { ...SUPERVISOR_SETTINGS.clients, max: 2 },
+    chaosUs: { ...SUPERVISOR_SETTINGS.chaosUs, min: 7_000_000 },
+    size: { ...SUPERVISOR_SETTINGS.size, of: [3], others: [5] },
+    // Each old offer from the dead machine costs a timeout.
+    stalePerMillion: { ...SUPERVISOR_SETTINGS.stalePerMillion, of: [0] },
+    loss: { kind: "choice", of: LOSSES, about: "all members but one are wiped, a machine stays down, or both" },
+  },
+  plan: (random, { settings }) => lossPlan(random, settings.loss),
+  watch: (control, context, options) => watchSupervisor(control, context, options, true),
+});
