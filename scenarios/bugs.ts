@@ -8,6 +8,7 @@ import { BUGS as guests } from "./guests/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
+import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 
 /** By the name of the system's folder. */
 export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
@@ -18,6 +19,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   balancer,
   lsm,
   blink,
+  supervisor,
   guests,
 };
 

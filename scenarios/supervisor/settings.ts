@@ -22,7 +22,11 @@ export const SUPERVISOR_SETTINGS = {
     of: [0, 100_000, 400_000],
     about: "how often a survey lacks a report, and how often it repeats old ones",
   },
-  latePerMillion: { kind: "choice", of: [0, 300_000], about: "how often a command arrives again, up to 3 s later" },
+  latePerMillion: {
+    kind: "choice",
+    of: [0, 300_000, 1_000_000],
+    about: "how often a command arrives again, up to 3 s later",
+  },
   snapshotCount: { kind: "choice", of: [8, 30, 1_000], about: "log entries between two snapshots of a member" },
 } as const;
 

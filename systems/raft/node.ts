@@ -171,6 +171,10 @@ export class RaftNode {
   get appliedConfiguration(): Configuration {
     return this.#core.configurationAt(this.#applier.index);
   }
+  /** Where its log ends, which decides the votes that it can get. */
+  get lastEntry(): { readonly term: number; readonly index: number } {
+    return { term: this.#core.log.lastTerm, index: this.#core.log.lastIndex };
+  }
   get commit(): number {
     return this.#core.commit;
   }

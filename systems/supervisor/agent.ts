@@ -108,7 +108,8 @@ function orNull(error: unknown): null {
 }
 
 async function askMember({ node, gateway }: RunningMember, request: Request): Promise<Answer> {
-  if (request.type === "status") return { hasLeader: node.leader !== 0, voters: node.configuration.voters.map(String) };
+  if (request.type === "status")
+    return { hasLeader: node.leader !== 0, voters: node.configuration.voters.map(String), position: node.lastEntry };
   if (request.type === "members") {
     const { members } = await gateway.handle("cluster/member/list", make("MemberListRequest", {}));
     return members.map(({ ID, peerURLs: [peerUrl = ""], isLearner }) => ({ id: ID, peerUrl, isLearner }));

@@ -44,6 +44,8 @@ export type MemberStatus = {
   readonly hasLeader: boolean;
   /** The ids of the voters as this member knows them; null if it cannot tell. */
   readonly voters: readonly string[] | null;
+  /** The end of its log, committed or not; absent if it cannot tell. */
+  readonly position?: LogPosition;
 };
 
 export type Member = { readonly id: string; readonly peerUrl: string; readonly isLearner: boolean };

@@ -1,4 +1,5 @@
 /** What the scheduler can conclude about the quorum, although it does not know the outcome of its last changes. */
+import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { MemberStatus } from "./driver.ts";
 import type { TaskState } from "./state.ts";
 
@@ -16,15 +17,21 @@ export function isFenced(tasks: readonly TaskState[]): boolean {
   return running.length <= ended.length;
 }
 
-/** True if every running member says that most of its voters are tasks that have ended. This settles a change in doubt. */
+/** True if every running member has answered, and by its own list of voters none can be elected. */
 export function isLostByOwnAccount(
   tasks: readonly TaskState[],
   statuses: ReadonlyMap<number, MemberStatus | null>,
 ): boolean {
-  const running = tasks.filter((task) => mayVote(task) && !task.hasEnded);
-  return running.every(({ number }) => {
-    const voters = statuses.get(number)?.voters ?? [];
-    const ended = tasks.filter((task) => mayVote(task) && task.hasEnded && voters.includes(task.id ?? ""));
-    return ended.length > 0 && 2 * ended.length >= voters.length;
+  const running = tasks
+    .filter((task) => mayVote(task) && !task.hasEnded)
+    .map(({ number, id }) => ({ id, voters: statuses.get(number)?.voters, position: statuses.get(number)?.position }));
+  return running.every(({ id, voters, position }) => {
+    if (id === null || voters === undefined || voters === null) return false;
+    const supporters = running.filter(
+      (other) =>
+        voters.includes(other.id ?? "") &&
+        !(position && other.position && compareLogPositions(other.position, position) > 0),
+    );
+    return !voters.includes(id) || 2 * supporters.length <= voters.length;
   });
 }

@@ -1,5 +1,6 @@
 /** Replaces a cluster that has lost its quorum: stops all members, then chooses the most recent log as the seed. */
 import type { Host } from "../../sim/host.ts";
+import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { Driver, LogPosition, Task } from "./driver.ts";
 import type { Ledger } from "./ledger.ts";
 import { isFenced } from "./quorum.ts";
@@ -72,8 +73,7 @@ export async function found(host: Host, ledger: Ledger, agentsMin: number): Prom
 function mostRecentFirst(a: Candidate, b: Candidate): number {
   return (
     b.task.generation - a.task.generation ||
-    b.position.term - a.position.term ||
-    b.position.index - a.position.index ||
+    compareLogPositions(b.position, a.position) ||
     b.task.number - a.task.number
   );
 }

@@ -1,0 +1,125 @@
+/** Catalogued bugs of the supervisor. */
+import type { Bug } from "../../bug.ts";
+
+const ONE_CLUSTER = "supervisor.one-cluster";
+const RESEEDS = "supervisor.reseeds";
+const STEPS = "supervisor.steps";
+
+export const BUGS: readonly Bug[] = [
+  {
+    id: "PUB-45",
+    title: "The first member founds a second cluster when its machine comes back",
+    source: "reported: cozystack/etcd-operator#355; bitnami/charts#901; etcd-io/etcd#11410",
+    mechanism:
+      "The scheduler starts the first member again with its original options. On an empty disk it founds another cluster at the same address.",
+    invariant: "each generation has one cluster, and an empty cluster never replaces one with data",
+    scenario: "supervisor",
+    checks: [ONE_CLUSTER, RESEEDS, STEPS],
+    difficulty: "easy",
+  },
+  {
+    id: "PUB-46",
+    title: "A member that lost its log is started again under the same id",
+    source: "reported: rethinkdb/rethinkdb#5289; etcd-io/etcd#3453",
+    mechanism:
+      "The scheduler launches a member again when its machine comes back, instead of removing it and adding a new one. Only the store's own check of the disk then keeps an empty log from voting.",
+    invariant: "a task runs at most once",
+    scenario: "supervisor",
+    checks: [ONE_CLUSTER, STEPS],
+    difficulty: "medium",
+  },
+  {
+    id: "SUP-1",
+    title: "A reseed chooses the survivor with the oldest log",
+    source: "reported: mesosphere/etcd-mesos commit abbeef5",
+    mechanism: "The candidates are sorted in ascending order, so the new cluster lacks writes that a survivor had.",
+    invariant: "a reseed loses only writes that no reachable survivor had",
+    scenario: "supervisor",
+    checks: [RESEEDS],
+    difficulty: "easy",
+  },
+  {
+    id: "SUP-2",
+    title: "A member is added before the dead one is removed",
+    source: "reported: mesosphere/etcd-mesos, its list of known bugs",
+    mechanism:
+      "The new member raises the quorum while the dead one still counts, so one more failure stops the cluster.",
+    invariant: "a dead member is removed before another is added",
+    scenario: "supervisor",
+    checks: [STEPS],
+    difficulty: "easy",
+  },
+  {
+    id: "SUP-3",
+    title: "A second member is launched while the first is joining",
+    source: "reported: mesosphere/etcd-mesos, its list of known bugs",
+    mechanism: "A task that is not listed yet does not hold back the next one, so two joins overlap.",
+    invariant: "members are launched one at a time",
+    scenario: "supervisor",
+    checks: [STEPS],
+    difficulty: "easy",
+  },
+  {
+    id: "SUP-4",
+    title: "A member is placed on a machine that still runs another",
+    source: "reported: mesosphere/etcd-mesos, its list of known bugs",
+    mechanism: "Only voters count as occupying a machine, and not a former member that has yet to be stopped.",
+    invariant: "a machine runs at most one member",
+    scenario: "supervisor",
+    checks: [STEPS, ONE_CLUSTER],
+    difficulty: "medium",
+  },
+  {
+    id: "SUP-5",
+    title: "A reseed forgets the members that it could not reach",
+    source: "reported: mesosphere/etcd-mesos, its list of known bugs",
+    mechanism:
+      "Only the candidates that answered are stopped. A member that was cut off runs on beside the new cluster.",
+    invariant: "every member of a replaced cluster is stopped once its agent is reachable",
+    scenario: "supervisor",
+    checks: ["full-size", ONE_CLUSTER],
+    difficulty: "medium",
+  },
+  {
+    id: "SUP-6",
+    title: "A scheduler that cannot see the cluster reseeds it",
+    source: "source code: mesosphere/etcd-mesos, scheduler.go, which reseeds after a timeout of its health check",
+    mechanism: "The timeout alone starts a reseed. A partition of the scheduler makes it stop a cluster that works.",
+    invariant: "no reseed happens while a quorum is alive",
+    scenario: "supervisor",
+    checks: [RESEEDS],
+    difficulty: "easy",
+    rule: 5,
+  },
+  {
+    id: "SUP-7",
+    title: "A member that is still starting is removed",
+    source: "reported: mesosphere/etcd-mesos, its list of known bugs",
+    mechanism: "The member list has an entry that belongs to no running task, so the scheduler prunes it.",
+    invariant: "only a member that was given up is removed",
+    scenario: "supervisor",
+    checks: [STEPS],
+    difficulty: "easy",
+  },
+  {
+    id: "SUP-8",
+    title: "A delayed launch starts a task after its agent has restarted",
+    source: "invented: fencing must outlast the agent's memory and disk",
+    mechanism: "The agent ignores the session in a launch. A late copy starts a task whose end it has confirmed.",
+    invariant: "a task whose end was confirmed never runs",
+    scenario: "supervisor",
+    checks: [ONE_CLUSTER, RESEEDS],
+    difficulty: "medium",
+  },
+  {
+    id: "SUP-9",
+    title: "A reseed takes the best of the first answers",
+    source: "invented: a survivor is unreachable only after a timeout",
+    mechanism: "The seed is chosen as soon as the quorum is fenced. One lost request hides the most recent log.",
+    invariant: "a reseed loses only writes that no reachable survivor had",
+    scenario: "supervisor",
+    checks: [RESEEDS],
+    difficulty: "medium",
+    rule: 2,
+  },
+];
