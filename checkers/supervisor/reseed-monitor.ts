@@ -17,6 +17,11 @@ type Boot = {
 /** What a new cluster must begin with, and who had it. */
 type Debt = { readonly revision: number; readonly holder: number; readonly source: number | null };
 
+/** Since the last answer to a request to stop, or else since the first request. */
+function silenceOf(number: number, { nowUs, askedUs, answeredUs }: Boot): number {
+  return nowUs - (answeredUs.get(number) ?? askedUs.get(number) ?? nowUs);
+}
+
 export class ReseedMonitor implements Monitor<SupervisorRecords> {
   readonly name: string = "supervisor.reseeds";
   readonly violations: Violation[] = [];
@@ -101,6 +106,11 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       this.#fail(`a seed is chosen although no voter of cluster ${generation - 1} has ended.`, moment);
     if ((this.#seeds.get(generation) ?? seed.number) !== seed.number)
       this.#fail(`cluster ${generation} gets a second seed.`, moment);
+    const unheard = before.tasks.find(
+      ({ number, role }) =>
+        role !== "discarded" && !boot.answeredUs.has(number) && silenceOf(number, boot) < this.#rules.fenceTimeoutUs,
+    );
+    if (unheard !== undefined) this.#fail(`a seed is chosen without waiting for task ${unheard.number}.`, moment);
     this.#debts.set(generation, { ...this.#mostHeld(before.tasks, boot), source: seed.source });
     boot.healthyUs = boot.nowUs;
     boot.askedUs.clear();
@@ -108,10 +118,10 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
   }
 
   /** A survivor counts as reachable unless it was asked, and has been silent for the whole timeout. */
-  #mostHeld(tasks: readonly PlacedRecord[], { nowUs, askedUs, answeredUs }: Boot): Omit<Debt, "source"> {
+  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<Debt, "source"> {
     const held = tasks.flatMap(({ number, role, generation }) => {
       const run = this.#fleet.runOf(number);
-      const silentUs = nowUs - (answeredUs.get(number) ?? askedUs.get(number) ?? nowUs);
+      const silentUs = silenceOf(number, boot);
       if (run === undefined || run.isHarmed || role === "discarded" || silentUs >= this.#rules.fenceTimeoutUs)
         return [];
       return [{ generation, holder: number, revision: this.#fleet.revisionHeldBy(run) }];

@@ -89,6 +89,10 @@ function loseQuorum(random: Random, atUs: number): Fault[] {
     faults.push({ kind: "disk-rot", hosts: ["oldest"], sectors: 4, bits: 8, atUs: atUs - 1_000, forUs: 1_000 });
   if (random.chance(300_000)) faults.push({ kind: "wipe", hosts: ["all-but-newest"], atUs, forUs: briefly(random) });
   else faults.push({ ...crash(random, [random.pick(["all-but-newest", "followers", "members"])]), atUs });
+  if (random.chance(300_000)) {
+    const when = { on: "mark", name: "supervisor.fencing", afterUs: atUs, count: 1 } as const;
+    faults.push({ kind: "loss", hosts: [SCHEDULER], perMillion: 300_000, when, forUs: briefly(random) });
+  }
   if (random.chance(600_000)) faults.push(hitScheduler(random, RESEED_STEPS, atUs));
   if (random.chance(300_000)) {
     const when = { on: "message", name: random.pick(["launch", "stop", "add"]), afterUs: atUs, count: 1 } as const;

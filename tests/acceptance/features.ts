@@ -69,6 +69,7 @@ export type FeatureName =
   | "serve"
   | "membershipAndBalancer"
   | "serveEtcd"
+  | "supervisor"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -162,6 +163,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   serve: serveExample,
   membershipAndBalancer: libraryExamples,
+  supervisor: async (project) => {
+    const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;
+    project.write({ "supervisor.mjs": text });
+    expect(await project.expect("node supervisor.mjs")).toBe("complete 2 3\n");
+  },
   lua: async (project) => {
     expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
   },

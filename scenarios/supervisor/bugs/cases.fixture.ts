@@ -63,11 +63,16 @@ export const CASES: { readonly [id: string]: Case } = {
   "SUP-3": { witness: witnessOf([]), breaks: ["supervisor.steps"] },
   // Five agents for five members: the last one can only go beside the member that does not hear the scheduler.
   "SUP-4": {
-    witness: witnessOf([deafen("newest", 2_500, 4_000), fault("kill", ["all-but-newest"], 2_600, 50)], { size: 5 }),
+    witness: witnessOf([deafen("newest", 3_500, 12_000), fault("kill", ["all-but-newest"], 3_600, 50)], {
+      size: 5,
+      chaosUs: 14_000_000,
+    }),
     breaks: ["supervisor.steps"],
   },
   "SUP-5": {
-    witness: witnessOf([isolate(["newest"], 2_500, 4_000), fault("kill", ["all-but-newest"], 2_600, 50)]),
+    witness: witnessOf([isolate(["newest"], 2_500, 9_000), fault("kill", ["all-but-newest"], 2_600, 50)], {
+      chaosUs: 9_000_000,
+    }),
     breaks: ["full-size"],
   },
   "SUP-6": { witness: witnessOf([isolate(["n1"], 2_500, 3_000)]), breaks: ["supervisor.reseeds"] },
