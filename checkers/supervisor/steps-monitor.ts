@@ -123,9 +123,9 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
     this.#commands += 1;
     if (call !== "add" && call !== "promote" && call !== "remove") return;
     const fail = (problem: string): void => this.#fail(`the scheduler sends "${call}" ${problem}.`, moment);
-    if (round.members === null) return fail("without a health check");
+    if (round.members === null) fail("without a health check");
     if (++round.changes > 1) fail("in the same round as another change");
-    if (!this.#isStateKnown) return;
+    if (round.members === null || !this.#isStateKnown) return;
     const listed = round.members.map((listing) => ({ ...listing, task: this.#taskOf(listing) }));
     const target = "id" in command ? listed.find(({ id }) => id === command.id)?.task : undefined;
     const isDead = ({ task }: { task: PlacedRecord | undefined }): boolean => task?.hasEnded ?? true;
