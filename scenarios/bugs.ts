@@ -9,6 +9,7 @@ import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
+import { BUGS as txn } from "./txn/bugs/index.ts";
 
 /** By the name of the system's folder. */
 export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
@@ -20,6 +21,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   lsm,
   blink,
   supervisor,
+  txn,
   guests,
 };
 

@@ -12,8 +12,9 @@ import * as membership from "./membership/index.ts";
 import * as supervisor from "./supervisor/index.ts";
 import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
+import * as txn from "./txn/index.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, supervisor, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, txn, supervisor, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

@@ -49,7 +49,7 @@ export class VersionRules {
       });
     }
     this.#demand(served.size === 0, "reads-match-versions", () => {
-      return `${txn} read ${[...served.keys()].map(quoted).join(", ")}, which nobody has committed in that span.`;
+      return `${txn} read ${[...served.keys()].map(quoted).join(", ")}, which no transaction has committed in that span.`;
     });
     this.#reads.push({ txn, span, timestamp });
   }

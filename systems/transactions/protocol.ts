@@ -14,7 +14,7 @@ export const ANCHOR_BYTES_MAX = 256;
 /** Of two transactions in conflict, the one with the lower `priority` wins: it is the start of its first attempt. */
 export type Contender = { readonly id: Bytes; readonly priority: Timestamp };
 
-/** What an intent tells others about its transaction. */
+/** What an intent stores about its transaction. */
 export type Owner = Contender & {
   readonly anchor: Bytes;
   /** Its record can be created only before this time, and is kept at least until then. */

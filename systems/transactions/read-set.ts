@@ -16,7 +16,7 @@ export class ReadSet {
     this.#bytes += sizeOf(span);
     if (this.#bytes <= this.#bytesMax) return;
     const merged = this.spans();
-    // Half of the room must be free afterwards, or every further read would sort all spans again.
+    // Half of the space must be free afterwards, or every further read would sort all spans again.
     const isSmall = sizeOfAll(merged) <= this.#bytesMax / 2;
     this.#spans = isSmall ? merged : [{ start: merged[0]!.start, end: merged.at(-1)!.end }];
     this.#bytes = sizeOfAll(this.#spans);

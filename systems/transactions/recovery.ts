@@ -1,4 +1,4 @@
-/** What anybody does about another transaction's intents: ask its record, and finish what the record has decided. */
+/** What readers, writers and the sweeper do about a transaction's intents: ask its record, and finish what the record has decided. */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../ranges/errors.ts";
@@ -37,7 +37,7 @@ export async function push(
   return null;
 }
 
-/** For work that somebody will repeat if a range does not answer. */
+/** For work that the sweeper repeats if a range does not respond. */
 export async function bestEffort(work: Promise<unknown>): Promise<void> {
   try {
     await work;

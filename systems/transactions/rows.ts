@@ -22,13 +22,13 @@ export type TransactionRecord = {
   readonly status: Status;
   /** That of the commit; while pending, the lowest that the commit may have. */
   readonly timestamp: Timestamp;
-  /** From this time on, anybody may abort it while it is pending. Heartbeats raise it. */
+  /** From this time on, others may abort it while it is pending. Heartbeats raise it. */
   readonly expires: Timestamp;
   /** Once committed: its keys in other ranges, whose intents must be resolved before the record is removed. */
   readonly keys: readonly Bytes[];
 };
 
-/** Records share the key space with users' keys, and need no escaping because a row has room for both. */
+/** Records share the key space with users' keys, and need no escaping because a row can hold both. */
 export type Row = {
   readonly history: History | null;
   readonly intent: Intent | null;

@@ -65,6 +65,7 @@ export type FeatureName =
   | "blink"
   | "level"
   | "lsm"
+  | "transactions"
   | "crashCheck"
   | "serve"
   | "membershipAndBalancer"
@@ -147,6 +148,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({ "lsm.mjs": blocksOf(readPage("docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text });
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 2\n");
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 4\n");
+  },
+  transactions: async (project) => {
+    const { text } = blocksOf(readPage("docs/transactions.md")).find(({ info }) => info === "js transfer.mjs")!;
+    const own = project.at("transactions");
+    own.write({ "transfer.mjs": text.replace("7400", `${await lastingPort()}`) });
+    expect(await own.expect("node transfer.mjs")).toBe("account/ann 90\naccount/bob 10\n");
+    expect(await own.expect("node transfer.mjs")).toBe("account/ann 80\naccount/bob 20\n");
   },
   blink: async (project) => {
     const { text } = blocksOf(readPage("docs/blink.md")).find(({ info }) => info === "js blink.mjs")!;

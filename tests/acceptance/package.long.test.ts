@@ -153,6 +153,8 @@ test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package
 
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
+test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));
+
 test("the example of serve.md runs", () => FEATURES.serve(project));
 
 test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));

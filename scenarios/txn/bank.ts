@@ -1,0 +1,61 @@
+/** Transfers between accounts. An account with its opening balance has no row, so rows come and go under the scans. */
+import { satisfies } from "../../run/checks.ts";
+import type { Check, Outcome, Scenario } from "../../run/scenario.ts";
+import { type Performing, txnScenario } from "./base.ts";
+import { listed } from "./index.ts";
+import { readKeys } from "./reading.ts";
+import { keysOf, type TxnContext } from "./settings.ts";
+
+type Transfer = { readonly from: string; readonly to: string; readonly amount: number };
+
+const OPENING_BALANCE = 3;
+const READ = { f: "read", value: null };
+
+const balanceOf = (value: string | null): number => (value === null ? OPENING_BALANCE : Number(value));
+const stored = (balance: number): string | null => (balance === OPENING_BALANCE ? null : String(balance));
+
+async function audit(performing: Performing): Promise<Outcome> {
+  const accounts = keysOf(performing.context);
+  const values = await readKeys(performing, accounts, performing.txn.isolation === "read-committed");
+  return { type: "ok", value: Object.fromEntries(accounts.map((account, i) => [account, balanceOf(values[i]!)])) };
+}
+
+/** Only read committed needs `update`. The stronger levels must protect a plain read and write. */
+async function transfer({ from, to, amount }: Transfer, { txn, pause }: Performing): Promise<Outcome> {
+  const change = async (account: string, next: (balance: number) => number): Promise<unknown> => {
+    if (txn.isolation === "read-committed") return txn.update(account, (value) => stored(next(balanceOf(value))));
+    const value = stored(next(balanceOf(await txn.get(account))));
+    return value === null ? txn.delete(account) : txn.put(account, value);
+  };
+  let isCovered = false;
+  await change(from, (balance) => {
+    isCovered = balance >= amount;
+    return isCovered ? balance - amount : balance;
+  });
+  if (!isCovered) return { type: "fail", error: "not covered" };
+  await pause();
+  await change(to, (balance) => balance + amount);
+  return { type: "ok" };
+}
+
+const keepsTotal: Check = {
+  name: "bank",
+  check: (run) => {
+    const { keys } = run.settings as TxnContext["settings"];
+    return satisfies("bank", { "total-amount": keys * OPENING_BALANCE }).check(run);
+  },
+};
+
+export const txnBank: Scenario = txnScenario({
+  ...listed("txn-bank"),
+  workload: (random, context) => () => {
+    const [from, to] = random.shuffle(keysOf(context));
+    return random.chance(350_000)
+      ? READ
+      : { f: "transfer", value: { from: from!, to: to!, amount: random.between(1, 2) } };
+  },
+  asRead: () => READ,
+  perform: ({ f, value }, performing) => (f === "read" ? audit(performing) : transfer(value as Transfer, performing)),
+  finalRead: () => READ,
+  checks: [keepsTotal],
+});

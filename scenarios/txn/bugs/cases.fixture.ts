@@ -1,0 +1,97 @@
+/** The witness of each bug of transactions, and the rules of the monitor that it breaks. */
+import type { Operations, Transaction } from "../../../systems/transactions/index.ts";
+import { doubling, holding, MS, Stage, type StageOptions } from "../../../systems/transactions/stage.fixture.ts";
+import { type Case, expectStep, load } from "../../witness.fixture.ts";
+
+type System = typeof import("../../../systems/transactions/index.ts");
+
+/** By default "a" and "b" are on n1, and "y" and "z" on n2. */
+function staged(breaks: string, script: (stage: Stage) => Promise<unknown>, options?: StageOptions): Case {
+  const witness: Case["witness"] = async (root) => {
+    const stage = new Stage(await load<System>(root, "systems/transactions/index.ts"), options);
+    await stage.play(script);
+    const { violations } = stage.monitor;
+    return { violated: violations.map(({ property }) => property!), told: violations[0]?.message ?? "every rule held" };
+  };
+  return { witness, breaks: [breaks] };
+}
+
+const putting =
+  (...keys: string[]) =>
+  (txn: Operations) => {
+    for (const key of keys) txn.put(key, "1");
+  };
+
+/** Whether it commits does not matter: the monitor checks either outcome. */
+function commitWith(txn: Transaction, ...keys: string[]): Promise<unknown> {
+  putting(...keys)(txn);
+  return txn.commit().catch((error: Error) => expectStep(error.name === "TransactionRetryError", "a definite outcome"));
+}
+
+/** Returns a transaction that began before another one read "a". */
+async function olderThanRead(stage: Stage, client = stage.client()): Promise<Transaction> {
+  const older = client.begin();
+  await stage.sleep(MS);
+  await stage.client().run((txn) => txn.get("a"));
+  return older;
+}
+
+export const CASES: { readonly [id: string]: Case } = {
+  "PUB-37": staged("no-commit-below-read", async (stage) => {
+    const older = await olderThanRead(stage);
+    stage.moveLease("a", "n2");
+    await commitWith(older, "a");
+  }),
+  "PUB-38": staged(
+    "no-stale-read",
+    async (stage) => {
+      await stage.client({ aheadUs: 50 * MS }).run(putting("a"));
+      const reader = stage.client().begin();
+      await reader.get("z");
+      stage.moveLease("a", "n2");
+      await reader.get("a");
+    },
+    { aheadUs: { n1: 50 * MS } },
+  ),
+  "PUB-39": staged("atomicity", async (stage) => {
+    const older = stage.client().begin();
+    await stage.sleep(MS);
+    const { tap, release } = holding("commit");
+    const delayed = commitWith(stage.client({ tap }).begin(), "a", "z");
+    await stage.sleep(MS);
+    await commitWith(older, "z");
+    release();
+    await delayed;
+  }),
+  "PUB-40": staged("reads-still-hold", async (stage) => {
+    const reader = stage.client().begin();
+    await reader.get("b");
+    await stage.client().run(putting("b"));
+    await stage.client().run((txn) => txn.get("a"));
+    await stage.client().run(putting("b"));
+    await commitWith(reader, "a");
+  }),
+  "TXN-1": staged("no-commit-below-read", async (stage) => {
+    const [first, second] = [stage.client().begin(), stage.client().begin()];
+    await first.get("a");
+    await second.get("a");
+    await commitWith(second, "a");
+  }),
+  "TXN-2": staged("no-commit-below-read", async (stage) => commitWith(await olderThanRead(stage), "a")),
+  "TXN-3": staged("atomicity", async (stage) => {
+    await commitWith(await olderThanRead(stage, stage.client({ tap: doubling("intents") })), "a", "z");
+  }),
+  "TXN-4": staged("no-stale-read", async (stage) => {
+    const writer = stage.client().begin();
+    await stage.client({ aheadUs: 50 * MS }).run((txn) => txn.get("a"));
+    const { tap, release } = holding("resolve");
+    stage.nodeTap = tap;
+    await commitWith(writer, "a", "z");
+    const reader = stage.client().begin();
+    await reader.get("y");
+    release();
+    await stage.sleep(MS);
+    await reader.get("z");
+  }),
+  "TXN-5": staged("atomicity", (stage) => commitWith(stage.client({ tap: doubling("one-phase") }).begin(), "a")),
+};

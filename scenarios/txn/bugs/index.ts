@@ -1,0 +1,107 @@
+/** Catalogued bugs of distributed transactions. */
+import type { Bug } from "../../bug.ts";
+
+const ISOLATION: Bug["checks"] = ["transactions", "list-append", "sees-completed-appends"];
+const BELOW_READ = "no value commits at or below a timestamp at which another transaction has read its key";
+const FRESH = "a snapshot sees every transaction that committed before it was taken";
+
+export const BUGS: readonly Bug[] = [
+  {
+    id: "PUB-37",
+    title: "A new leaseholder's timestamp cache forgets the reads that were served",
+    source: "reported: cockroachdb/cockroach#66562, #34025",
+    mechanism:
+      "The cache of a new tenure starts at 0 instead of the range's floor. After a lease change, split or merge, an older transaction writes below a read.",
+    invariant: BELOW_READ,
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "medium",
+  },
+  {
+    id: "PUB-38",
+    title: "A node's observed clock is trusted for a range that it did not hold then",
+    source: "reported: cockroachdb/cockroach#23749",
+    mechanism:
+      "A snapshot notes a slow node's clock. The node then takes over a range with an earlier write from a faster clock, and treats that write as one from the future.",
+    invariant: FRESH,
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "hard",
+  },
+  {
+    id: "PUB-39",
+    title: "A transaction without a record is aborted without writing one",
+    source: "reported: tikv/tikv#3290, #13426; tikv/sig-transaction#46",
+    mechanism:
+      "An older writer finds no record, takes the owner for aborted, and discards an intent. The delayed commit then creates the record, and a part of the transaction is missing.",
+    invariant: "all writes of a transaction become visible, or none",
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "medium",
+  },
+  {
+    id: "PUB-40",
+    title: "A read is checked against the last writer of its key only",
+    source: "reported: PostgreSQL commit 5940ffb221, found by Jepsen in 12.3 (here in the refresh of reads)",
+    mechanism:
+      "One transaction writes a key that was read, and another soon replaces the value. The refresh looks at the newest version, finds it above the commit, and misses the conflict with the first.",
+    invariant: "what a serializable transaction has read still holds at the timestamp of its commit",
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "medium",
+  },
+  {
+    id: "TXN-1",
+    title: "Of two reads at one timestamp, the timestamp cache keeps the last reader",
+    source: "reported: cockroachdb/cockroach#9083, #9100",
+    mechanism:
+      "The cache takes the entry for the last reader's own, and lets it write at the timestamp of the other's read.",
+    invariant: BELOW_READ,
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "medium",
+  },
+  {
+    id: "TXN-2",
+    title: "A read that finds nothing does not enter the timestamp cache",
+    source: "reported: cockroachdb/cockroach#21297 (there, the read of a failed conditional put)",
+    mechanism: "An older transaction then inserts the key below the read, which rewrites history.",
+    invariant: BELOW_READ,
+    scenario: "txn-phantoms",
+    checks: ["transactions", "adya-g2"],
+    difficulty: "easy",
+  },
+  {
+    id: "TXN-3",
+    title: "A repeated write reports the timestamp that was asked for",
+    source: "reported: cockroachdb/cockroach#10401",
+    mechanism:
+      "An intent is moved above a read, and the response is lost. The retry finds the intent and does not report its timestamp, so the transaction commits below it.",
+    invariant: "a transaction commits at or above all its intents",
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "medium",
+  },
+  {
+    id: "TXN-4",
+    title: "A resolved intent counts as written at the timestamp of its commit",
+    source: "reported: cockroachdb/cockroach#36431",
+    mechanism:
+      "A transaction commits above the clock of a node that holds one of its intents. A later snapshot notes that clock before the intent is resolved, and then takes the version for one from the future.",
+    invariant: FRESH,
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "hard",
+  },
+  {
+    id: "TXN-5",
+    title: "A commit in one phase is not deduplicated",
+    source: "invented: a retry is applied once",
+    mechanism:
+      "After a lost response, the retry commits the writes again, or meets its own write and reports a conflict.",
+    invariant: "a transaction commits at most once, and never after it was reported as aborted",
+    scenario: "txn",
+    checks: ISOLATION,
+    difficulty: "easy",
+  },
+];

@@ -1,0 +1,89 @@
+/** Transactions of reads, writes and appends, as the checkers `list-append`, `rw-register` and `long-fork` take them. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { satisfies } from "../../run/checks.ts";
+import type { Outcome, Scenario } from "../../run/scenario.ts";
+import type { Random } from "../../sim/random.ts";
+import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
+import { listed } from "./index.ts";
+import { allowedAnomalies, isolated, seesCompletedAppends } from "./isolation.ts";
+import { readKeys } from "./reading.ts";
+import { keysOf, type TxnContext } from "./settings.ts";
+
+type Micro = readonly [f: "r" | "w" | "append", key: string, value: PlainJson];
+
+const read = (key: string): Micro => ["r", key, null];
+
+/** Values are stored as JSON. A run of reads in ascending order may become a scan. */
+async function perform({ value }: { readonly value: PlainJson }, performing: Performing): Promise<Outcome> {
+  const { txn, pause } = performing;
+  const planned = value as unknown as readonly Micro[];
+  const done: Micro[] = [];
+  while (done.length < planned.length) {
+    const [f, key, argument] = planned[done.length]!;
+    if (f === "w") txn.put(key, JSON.stringify(argument));
+    if (f === "append") await txn.update(key, (list) => JSON.stringify([...JSON.parse(list ?? "[]"), argument]));
+    if (f === "r") {
+      const rest = planned.slice(done.length);
+      const end = rest.findIndex(([g, next], i) => g !== "r" || (i > 0 && next <= rest[i - 1]![1]));
+      const keys = rest.slice(0, end < 0 ? undefined : end).map((micro) => micro[1]);
+      const values = await readKeys(performing, keys);
+      done.push(...keys.map((each, i): Micro => ["r", each, JSON.parse(values[i] ?? "null")]));
+    } else done.push([f, key, argument]);
+    await pause();
+  }
+  return { type: "ok", value: done };
+}
+
+const SHARED = {
+  perform,
+  asRead: ({ value }) => ({ f: "txn", value: (value as unknown as Micro[]).map(([, key]) => read(key)) }),
+  finalRead: (context) => ({ f: "txn", value: keysOf(context).map(read) }),
+} satisfies Partial<TxnVariant>;
+
+/** One to four steps: a write, a read, a read and a write of one key, or reads of neighbouring keys. */
+function drawing(f: "w" | "append"): TxnVariant["workload"] {
+  return (random: Random, context: TxnContext) => {
+    const keys = keysOf(context);
+    const steps = ["write", "read", "both", "neighbours"].flatMap((step) =>
+      new Array<string>(random.between(1, 3)).fill(step),
+    );
+    let written = 0;
+    const drawStep = (): Micro[] => {
+      const step = random.pick(steps);
+      const at = random.below(keys.length);
+      if (step === "neighbours") return keys.slice(Math.max(0, at - random.between(1, 3)), at + 1).map(read);
+      const reads = step === "write" ? [] : [read(keys[at]!)];
+      return step === "read" ? reads : [...reads, [f, keys[at]!, ++written]];
+    };
+    return () => ({ f: "txn", value: Array.from({ length: random.between(1, 4) }, drawStep).flat() });
+  };
+}
+
+export const txn: Scenario = txnScenario({
+  ...listed("txn"),
+  ...SHARED,
+  workload: drawing("append"),
+  checks: [isolated("list-append"), seesCompletedAppends],
+  sometimes: allowedAnomalies("list-append"),
+});
+
+export const txnRegister: Scenario = txnScenario({
+  ...listed("txn-register"),
+  ...SHARED,
+  workload: drawing("w"),
+  checks: [isolated("rw-register")],
+  sometimes: allowedAnomalies("rw-register"),
+});
+
+/** The keys of a group are spread over the ranges. Each client writes at most one of them, and reads all. */
+export const txnLongFork: Scenario = txnScenario({
+  ...listed("txn-long-fork"),
+  ...SHARED,
+  isolations: ["serializable", "snapshot"],
+  workload: (random, context) => (turn, process) => {
+    const group = keysOf(context).map((key) => `${key}/${Math.floor(turn / 8)}`);
+    const isWriting = turn % 8 === process % 8 && process < group.length;
+    return { f: "txn", value: isWriting ? [["w", group[process]!, 1]] : random.shuffle(group).map(read) };
+  },
+  checks: [satisfies("long-fork")],
+});

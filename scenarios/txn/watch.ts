@@ -1,0 +1,35 @@
+/** Watches transactions from inside: the monitor, the clean-up after healing, and the paths that a campaign must reach. */
+import { TransactionMonitor } from "../../checkers/txn/monitor.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { TxnContext } from "./settings.ts";
+
+/** For the ranges to recover, and then for an expiry, the retention time and three sweeps. */
+const CLEAN_WITHIN_US = 10_000_000;
+
+const PATHS = {
+  "one-phase": "a transaction commits in one phase",
+  commit: "a transaction commits by its record",
+  uncertainty: "a snapshot moves past an uncertain version",
+  refresh: "a commit refreshes its reads",
+  push: "a reader pushes a transaction",
+  wound: "an older writer aborts a transaction",
+  expired: "a record is aborted after its heartbeats stopped",
+  missing: "a transaction expires without a record",
+  "kept-alive": "heartbeats keep a transaction alive until it commits",
+  "late-intent": "an intent is written again after the commit",
+  ambiguous: "a commit is ambiguous",
+  collected: "old versions are collected",
+};
+
+export function watchTransactions(control: Control, { nodes, settings }: TxnContext, options: WatchOptions): Watch {
+  const monitor = new TransactionMonitor(settings.retentionUs);
+  const count = (path: string): number => monitor.paths.get(path) ?? 0;
+  return {
+    monitors: watchMonitors(control, nodes, options, [monitor]).monitors,
+    silently: [{ name: "transactions-cleaned-up", withinUs: CLEAN_WITHIN_US, pending: () => monitor.leftover() }],
+    counts: () => ({ onePhaseCommits: count("one-phase"), twoPhaseCommits: count("commit") }),
+    sometimes: () => Object.fromEntries(Object.entries(PATHS).map(([path, text]) => [`txn: ${text}`, count(path) > 0])),
+  };
+}
