@@ -87,7 +87,7 @@ test("a glob and grep choose among the default scenarios, and --all opens the ot
   const names = async (selection: Selection): Promise<readonly string[]> =>
     (await selectScenarios(selection)).map(({ scenario }) => scenario.name);
   await expect(names({ arguments: ["lesson-*"] })).rejects.toThrow(/No default scenario matches "lesson-\*"/);
-  expect(await names({ arguments: ["lesson-*"], isAll: true })).toHaveLength(4);
+  expect(await names({ arguments: ["lesson-*"], isAll: true })).toHaveLength(5);
   expect(await names({ arguments: ["kv-d*"], grep: "disk$" })).toEqual(["kv-disk"]);
   expect(await names({ arguments: [], grep: "^lesson" })).toEqual([]);
 });

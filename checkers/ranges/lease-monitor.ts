@@ -24,18 +24,21 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
   readonly listens: Monitor<RangeRecords>["listens"] = {
     "ranges.step": (step) => this.#step(step),
     "ranges.tenure": (tenure, { incarnation }) => void (tenure.isOpen && this.#open(tenure, incarnation)),
-    "ranges.read": (read) => this.#read(read),
+    "ranges.read": (read, { timeUs }) => this.#read(read, timeUs),
     "ranges.write": (write) => this.#write(write),
   };
   readonly #layout: RangeLayout;
+  readonly #fastestClock: (timeUs: number) => number;
   readonly #tenures: Map<string, Tenure> = new Map();
   /** By range and sequence: the holder's node, and the lease's latest end. */
   readonly #leases: Map<string, { readonly node: string | undefined; readonly end: number }> = new Map();
   /** By range: the index of its latest write. */
   readonly #written: Map<number, number> = new Map();
 
-  constructor(layout: RangeLayout) {
+  /** `fastestClock` returns the highest wall time that any host may have at a true time. */
+  constructor(layout: RangeLayout, fastestClock: (timeUs: number) => number) {
     super();
+    this.#fastestClock = fastestClock;
     this.#layout = layout;
   }
 
@@ -80,9 +83,13 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
     this.#tenures.set(nameOf(tenure), tenure);
   }
 
-  #read(read: RangeReadRecord): void {
+  #read(read: RangeReadRecord, timeUs: number): void {
     const end = this.#leases.get(`${read.range}/${read.lease}`)?.end ?? 0;
     this.require(read.timestamp <= end, () => `${show(read)} served a read beyond the end of its lease.`);
+    this.require(
+      this.#fastestClock(timeUs) <= end,
+      () => `${show(read)} served a read when its lease had ended on the fastest clock within the bound.`,
+    );
     this.#serve(read, read.spans, "read");
   }
 

@@ -3,6 +3,7 @@ import { RangeLayout } from "./layout.ts";
 import { LeaseMonitor } from "./lease-monitor.ts";
 import { OnceMonitor } from "./once-monitor.ts";
 import { ReplicaMonitor } from "./replica-monitor.ts";
+import { RequestMonitor } from "./request-monitor.ts";
 import { TilingMonitor } from "./tiling-monitor.ts";
 
 const members = [1, 2, 3].map((id) => ({ id, node: `n${id}`, store: id }));
@@ -14,6 +15,7 @@ const [WHOLE, LEFT, RIGHT, MERGED] = [
   range(2, "m", null, 2),
   range(1, "", null, 3),
 ];
+const SPLIT = { kind: "split", key: "m" };
 const FIRST = { host: "n1", range: 1, generation: 1, lease: 1 };
 const SECOND = { host: "n2", range: 2, generation: 2, lease: 1 };
 const step = (kind, index, descriptor, held, more = {}) => [
@@ -35,8 +37,10 @@ const STORY = {
   writeAgain: write(FIRST, 3, "x", "a"),
   state: state("n1", 7),
   stateAgain: state("n2", 7),
+  request: ["request", SPLIT],
   split: step("split", 4, LEFT, lease(1, 1, 10, 100), { right: RIGHT }),
   foundRight: replica("founded", RIGHT),
+  answer: ["answer", { request: SPLIT, isGranted: true }],
   acquireRight: step("acquire", 2, RIGHT, lease(1, 2, 70, 200)),
   openRight: ["tenure", { ...SECOND, ...RIGHT, isOpen: true, floor: 70 }],
   readRight: read(SECOND, "x", 80),
@@ -52,12 +56,14 @@ function violationsOf(changes) {
   const layout = new RangeLayout();
   const monitors = [
     new TilingMonitor(layout),
-    new LeaseMonitor(layout),
+    new LeaseMonitor(layout, (timeUs) => timeUs + 5),
+    new RequestMonitor(layout, { splits: false, merges: true, moves: false }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, () => false),
   ];
   for (const [kind, record] of Object.values({ ...STORY, ...changes }).filter(Boolean)) {
-    for (const { listens } of monitors) listens[`ranges.${kind}`]?.(record, { incarnation: 1 });
+    for (const { listens } of monitors)
+      listens[`ranges.${kind}`]?.(record, { incarnation: 1, timeUs: 0, ...record.moment });
     if (kind === "step") layout.apply(record);
     if (kind === "replica") layout.found(record);
   }
@@ -93,6 +99,11 @@ test.each([
   ["it is frozen", { merge: read(SECOND, "x", 90) }],
   ["outside any tenure", { open: null }],
   ["earlier lease or generation", { last: write(FIRST, 7, "a", null) }],
+  ["on the fastest clock", changed("read", { moment: { timeUs: 96 } })],
+  ["from an earlier boot", { read: changed("open", { moment: { incarnation: 2 } }).open }],
+  ["split without a cause", { request: null }],
+  ["release without a cause", changed("succeed", { kind: "release" })],
+  ["granted, but never happened", { split: STORY.answer }],
   ["applied twice", changed("writeRight", { request: "a" })],
   ["differ after entry 8", { stateAgain: state("n2", 8) }],
   ["on a sound disk", { last: replica("damaged", MERGED) }],

@@ -11,7 +11,17 @@ import type {
   SpanRecord,
 } from "./record.ts";
 
+/** An operator's request about a whole key. `node` is the one that shall get a replica or the lease, or that leaves. */
+export type RequestRecord = {
+  readonly kind: "split" | "merge" | "move" | "lease" | "leave";
+  readonly key: string;
+  readonly node?: string;
+};
+
+/** The first two come from the operator, and the others from the nodes. */
 export type RangeRecords = {
+  readonly "ranges.request": RequestRecord;
+  readonly "ranges.answer": { readonly request: RequestRecord; readonly isGranted: boolean };
   readonly "ranges.node": RangeNodeRecord;
   readonly "ranges.replica": RangeReplicaRecord;
   readonly "ranges.step": RangeStepRecord;

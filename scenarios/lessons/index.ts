@@ -26,6 +26,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     load: async () => (await import("./early-ack-log.ts")).lessonEarlyAckLog,
   },
+  {
+    name: "lesson-clock-offset",
+    title: "wrong on purpose: the range store with a clock beyond its declared bound",
+    default: false,
+    load: async () => (await import("./clock-offset.ts")).lessonClockOffset,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -56,7 +56,7 @@ export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
 
 export function rangesScenario<const Own extends SettingsSpec = NoSettings>(variant: RangesVariant<Own>): Scenario;
 export function rangesScenario(variant: RangesVariant): Scenario {
-  const { plan, specification } = variant;
+  const { plan, specification, kinds = FAULT_KINDS } = variant;
   const ranges = rangesSpecification((context) => initialSplitsOf(context as RangesContext, variant));
   const groups = groupsSpecification();
   return scenario<typeof RANGES_SETTINGS>({
@@ -68,14 +68,15 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     clocks: ({ settings }) => ({ offsetUsMax: settings.offsetUsMax }),
     node: (name, context) => nodeProgram(name, context, variant),
     client: (host, context) => {
-      if (host.name === context.clients[0]) operate(host, context, variant.splitKeys(context));
+      if (host.name === context.clients[0])
+        operate(host, context, variant.splitKeys(context), variant.services(context));
       return variant.client(host, openRouter(host, routerOptions(context)), context);
     },
     operations: variant.operations,
     livenessOperations: variant.livenessOperations,
     finalOperations: variant.finalOperations,
     faults: {
-      kinds: variant.kinds ?? FAULT_KINDS,
+      kinds,
       // Any two nodes may hold the majority of a range.
       lastingHarmMax: () => 1,
       // A node with an empty disk is a new store, and has no vote in any group.
@@ -91,7 +92,10 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     targets: RANGES_TARGETS,
     watch: (control, context, options) =>
       combineWatches(
-        watchRanges(control, context, options, variant.services(context)),
+        watchRanges(control, context, options, {
+          services: variant.services(context),
+          hasFaultKinds: kinds.length > 0,
+        }),
         variant.watch?.(control, context, options) ?? {},
       ),
     checks: variant.checks,

@@ -9,6 +9,18 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./kv.ts")).ranges,
   },
   {
+    name: "ranges-brief",
+    title: "range store: a short run with kills and partitions",
+    default: true,
+    load: async () => (await import("./kv.ts")).rangesBrief,
+  },
+  {
+    name: "ranges-calm",
+    title: "range store: no faults, so every operation must succeed",
+    default: false,
+    load: async () => (await import("./calm.ts")).rangesCalm,
+  },
+  {
     name: "ranges-objects",
     title: "range store: objects in chunks, with abandoned uploads, under all faults",
     default: false,

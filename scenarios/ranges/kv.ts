@@ -53,6 +53,24 @@ export function kvVariant(listing: Listing): RangesVariant {
 
 export const ranges: Scenario = rangesScenario(kvVariant(listed("ranges")));
 
+/** It is in the default campaign, so it is short. */
+export const rangesBrief: Scenario = rangesScenario({
+  ...kvVariant(listed("ranges-brief")),
+  kinds: ["kill", "partition"],
+  intensityPerMille: 4000,
+  operationsMin: 15,
+  settings: {
+    nodes: { kind: "choice", of: [3, 4], about: "nodes; each range has replicas on three" },
+    clients: { kind: "choice", of: [3], about: "client processes" },
+    chaosUs: { kind: "choice", of: [1_200_000], about: "length of the chaos phase, in microseconds" },
+    thinkUsMax: { kind: "choice", of: [120_000], about: "maximum think time between a client's operations" },
+    operatorEveryUs: { kind: "choice", of: [150_000], about: "mean interval between the operator's requests" },
+    mergePerMille: { kind: "choice", of: [0], about: "ranges merge only on request" },
+    isBalancing: { kind: "choice", of: [false], about: "replicas move only on request, or for repair" },
+    hasInputChecks: { kind: "choice", of: [false], about: "monitors verify each response to each input" },
+  },
+});
+
 function kvClient(host: Host, router: Router): Client {
   const kv = kvCollection(router);
   return collectionClient(host, async ({ f, key = "", value }): Promise<Outcome> => {

@@ -4,10 +4,11 @@ import { LeaseMonitor } from "../../checkers/ranges/lease-monitor.ts";
 import { OnceMonitor } from "../../checkers/ranges/once-monitor.ts";
 import type { RangeRecords } from "../../checkers/ranges/records.ts";
 import { ReplicaMonitor } from "../../checkers/ranges/replica-monitor.ts";
+import { RequestMonitor } from "../../checkers/ranges/request-monitor.ts";
 import { TilingMonitor } from "../../checkers/ranges/tiling-monitor.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
-import type { Control } from "../../sim/control.ts";
+import { type Control, EPOCH_US } from "../../sim/control.ts";
 import { METADATA_RANGE } from "../../systems/ranges/descriptor.ts";
 import type { AnyService } from "../../systems/ranges/service.ts";
 import { combineWatches, watchRaftGroups } from "../raft/groups.ts";
@@ -25,19 +26,27 @@ export const RANGES_STATES: readonly string[] = [
   ...["replica-founded", "replica-invited", "replica-removed", "replica-retired"],
 ].map((state) => `range-${state}`);
 
+/** No workload writes this much. */
+const NEVER_SPLIT_BYTES = 1_000_000;
 const REACHED = ["split", "merge", "thaw", "release", "end-change"];
 
 export function watchRanges(
   control: Control,
   context: RangesContext,
   options: WatchOptions,
-  services: readonly AnyService[],
+  { services, hasFaultKinds }: { readonly services: readonly AnyService[]; readonly hasFaultKinds: boolean },
 ): Watch {
+  const { settings } = context;
   const layout = new RangeLayout();
   const isDamaged = (host: string): boolean => control.host(host).disk.hasLastingHarm;
   const chosen = [
     new TilingMonitor(layout),
-    new LeaseMonitor(layout),
+    new LeaseMonitor(layout, (timeUs) => EPOCH_US + timeUs + Math.floor(settings.offsetUsMax / 2)),
+    new RequestMonitor(layout, {
+      splits: settings.splitBytes < NEVER_SPLIT_BYTES || settings.splitRequestsPerSecond > 0,
+      merges: settings.mergePerMille > 0,
+      moves: settings.isBalancing || (settings.hasFaults && hasFaultKinds),
+    }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, isDamaged),
   ];

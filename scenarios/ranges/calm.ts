@@ -1,0 +1,70 @@
+/** Without faults, every operation succeeds, and so does every kind of administrative request once it is repeated. */
+import { invalidVerdict, validVerdict } from "../../run/checks.ts";
+import type { Check, Client, PlannedOperation, Scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import { adminOf, PREFIXES, type Router, wholeKey } from "../../systems/ranges/index.ts";
+import { collectionClient, rangesScenario } from "./cluster.ts";
+import { listed } from "./index.ts";
+import { kvVariant } from "./kv.ts";
+import { observeRequest } from "./operator.ts";
+
+const KV = kvVariant(listed("ranges-calm"));
+/** No row is behind it, so that no policy splits or merges here first. */
+const LAST_KEY = wholeKey(PREFIXES.kv, "z");
+
+const COMPLETE: Check = {
+  name: "operations-complete",
+  check: ({ history }) => {
+    const failed = history.find(({ type, f }) => (type === "fail" || type === "info") && f !== "admin");
+    if (failed === undefined) return validVerdict("operations-complete", history.length / 2);
+    return invalidVerdict("operations-complete", history.length, [
+      `a ${failed.f} failed, although there was no fault.`,
+    ]);
+  },
+};
+
+export const rangesCalm: Scenario = rangesScenario({
+  ...KV,
+  kinds: [],
+  settings: {
+    chaosUs: { kind: "integer", min: 2_000_000, max: 3_000_000, about: "length of the workload, in microseconds" },
+    timeoutUs: { kind: "choice", of: [5_000_000], about: "how long a request is tried" },
+    resultUs: { kind: "choice", of: [5_000_000], about: "how long results are kept for retries" },
+  },
+  client: (host, router, context) => {
+    const [kv, admin] = [KV.client(host, router, context), adminClient(host, router)];
+    return { invoke: (operation) => (operation.f === "admin" ? admin : kv).invoke(operation) };
+  },
+  livenessOperations: (process, context) => [
+    ...KV.livenessOperations(process, context),
+    ...(process === 0 ? ["lease", "move", "split", "merge"] : []).map(
+      (value): PlannedOperation => ({ process, afterUs: 0, f: "admin", value }),
+    ),
+  ],
+  checks: [
+    COMPLETE,
+    ...KV.checks.map(
+      ({ name, check }): Check => ({
+        name,
+        check: (run) => check({ ...run, history: run.history.filter(({ f }) => f !== "admin") }),
+      }),
+    ),
+  ],
+});
+
+function adminClient(host: Host, router: Router): Client {
+  const admin = adminOf(router);
+  const key = LAST_KEY;
+  const request = async (kind: unknown): Promise<boolean> => {
+    if (kind === "split" || kind === "merge") return observeRequest(host, { kind, key }, admin[kind](key));
+    const holders = (await admin.ranges()).at(-1)!.members.map(({ node }) => node);
+    const holder = host.random.pick(holders);
+    const node = (await admin.nodes()).find((each) => each.isLive && !each.isLeaving && !holders.includes(each.name));
+    return kind === "lease" || node === undefined
+      ? observeRequest(host, { kind: "lease", key, node: holder }, admin.transferLease(key, holder))
+      : observeRequest(host, { kind: "move", key, node: node.name }, admin.move(key, holder, node.name));
+  };
+  return collectionClient(host, async ({ value }) =>
+    (await request(value)) ? { type: "ok" } : { type: "fail", error: "refused" },
+  );
+}
