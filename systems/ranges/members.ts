@@ -4,7 +4,7 @@
  * A change begins and ends with a command, so the descriptor always lists everyone in Raft's configuration. In between,
  * whoever leads adds the learner, promotes it, and removes the old voter.
  */
-import { membersOf } from "../raft/configuration.ts";
+import { isQuorum, membersOf } from "../raft/configuration.ts";
 import { type Member, memberOf } from "./descriptor.ts";
 import type { Leaseholder } from "./leaseholder.ts";
 import { type Move, repairOf, type Situation } from "./placement.ts";
@@ -27,6 +27,10 @@ export class Members {
   get situation(): Situation {
     const { state, context } = this.#holder;
     return { descriptor: state.descriptor, nodes: context.nodes, random: context.host.random };
+  }
+
+  get hasQuorum(): boolean {
+    return isQuorum(this.#holder.raft.configuration, (member) => this.isResponsive(member));
   }
 
   heard(member: number): void {

@@ -51,6 +51,11 @@ export class Replica {
   get leader(): Leader | null {
     return this.#leader;
   }
+  /** It follows a leader, or leads a quorum. Without CheckQuorum, a leader whose group has gone never steps down. */
+  get isInTouch(): boolean {
+    const raft = this.#raft;
+    return raft?.isLeader === true ? this.#leader?.members.hasQuorum === true : (raft?.leader ?? 0) !== 0;
+  }
   /** The node that leads the range, as far as this replica knows. */
   get leaderNode(): string | null {
     return memberOf(this.state?.descriptor ?? this.joined, this.#raft?.leader ?? 0)?.node ?? null;

@@ -17,8 +17,8 @@ export class Upkeep {
   readonly #context: NodeContext;
   readonly #store: Store;
   readonly #registry: Registry;
-  /** The replicas that knew no leader at the last report. */
-  #leaderless: readonly Replica[] = [];
+  /** The replicas that were out of touch with their groups at the last report. */
+  #isolated: readonly Replica[] = [];
 
   constructor(context: NodeContext, store: Store, registry: Registry) {
     this.#context = context;
@@ -90,11 +90,11 @@ export class Upkeep {
     }
   }
 
-  /** A replica that has missed its dismissal hears of no leader again. The metadata range then shows its fate. */
+  /** A replica that has missed its dismissal never hears from its group again. The metadata range then shows its fate. */
   async #removeStale(): Promise<void> {
-    const before = this.#leaderless;
-    this.#leaderless = [...this.#store.replicas.values()].filter(({ raft }) => (raft?.leader ?? 0) === 0);
-    const suspects = this.#leaderless.filter((replica) => before.includes(replica));
+    const before = this.#isolated;
+    this.#isolated = [...this.#store.replicas.values()].filter(({ isInTouch }) => !isInTouch);
+    const suspects = this.#isolated.filter((replica) => before.includes(replica));
     const check = async ({ range, member, joined }: Replica): Promise<void> => {
       const current = await this.#context.router.lookUp(joined.start).catch(ignoreExpected);
       const fate = current === undefined ? null : fateOf(joined, member, current);
