@@ -12,6 +12,7 @@ import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
 import { benchTla } from "./tla.ts";
@@ -36,6 +37,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["guests", benchGuests],
   ["try", benchTry],
   ["serve", benchServe],
+  ["ranges", benchRanges],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
