@@ -31,7 +31,9 @@ const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign
 /** A serving process loads nothing of the simulator. */
 const SERVE_IMPORTS = [
   ...["sim/host.ts", "systems", "runtime", "runtime/real"],
-  ...["kit", "etcd", "membership", "balancer", "crdt-store", "gateway"].map((system) => `systems/${system}/node`),
+  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway"].map(
+    (system) => `systems/${system}/node`,
+  ),
 ];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
@@ -58,6 +60,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("gateway", "systems/kit/node", "runtime/duration.ts", "runtime/packages.ts"),
+  nodeLayerOf("ranges", "systems/kit/node"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),
@@ -140,6 +143,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/blink": "systems/blink/node",
   "seedbed/etcd": "systems/etcd",
   "seedbed/ranges": "systems/ranges",
+  "seedbed/ranges/client": "systems/ranges/node",
   "seedbed/transactions": "systems/transactions",
   "seedbed/supervisor": "systems/supervisor",
   "seedbed/gateway": "systems/gateway/node",

@@ -4,6 +4,7 @@ import { list, text } from "./flags.ts";
 import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
 import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
 import { SERVE_GATEWAY } from "./serve-gateway.ts";
+import { SERVE_RANGES } from "./serve-ranges.ts";
 
 const JOIN = list("the advertised address of a node to join, or several with commas");
 
@@ -47,7 +48,7 @@ export const SERVING: CommandGroup = {
     {
       name: "serve",
       summary: "run one of the simulated systems as a real server",
-      subcommands: [SERVE_ETCD, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE, SERVE_GATEWAY],
+      subcommands: [SERVE_ETCD, SERVE_RANGES, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE, SERVE_GATEWAY],
     },
     BACKUP,
   ],

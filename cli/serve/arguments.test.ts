@@ -36,3 +36,15 @@ test.each([
   const started = serveBalancer({ ...NONE, dataDir: import.meta.filename, ...flags });
   await expect(started).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(message) });
 });
+
+test.each([
+  [{ replicas: "0" }, "--replicas: expected an integer from 1 to 7"],
+  [{ splitBytes: "4MiB" }, "--split-bytes: expected an integer"],
+  [{ maxOffset: "250" }, "--max-offset: expected a positive duration"],
+  [{ init: true, join: ["1"] }, "cannot have --join"],
+  [{ listenPeer: "0.0.0.0:1", advertisePeer: "1" }, "or --init to found a new one"],
+])("%j is refused by serve ranges", async (flags, message) => {
+  const { serveRanges } = await import("./ranges.ts");
+  const started = serveRanges({ ...NONE, dataDir: import.meta.filename, ...flags } as never);
+  await expect(started).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(message) });
+});

@@ -1,5 +1,4 @@
 /** `seedbed serve balancer` */
-import { parseDuration } from "../../runtime/duration.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Address } from "../../sim/host.ts";
 import { isServiceName, type Registration } from "../../systems/balancer/directory.ts";
@@ -8,7 +7,14 @@ import { PROXY_DEFAULTS } from "../../systems/balancer/proxy-options.ts";
 import { keyOf } from "../../systems/balancer/registry.ts";
 import { WEIGHT_MAX } from "../../systems/balancer/vip.ts";
 import { runServer } from "../../systems/kit/node/server.ts";
-import { addressOf, destinationOf, type NodeArguments, nodesOf, serverOptions } from "./node-arguments.ts";
+import {
+  addressOf,
+  destinationOf,
+  microsecondsOf,
+  type NodeArguments,
+  nodesOf,
+  serverOptions,
+} from "./node-arguments.ts";
 
 export type BalancerArguments = NodeArguments &
   Readonly<Record<"service" | "backend" | "join", readonly string[]>> &
@@ -70,11 +76,4 @@ function connectionsOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^[1-9]\d{0,6}$/.test(text)) return Number(text);
   throw new UsageError(`--max-connections: expected an integer from 1 to 9999999, found ${quoted(text)}.`);
-}
-
-function microsecondsOf(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const us = 1_000 * (parseDuration(text) ?? 0);
-  if (us > 0 && Number.isSafeInteger(us)) return us;
-  throw new UsageError(`--${flag}: expected a positive duration, such as 500ms or 30s, found ${quoted(text)}.`);
 }

@@ -1,4 +1,5 @@
 /** Reads the flags that the servers with an HTTP interface share. Every function throws UsageError. */
+import { parseDuration } from "../../runtime/duration.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Address } from "../../sim/host.ts";
 import type { ServerOptions } from "../../systems/kit/node/server.ts";
@@ -52,4 +53,11 @@ export function destinationOf(flag: string, text: string): Address {
   const address = addressOf(flag, text);
   if (address.host === EVERY_ADDRESS) throw new UsageError(`--${flag}: ${EVERY_ADDRESS} is not the address of a host.`);
   return address;
+}
+
+export function microsecondsOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const us = 1_000 * (parseDuration(text) ?? 0);
+  if (us > 0 && Number.isSafeInteger(us)) return us;
+  throw new UsageError(`--${flag}: expected a positive duration, such as 500ms or 30s, found ${quoted(text)}.`);
 }

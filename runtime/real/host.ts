@@ -1,13 +1,13 @@
 /** Assembles a production Host. It has no effect on the process: see run-program.ts for signals and exit codes. */
 import { isIP } from "node:net";
-import type { Disk, Host, PlainData } from "../../sim/host.ts";
+import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
 import { realDisk } from "./disk.ts";
 import { type Ending, Life } from "./life.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
 import { RealNet } from "./net.ts";
-import { type HostOptions, resolveOptions } from "./options.ts";
+import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, resolveOptions } from "./options.ts";
 import { realRandom } from "./random.ts";
 import { realClock, realTimers } from "./timers.ts";
 
@@ -39,7 +39,12 @@ export async function openHost(options: HostOptions): Promise<OpenHost> {
   return (await assemble(options, true)).opened;
 }
 
-export async function assemble(options: HostOptions, isEmbedded: boolean): Promise<Assembly> {
+/** Like `openHost`, for a client of a cluster. It has no disk, and the wall clock numbers its boot. */
+export async function openClientHost(options: Omit<HostOptions, "directory">): Promise<OpenHost> {
+  return (await assemble({ ...options, directory: NO_DIRECTORY }, true)).opened;
+}
+
+export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Promise<Assembly> {
   const { name, format, isClusterFirst, own, reservations } = await resolveOptions(options);
   const { onLog, onObserve, onMark } = options;
   const log: OpenHost["log"] = (level, message, details) =>
@@ -57,31 +62,34 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
   const net = new RealNet({ life, name, own, names, warn: (message) => log("warn", message) });
-  let directory: DataDirectory;
+  let directory: DataDirectory | null = null;
   try {
     for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
     const { incarnation } = options;
     const verify = options.verify && inspecting(options.verify);
-    directory = await openDirectory({
-      directory: options.directory,
-      name,
-      format,
-      isClusterFirst,
-      incarnation,
-      verify,
-    });
+    if (options.directory !== NO_DIRECTORY)
+      directory = await openDirectory({
+        directory: options.directory,
+        name,
+        format,
+        isClusterFirst,
+        incarnation,
+        verify,
+      });
   } catch (error) {
     net.close();
     throw error;
   }
-  const { disk, close: closeDisk } = realDisk(life, directory.root, options.isDiskOrdered);
+  const { disk, close: closeDisk } =
+    directory === null ? noDisk() : realDisk(life, directory.root, options.isDiskOrdered);
+  const releaseLock = (): void => directory?.release();
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {
     finish = (ending) => {
       timers.close();
       net.close();
       void closeDisk().then(() => {
-        directory.release();
+        releaseLock();
         resolve(ending);
       });
     };
@@ -90,7 +98,7 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
   let onStop = (): boolean => false;
   const host: Host = {
     name,
-    boot: directory.boot,
+    boot: directory?.boot ?? { incarnation: Date.now(), isClusterFirst: false },
     clock: realClock(options.offsetUsMax),
     timers: timers.timers,
     random: realRandom(),
@@ -140,8 +148,14 @@ export async function assemble(options: HostOptions, isEmbedded: boolean): Promi
     opened: { host, ended, setPeer, log, close },
     life,
     askToStop: () => onStop(),
-    releaseLock: directory.release,
+    releaseLock,
   };
+}
+
+function noDisk(): ReturnType<typeof realDisk> {
+  const no = (): Promise<never> => Promise.reject(new DiskError("EIO", "this host has no disk"));
+  const disk = { open: no, rename: no, unlink: no, mkdir: no, rmdir: no, list: no, syncDir: no };
+  return { disk, close: () => Promise.resolve() };
 }
 
 /** Gives `verify` a disk of its own, whose files are closed afterwards. */

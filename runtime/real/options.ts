@@ -53,6 +53,11 @@ export type HostOptions = {
   readonly onMark?: (name: string) => void;
 };
 
+/** For a client, which keeps nothing between its boots. */
+export const NO_DIRECTORY: unique symbol = Symbol("no directory");
+
+export type AnyHostOptions = Omit<HostOptions, "directory"> & { readonly directory: string | typeof NO_DIRECTORY };
+
 export type Reservation = { readonly protocol: "TCP" | "UDP"; readonly port: number; readonly ip: string };
 
 export type Resolved = {
@@ -79,9 +84,9 @@ async function ipOf(name: string, given: string): Promise<string> {
   }
 }
 
-export async function resolveOptions(options: HostOptions): Promise<Resolved> {
+export async function resolveOptions(options: AnyHostOptions): Promise<Resolved> {
   const { name = "local", format = { name: "program", version: 1 }, peers = {}, incarnation = 1 } = options;
-  check(isText(options.directory), "The option directory must be a path.");
+  check(options.directory === NO_DIRECTORY || isText(options.directory), "The option directory must be a path.");
   check(isText(name), "The option name must be a string that is not empty.");
   check(isText(format.name) && isCount(format.version), "The option format needs a name and a version from 1.");
   check(isCount(incarnation), `The incarnation must be an integer from 1, not ${incarnation}.`);

@@ -27,6 +27,7 @@ type Content = {
 
 export const FOLDER = "/ranges";
 const NAME = "registry";
+export const REGISTRY_PATH: string = `${FOLDER}/${NAME}`;
 /** The founders' first stores are numbered from 1. All others are drawn above this. */
 const DRAWN_STORE_MIN = 0x1_0000_0000;
 

@@ -12,7 +12,7 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort, until } from "../etcd/servers.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
-import { libraryExamples, serveExample } from "./servers.ts";
+import { libraryExamples, serveExample, serveRangesExample } from "./servers.ts";
 
 export type Feature = (project: Project) => Promise<void>;
 
@@ -71,6 +71,7 @@ export type FeatureName =
   | "membershipAndBalancer"
   | "serveEtcd"
   | "supervisor"
+  | "serveRanges"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -170,6 +171,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect("node lsm-level.mjs && node blink-level.mjs")).toBe("ada 1815\nada 1815\n");
   },
   serve: serveExample,
+  serveRanges: serveRangesExample,
   membershipAndBalancer: libraryExamples,
   supervisor: async (project) => {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;

@@ -157,6 +157,8 @@ test("the example of transactions.md runs, and finds its data again", () => FEAT
 
 test("the example of serve.md runs", () => FEATURES.serve(project));
 
+test("the example of serve-ranges.md runs", () => FEATURES.serveRanges(project));
+
 test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));
 
 test("the pages are in the package, so that links and messages lead somewhere", () => {

@@ -8,12 +8,23 @@ function blockOf(page: string, info: string): string {
   return blocksOf(readPage(page)).find((block) => block.info === info)!.text;
 }
 
-/** Lines that end in "&" start servers. The comment is the output of the line before it. */
 export async function serveExample(project: Project): Promise<void> {
-  let script = blockOf("docs/serve.md", "sh serve");
-  for (const port of new Set(script.match(/\b7\d{3}\b/g)))
-    script = script.replace(new RegExp(`\\b${port}\\b`, "g"), String(await stablePort()));
-  const folder = project.at("serve");
+  expect(await runExample(project, "serve")).toContain("milk");
+}
+
+export async function serveRangesExample(project: Project): Promise<void> {
+  expect(await runExample(project, "serve-ranges", "shop.mjs")).toContain("hello");
+}
+
+/** Lines that end in "&" start servers. The comment is the output of the line before it. Returns the last output. */
+async function runExample(project: Project, name: string, program?: string): Promise<string> {
+  let page = readPage(`docs/${name}.md`);
+  for (const port of new Set(page.match(/\b7\d{3}\b/g)))
+    page = page.replace(new RegExp(`\\b${port}\\b`, "g"), String(await stablePort()));
+  const textOf = (info: string): string => blocksOf(page).find((block) => block.info === info)!.text;
+  const script = textOf("sh serve");
+  const folder = project.at(name);
+  if (program !== undefined) folder.write({ [program]: textOf(`js ${program}`) });
   let output = "";
   for (const line of script.trimEnd().split("\n")) {
     const words = /^npx seedbed (.*) &$/.exec(line)?.[1].replace("--data-dir ", `--data-dir ${folder.folder}/`);
@@ -22,7 +33,7 @@ export async function serveExample(project: Project): Promise<void> {
     else if (line.startsWith("# ")) expect(output).toBe(`${line.slice(2)}\n`);
     else output = await folder.expect(line.replace("curl ", "curl --noproxy '*' "));
   }
-  expect(output).toContain("milk");
+  return output;
 }
 
 const SCENARIO = `import { scenario, validVerdict } from "seedbed";

@@ -26,6 +26,10 @@ export type System = {
   readonly name: string;
   /** Further TCP addresses that `start` listens on. */
   readonly listens?: readonly Address[];
+  /** The system opens only the peer port, and addresses its peers by "host:port" itself. */
+  readonly hasOwnPort?: boolean;
+  /** The bound on the offset between wall clocks that the system relies on. */
+  readonly offsetUsMax?: number;
   readonly start: (host: Host) => Promise<Server>;
 };
 
@@ -37,7 +41,8 @@ export async function runServer(system: System, options: ServerOptions): Promise
   const { directory, name, peer } = options;
   const listener = await listenHttp(options.http, options.tls);
   const program = async (real: Host): Promise<void> => {
-    const host = onSinglePort(real, { port: peer.port, name, cluster: `${system.name}/${options.cluster}` });
+    const cluster = `${system.name}/${options.cluster}`;
+    const host = system.hasOwnPort === true ? real : onSinglePort(real, { port: peer.port, name, cluster });
     const { routes, drain } = await system.start(host);
     const health: Route = { method: "GET", path: "/health", handle: () => ({ status: "ok", node: name }) };
     listener.serve([health, ...routes], (error) =>
@@ -63,6 +68,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
       // These systems need only that the number grows. The clock keeps that true when the directory is lost.
       incarnation: Date.now(),
       isClusterFirst: false,
+      ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
     });
   } catch (error) {
     await listener.close(0);

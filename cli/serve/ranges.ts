@@ -1,0 +1,51 @@
+/** `seedbed serve ranges` */
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { runServer, type ServerOptions } from "../../systems/kit/node/server.ts";
+import { OFFSET_US_MAX } from "../../systems/ranges/node/defaults.ts";
+import { hasNodeData, rangesSystem } from "../../systems/ranges/node/server.ts";
+import { RANGE_LIMITS } from "../../systems/ranges/options.ts";
+import { microsecondsOf, type NodeArguments, nodesOf, serverOptions } from "./node-arguments.ts";
+
+export type RangesArguments = NodeArguments & { readonly join: readonly string[]; readonly init: boolean } & Readonly<
+    Record<"replicas" | "splitBytes" | "maxOffset" | "deadAfter", string | undefined>
+  >;
+
+/** Neighbours merge below this share of the size at which a range splits. */
+const MERGE_SHARE = RANGE_LIMITS.mergeBytes / RANGE_LIMITS.splitBytes;
+const SPLIT_BYTES_MAX = 64 << 20;
+
+export async function serveRanges(args: RangesArguments): Promise<number> {
+  const options = serverOptions("ranges", args);
+  const contacts = nodesOf("join", args.join, options).filter((node) => node !== options.name);
+  const splitBytes = integerOf("split-bytes", args.splitBytes, 1_024, SPLIT_BYTES_MAX) ?? RANGE_LIMITS.splitBytes;
+  const limits = {
+    replicas: integerOf("replicas", args.replicas, 1, 7) ?? RANGE_LIMITS.replicas,
+    splitBytes,
+    mergeBytes: Math.min(RANGE_LIMITS.mergeBytes, Math.floor(splitBytes * MERGE_SHARE)),
+    deadUs: microsecondsOf("dead-after", args.deadAfter) ?? RANGE_LIMITS.deadUs,
+  };
+  const offsetUsMax = microsecondsOf("max-offset", args.maxOffset) ?? OFFSET_US_MAX;
+  const isNew = isFounder(args.init, contacts, options);
+  await runServer(rangesSystem({ cluster: options.cluster, contacts, isNew, offsetUsMax, limits }), options);
+  return 0;
+}
+
+/** A node that has lost its directory must not found a second cluster, so `--init` cannot stay on a command line. */
+function isFounder(hasInit: boolean, contacts: readonly string[], { directory, peer }: ServerOptions): boolean {
+  if (hasInit && contacts.length > 0) throw new UsageError("--init founds a new cluster, so it cannot have --join.");
+  if (hasNodeData(directory)) {
+    if (hasInit) throw new UsageError(`--init: ${quoted(directory)} already belongs to a cluster. Start without it.`);
+    return false;
+  }
+  if (contacts.length > 0) return false;
+  if (hasInit || peer.host.startsWith("127.")) return true;
+  throw new UsageError(
+    `${quoted(directory)} has no data. Give --join to join a cluster, or --init to found a new one.`,
+  );
+}
+
+function integerOf(flag: string, text: string | undefined, min: number, max: number): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw new UsageError(`--${flag}: expected an integer from ${min} to ${max}, found ${quoted(text)}.`);
+}

@@ -1,0 +1,6 @@
+/** What `seedbed serve ranges` and its client must agree on. */
+
+export const CLUSTER = "seedbed";
+export const ADDRESS = "127.0.0.1:7400";
+/** NTP usually keeps the machines of one region within a few milliseconds. */
+export const OFFSET_US_MAX = 250_000;

@@ -1,0 +1,97 @@
+/** `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See docs/serve-ranges.md. */
+import { randomUUID } from "node:crypto";
+import { openClientHost } from "../../../runtime/real/host.ts";
+import { addressText, readAddress } from "../../kit/single-port.ts";
+import { type TransactionClient, transactionClient } from "../../transactions/index.ts";
+import {
+  type KvCollection,
+  kvCollection,
+  type LogCollection,
+  logCollection,
+  type ObjectCollection,
+  objectCollection,
+} from "../collections/index.ts";
+import { type Admin, adminOf, openRouter, RangesError, type Router, type RouterOptions } from "../index.ts";
+import { ADDRESS, CLUSTER, OFFSET_US_MAX } from "./defaults.ts";
+
+export { AmbiguousCommitError, TransactionRetryError, TransactionUsageError } from "../../transactions/index.ts";
+export { TrimmedError } from "../collections/index.ts";
+export { PREFIXES, RangesError, wholeKey } from "../index.ts";
+
+export type ConnectOptions = {
+  /** The servers' `--cluster-name`. Default: "seedbed". */
+  readonly cluster?: string;
+  /** The servers' `--max-offset`, which this machine's clock must keep too. Default: 250 ms. */
+  readonly offsetUsMax?: number;
+} & Pick<RouterOptions, "timeoutUs">;
+
+const OPTIONS: readonly string[] = ["cluster", "offsetUsMax", "timeoutUs"];
+
+/** Each of the four parts has its own keys. */
+export type RangesClient = {
+  readonly kv: KvCollection;
+  readonly objects: ObjectCollection;
+  readonly logs: LogCollection;
+  readonly transactions: TransactionClient;
+  readonly admin: Admin;
+  /** Lets the process exit. Requests that are under way reject, and so do later ones. */
+  close(): void;
+};
+
+/**
+ * `addresses` are the "host:port" of some nodes; the client learns of the others. Rejects with RangeError for a
+ * malformed argument, and with RangesError if the cluster does not answer.
+ */
+export async function connect(
+  addresses: string | readonly string[] = ADDRESS,
+  options: ConnectOptions = {},
+): Promise<RangesClient> {
+  const nodes = [...new Set(nodesOf(addresses))];
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined) throw new RangeError(`There is no option ${unknown}. Options are ${OPTIONS.join(", ")}.`);
+  const { host, close } = await openClientHost({
+    name: `client-${randomUUID()}`,
+    address: nodes.every((node) => node.startsWith("127.")) ? "127.0.0.1" : "0.0.0.0",
+    resolve: (name) => name,
+  });
+  // The host would end silently, and every call would hang.
+  host.onUncaught((error) => {
+    process.nextTick(() => {
+      throw error;
+    });
+    return true;
+  });
+  let router: Router | null = null;
+  try {
+    const { cluster = CLUSTER, offsetUsMax = OFFSET_US_MAX } = options;
+    const opened = openRouter(host, { ...options, nodes, cluster, offsetUsMax });
+    router = opened;
+    const admin = adminOf(opened);
+    await admin.nodes().catch((error: unknown) => {
+      if (!(error instanceof RangesError) || error.code === "invalid") throw error;
+      throw new RangesError("unavailable", `No cluster named ${cluster} has answered at ${nodes.join(", ")}.`);
+    });
+    return {
+      kv: kvCollection(opened),
+      objects: objectCollection(opened),
+      logs: logCollection(opened),
+      transactions: transactionClient(host, opened),
+      admin,
+      close: () => opened.close(),
+    };
+  } catch (error) {
+    router?.close();
+    await close();
+    throw error;
+  }
+}
+
+function nodesOf(addresses: string | readonly string[]): string[] {
+  const texts = typeof addresses === "string" ? addresses.split(",") : addresses;
+  if (!Array.isArray(texts) || texts.length === 0) throw new RangeError("Give the address of at least one node.");
+  return texts.map((text) => {
+    const address = readAddress(String(text).trim().toLowerCase());
+    if (address === null) throw new RangeError(`Expected an address such as ${ADDRESS}, not ${JSON.stringify(text)}.`);
+    return addressText(address.host === "localhost" ? { ...address, host: "127.0.0.1" } : address);
+  });
+}

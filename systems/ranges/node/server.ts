@@ -1,0 +1,68 @@
+/** `seedbed serve ranges`: a node with the three collections and transactions, and its administration over HTTP. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { HttpError, type Route } from "../../kit/node/routes.ts";
+import type { System } from "../../kit/node/server.ts";
+import { transactionService } from "../../transactions/index.ts";
+import { collectionServices } from "../collections/index.ts";
+import { type Admin, adminOf, type RangeLimits, RangesError, startRangeNode } from "../index.ts";
+import { REGISTRY_PATH } from "../registry.ts";
+
+export type RangesServerOptions = {
+  readonly cluster: string;
+  /** Other nodes of the cluster. A node with data remembers them. */
+  readonly contacts: readonly string[];
+  /** Whether a node without data founds a new cluster. */
+  readonly isNew: boolean;
+  readonly offsetUsMax: number;
+  readonly limits: Partial<RangeLimits>;
+};
+
+/** Below the time after which the HTTP listener gives up on a handler. */
+const TIMEOUT_US = 4_000_000;
+
+/** Whether a node has started in this data directory before. */
+export function hasNodeData(directory: string): boolean {
+  return existsSync(join(directory, "data", REGISTRY_PATH));
+}
+
+export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: RangesServerOptions): System {
+  return {
+    name: "ranges",
+    hasOwnPort: true,
+    offsetUsMax,
+    start: async (host) => {
+      const node = await startRangeNode(host, {
+        nodes: contacts.length === 0 ? [host.name] : contacts,
+        isNew,
+        cluster,
+        limits,
+        timeoutUs: TIMEOUT_US,
+        services: [...collectionServices(), transactionService()],
+      });
+      return { routes: routesOf(adminOf(node.router)) };
+    },
+  };
+}
+
+function routesOf(admin: Admin): Route[] {
+  const setLeaving = async (name: string, isLeaving: boolean): Promise<unknown> => {
+    await admin.setLeaving(name, isLeaving);
+    return { name, isLeaving };
+  };
+  const routes: Route[] = [
+    { method: "GET", path: "/nodes", handle: async () => ({ nodes: await admin.nodes() }) },
+    { method: "GET", path: "/ranges", handle: async () => ({ ranges: await admin.ranges() }) },
+    { method: "PUT", path: "/leaving/<node>", handle: ({ parts }) => setLeaving(parts[0]!, true) },
+    { method: "DELETE", path: "/leaving/<node>", handle: ({ parts }) => setLeaving(parts[0]!, false) },
+  ];
+  return routes.map((route) => ({
+    ...route,
+    handle: (request) => Promise.resolve(route.handle(request)).catch(toHttpError),
+  }));
+}
+
+function toHttpError(error: unknown): never {
+  if (!(error instanceof RangesError)) throw error;
+  throw new HttpError({ invalid: 400, unavailable: 503, ambiguous: 504 }[error.code], error.message);
+}
