@@ -31,7 +31,7 @@ const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign
 /** A serving process loads nothing of the simulator. */
 const SERVE_IMPORTS = [
   ...["sim/host.ts", "systems", "runtime", "runtime/real"],
-  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway"].map(
+  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway", "supervisor"].map(
     (system) => `systems/${system}/node`,
   ),
 ];
@@ -61,6 +61,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("gateway", "systems/kit/node", "runtime/duration.ts", "runtime/packages.ts"),
   nodeLayerOf("ranges", "systems/kit/node"),
+  nodeLayerOf("supervisor", "systems/kit/node", "systems/etcd/node"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),

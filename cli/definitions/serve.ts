@@ -3,6 +3,7 @@ import { type CommandGroup, command } from "./command.ts";
 import { list, text } from "./flags.ts";
 import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
 import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
+import { SERVE_SUPERVISOR } from "./serve-supervisor.ts";
 import { SERVE_GATEWAY } from "./serve-gateway.ts";
 import { SERVE_RANGES } from "./serve-ranges.ts";
 
@@ -48,7 +49,15 @@ export const SERVING: CommandGroup = {
     {
       name: "serve",
       summary: "run one of the simulated systems as a real server",
-      subcommands: [SERVE_ETCD, SERVE_RANGES, SERVE_MEMBERSHIP, SERVE_BALANCER, SERVE_CRDT_STORE, SERVE_GATEWAY],
+      subcommands: [
+        SERVE_ETCD,
+        SERVE_SUPERVISOR,
+        SERVE_RANGES,
+        SERVE_MEMBERSHIP,
+        SERVE_BALANCER,
+        SERVE_CRDT_STORE,
+        SERVE_GATEWAY,
+      ],
     },
     BACKUP,
   ],

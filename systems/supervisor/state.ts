@@ -3,7 +3,7 @@ import type { Host } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { makeFolder, readFile, replaceFile } from "../kit/files.ts";
+import { type DiskHost, makeFolder, readFile, replaceFile } from "../kit/files.ts";
 import type { Task } from "./driver.ts";
 
 /** A task only moves down this list. Each role is stored before the command that it announces is sent. */
@@ -49,13 +49,18 @@ export class SupervisorError extends Error {
 const PLACE = { folder: "/supervisor", name: "state" };
 const FORMAT = 1;
 
-/** Rejects with SupervisorError or DiskError. */
-export async function loadState(host: Host): Promise<State> {
+/** Writes nothing. Rejects with SupervisorError or DiskError. */
+export async function readState(host: DiskHost, mayBeMissing: boolean): Promise<State> {
   const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
-  if (bytes === null && !host.boot.isClusterFirst)
+  if (bytes === null && !mayBeMissing)
     throw new SupervisorError("The scheduler's state is missing. Without it, it could found a second cluster.");
   const empty = { generation: 0, lastNumber: 0, isFounded: false, isFencing: false, tasks: [] };
-  const state = bytes === null ? empty : decodeState(bytes);
+  return bytes === null ? empty : decodeState(bytes);
+}
+
+/** Rejects as `readState` does. */
+export async function loadState(host: Host): Promise<State> {
+  const state = await readState(host, host.boot.isClusterFirst);
   await makeFolder(host, PLACE.folder);
   // The last boot may have ended before this version was durable.
   await saveState(host, state);

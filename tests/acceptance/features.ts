@@ -12,7 +12,7 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort, until } from "../etcd/servers.ts";
 import { freePort } from "../ports.ts";
 import type { Project } from "./project.ts";
-import { libraryExamples, serveExample, serveRangesExample } from "./servers.ts";
+import { libraryExamples, serveExample, serveRangesExample, supervisorExample } from "./servers.ts";
 
 export type Feature = (project: Project) => Promise<void>;
 
@@ -72,6 +72,7 @@ export type FeatureName =
   | "serveEtcd"
   | "supervisor"
   | "serveRanges"
+  | "serveSupervisor"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -172,6 +173,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   serve: serveExample,
   serveRanges: serveRangesExample,
+  serveSupervisor: supervisorExample,
   membershipAndBalancer: libraryExamples,
   supervisor: async (project) => {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;

@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { runNode, serving, stablePort } from "../serve/servers.fixture.ts";
+import { freePorts, memberPids } from "../supervisor/supervised.fixture.ts";
 import type { Project } from "./project.ts";
 
 function blockOf(page: string, info: string): string {
@@ -34,6 +35,24 @@ async function runExample(project: Project, name: string, program?: string): Pro
     else output = await folder.expect(line.replace("curl ", "curl --noproxy '*' "));
   }
   return output;
+}
+
+/** The example of serve-supervisor.md. */
+export async function supervisorExample(project: Project): Promise<void> {
+  const http = await freePorts(5);
+  const script = blockOf("docs/serve-supervisor.md", "sh long").replace(/\b(7580|24\d\d)\b/g, (port) =>
+    String(port === "7580" ? http : http + Number(port) - 2_478),
+  );
+  const [start, ...commands] = script.trimEnd().split("\n");
+  const server = `${start!.replace(/^npx | &.*/g, "")} --listen-http ${http} --client-port ${http + 1}`;
+  const ended = project.run(`echo $$ > supervisor.pid; exec ${server}`);
+  try {
+    const prelude = "export no_proxy='*' ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s";
+    expect(await project.expect([prelude, ...commands].join(" && "))).toContain('{"status":"ok"}\nOK\n');
+  } finally {
+    await project.run("kill $(cat supervisor.pid)");
+  }
+  expect([(await ended).code, memberPids(project.folder)]).toEqual([0, []]);
 }
 
 const SCENARIO = `import { scenario, validVerdict } from "seedbed";

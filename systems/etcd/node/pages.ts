@@ -1,4 +1,4 @@
-/** The HTTP pages of a member: /health, /metrics and /version. */
+/** The HTTP pages of a member: /health, /metrics, /version and /voters. */
 import { createServer, type Server } from "node:http";
 import type { RunningMember } from "../open/member.ts";
 import type { Metrics } from "./metrics.ts";
@@ -13,6 +13,11 @@ export function pageServer(member: RunningMember, metrics: Metrics, quotaBytes: 
   const pageAt = async (path: string): Promise<Page> => {
     if (path === "/health")
       return (await isHealthy(member)) ? json(200, { health: "true" }) : json(503, { health: "false" });
+    if (path === "/voters") {
+      const { voters, outgoing } = member.node.configuration;
+      // During a joint change, no single list decides.
+      return json(200, { voters: outgoing.length === 0 ? voters.map(String) : null, position: member.node.lastEntry });
+    }
     if (path !== "/metrics" && path !== "/version")
       return { status: 404, type: "text/plain", body: "This server has /health, /metrics, /version and gRPC.\n" };
     const { version, dbSize } = await member.gateway.handle("maintenance/status", {});

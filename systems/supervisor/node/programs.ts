@@ -1,0 +1,102 @@
+/** The two kinds of members. Both take etcd's flags and serve its gRPC API; their data directories differ. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { codeOf, messageOf, StartError } from "../../../runtime/real/errors.ts";
+import { writeBackup } from "../../etcd/node/backup-file.ts";
+import { configOf } from "../../etcd/node/config.ts";
+import { ETCD_FLAGS } from "../../etcd/node/flags.ts";
+import { readStoppedMember } from "../../etcd/node/stopped-member.ts";
+import { backUpMember, readLogPosition } from "../../etcd/open/offline-backup.ts";
+import type { LogPosition, MemberStatus } from "../driver.ts";
+import { CALL_MS_MAX, call } from "./calls.ts";
+import { etcdPosition, reseedEtcd } from "./etcd-directory.ts";
+
+type Account = Omit<MemberStatus, "hasLeader">;
+
+export type MemberProgram = {
+  readonly kind: "seedbed" | "etcd";
+  /** With the user's flags. */
+  readonly command: readonly string[];
+  /** Null if there is no log. Rejects if it is damaged or cannot be read. */
+  positionOf(directory: string): Promise<LogPosition | null>;
+  /** Prepares a member at `target` that founds a cluster. A log that ends before `indexMin` lacks some of its data. */
+  reseed(source: string, target: string, peerUrl: string): Promise<{ flags: readonly string[]; indexMin: number }>;
+  /** What a running member knows without a quorum. */
+  accountOf(url: string): Promise<Account>;
+};
+
+/** The supervisor sets these, or could not work with them. */
+const RESERVED =
+  /^(name|data-dir|wal-dir|config-file|restore-from|force-new-cluster|proxy|(listen|advertise|initial-(advertise|cluster)|discovery|peer)(-.*)?)$/;
+const CHECK_MS_MAX = 30_000;
+
+function refuse(problem: string): never {
+  throw new StartError("options", `--member-flag: ${problem}`);
+}
+
+/** Each is name=value. */
+function flagsOf(texts: readonly string[]): (readonly [string, string])[] {
+  return texts.map((text) => {
+    const [, name, value = ""] = /^([a-z][a-z\d-]*)=(.+)$/.exec(text) ?? [];
+    if (name === undefined) refuse(`expected name=value, such as snapshot-count=1000, found ${JSON.stringify(text)}.`);
+    if (RESERVED.test(name)) refuse(`${name} cannot be set for a supervised member.`);
+    return [name, value];
+  });
+}
+
+/** `serve` is the command line of `seedbed serve etcd`. Throws StartError for a bad flag. */
+export function seedbedProgram(serve: readonly string[], flags: readonly string[]): MemberProgram {
+  const named = flagsOf(flags);
+  for (const [i, [name]] of named.entries()) {
+    if (!Object.hasOwn(ETCD_FLAGS, name)) refuse(`${name} is not a flag of a supervised \`seedbed serve etcd\`.`);
+    if (named.findIndex(([other]) => other === name) !== i) refuse(`${name} is given twice.`);
+  }
+  configOf(Object.fromEntries(named));
+  return {
+    kind: "seedbed",
+    command: [...serve, ...flags.map((flag) => `--${flag}`)],
+    positionOf: (directory) =>
+      readStoppedMember(directory, readLogPosition).catch((error: unknown) => {
+        if (codeOf(error) === "empty") return null;
+        throw error;
+      }),
+    reseed: async (source, target) => {
+      const saved = await readStoppedMember(source, backUpMember);
+      if (saved === null) throw new Error(`${source} holds no log.`);
+      writeBackup(`${target}.backup`, saved.backup);
+      // Members get the first state in one snapshot.
+      return { flags: [`--restore-from=${target}.backup`], indexMin: 0 };
+    },
+    accountOf: (url) =>
+      fetch(`${url}/voters`, { signal: AbortSignal.timeout(CALL_MS_MAX) })
+        .then((response) => response.json() as Promise<Account>)
+        .catch(() => ({ voters: null })),
+  };
+}
+
+/** Rejects with StartError unless `binary` is an etcd that accepts the flags. */
+export async function etcdProgram(binary: string, flags: readonly string[]): Promise<MemberProgram> {
+  flagsOf(flags);
+  const words = flags.map((flag) => `--${flag}`);
+  const failure = (problem: string): StartError => new StartError("options", `--etcd: ${binary} ${problem}`);
+  const { stdout } = await promisify(execFile)(binary, [...words, "--version"], { timeout: CHECK_MS_MAX }).catch(
+    (error: { readonly stderr?: string }) => {
+      if (codeOf(error) === "ENOENT") throw failure("was not found. Install etcd, or omit the flag.");
+      throw failure(`cannot be run: ${(error.stderr || messageOf(error)).split("\n")[0]}`);
+    },
+  );
+  const version = /^etcd Version: (\S+)/.exec(stdout)?.[1];
+  if (version === undefined) throw failure("is not etcd: --version printed no version of etcd.");
+  // A reseed rewrites its log, and must not be the first to show that the format has changed.
+  if (!version.startsWith("3.4.")) throw failure(`is etcd ${version}. Only etcd 3.4 is supported.`);
+  return {
+    kind: "etcd",
+    command: [binary, "--logger=zap", "--log-level=warn", ...words],
+    positionOf: async (directory) => etcdPosition(directory),
+    reseed: async (source, target, peerUrl) => ({ flags: [], indexMin: reseedEtcd(source, target, peerUrl) }),
+    accountOf: async (url) => {
+      const { members } = (await call(url, "cluster/member/list")) ?? {};
+      return { voters: members?.flatMap(({ ID, isLearner }) => (isLearner ? [] : ID)) ?? null };
+    },
+  };
+}
