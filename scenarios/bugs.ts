@@ -8,6 +8,7 @@ import { BUGS as guests } from "./guests/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
+import { BUGS as ranges } from "./ranges/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
 
@@ -20,6 +21,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   balancer,
   lsm,
   blink,
+  ranges,
   supervisor,
   txn,
   guests,

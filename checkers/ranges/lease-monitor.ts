@@ -3,6 +3,7 @@
  * in which requests are served. A tenure's floor is above everything that earlier tenures served of its keys.
  */
 import type { Monitor } from "../monitor.ts";
+import { AppliedCommands } from "./applied-commands.ts";
 import type { RangeLayout } from "./layout.ts";
 import type { RangeReadRecord, RangeStepRecord, RangeTenureRecord, RangeWriteRecord, SpanRecord } from "./record.ts";
 import { Findings, isOverlapping, isWithin, type RangeRecords, showSpan } from "./records.ts";
@@ -32,8 +33,7 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
   readonly #tenures: Map<string, Tenure> = new Map();
   /** By range and sequence: the holder's node, and the lease's latest end. */
   readonly #leases: Map<string, { readonly node: string | undefined; readonly end: number }> = new Map();
-  /** By range: the index of its latest write. */
-  readonly #written: Map<number, number> = new Map();
+  readonly #writes: AppliedCommands = new AppliedCommands();
 
   /** `fastestClock` returns the highest wall time that any host may have at a true time. */
   constructor(layout: RangeLayout, fastestClock: (timeUs: number) => number) {
@@ -95,8 +95,7 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
 
   #write(write: RangeWriteRecord): void {
     const { range, index, keys } = write;
-    if (index <= (this.#written.get(range) ?? 0)) return;
-    this.#written.set(range, index);
+    if (!this.#writes.isNew(range, index)) return;
     const now = this.#layout.get(range);
     this.require(
       now?.lease.sequence === write.lease && now.descriptor.generation === write.generation,

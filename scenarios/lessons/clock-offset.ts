@@ -10,7 +10,7 @@ import { listed } from "./index.ts";
 const FAULT = { hosts: ["leaseholder"], atUs: 1_200_000, forUs: 2_000_000 };
 const BEHIND_US = 2_500_000;
 
-const watched = rangesScenario({
+const { specification: _specification, ...watched } = rangesScenario({
   ...kvVariant(listed("lesson-clock-offset")),
   settings: {
     exceedsBound: { kind: "choice", of: [true], others: [false], about: "false keeps the clock within the bound" },
@@ -41,7 +41,7 @@ const watched = rangesScenario({
     ]).flat(),
 });
 
-/** Without monitors, which would stop the run before a client sees the stale read. */
+/** Without monitors and specifications, which would stop the run before a client sees the stale read. */
 export const lessonClockOffset: Scenario = scenario({
   ...watched,
   watch: (control, context, options) => watched.watch!(control, context, { ...options, hasMonitors: false }),

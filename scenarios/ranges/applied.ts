@@ -1,5 +1,6 @@
 /** Shows monitors what a service's commands do to its rows, without relying on the service to report it. */
 import type { Monitor } from "../../checkers/monitor.ts";
+import { AppliedCommands } from "../../checkers/ranges/applied-commands.ts";
 import type { Bytes } from "../../systems/kit/byte-string.ts";
 import type { AnyService, Rows } from "../../systems/ranges/service.ts";
 
@@ -44,12 +45,10 @@ export function observed(service: AnyService): AnyService {
 export function onceApplied<Record extends { readonly range: number; readonly index: number }>(
   listener: (applied: Record) => void,
 ): Monitor<AppliedRecords<Record>>["listens"] {
-  const latest = new Map<number, number>();
+  const commands = new AppliedCommands();
   return {
     "ranges.applied": (applied) => {
-      if (applied.index <= (latest.get(applied.range) ?? 0)) return;
-      latest.set(applied.range, applied.index);
-      listener(applied);
+      if (commands.isNew(applied.range, applied.index)) listener(applied);
     },
   };
 }

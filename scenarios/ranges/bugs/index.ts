@@ -1,0 +1,115 @@
+/** Catalogued bugs of the range store and its collections. */
+import type { Bug } from "../../bug.ts";
+
+const LEASES: Bug["checks"] = ["ranges-leases", "linearizable", "specification"];
+const ONE_HOLDER = "no two nodes serve a key at the same time";
+const ONCE = "a retried request is applied once";
+
+export const BUGS: readonly Bug[] = [
+  {
+    id: "PUB-20",
+    title: "A removed replica leaves no tombstone",
+    source: "reported: tikv/tikv#1262",
+    mechanism:
+      "A late invitation, or the split that founded the range, creates the destroyed member again, without its votes and its log.",
+    invariant: "a member of a Raft group never starts twice with empty files",
+    scenario: "ranges",
+    checks: ["ranges-replicas", "ranges-settled", "specification"],
+    difficulty: "hard",
+  },
+  {
+    id: "PUB-21",
+    title: "A read is served without checking the range's bounds after a split",
+    source: "reported: tikv/tikv#14699; tikv/tikv PR#4125",
+    mechanism:
+      "A client with a stale route asks the left half for a key of the right half, and is told that it is absent.",
+    invariant: "only the range that owns a key serves it",
+    scenario: "ranges",
+    checks: LEASES,
+    difficulty: "medium",
+  },
+  {
+    id: "RANGES-1",
+    title: "A leader serves reads after its lease has expired",
+    source: "source code: spacejam/rasputin, which answers a Get after is_leader() without valid_leader()",
+    mechanism: "A leader that is cut off or paused cannot extend its lease, and still reads from its own rows.",
+    invariant: ONE_HOLDER,
+    scenario: "ranges",
+    checks: LEASES,
+    difficulty: "easy",
+    rule: 8,
+  },
+  {
+    id: "RANGES-2",
+    title: "A new leader does not wait for the previous lease to expire",
+    source: "source code: spacejam/rasputin, where a restarted follower forgets the lease that it has granted",
+    mechanism: "The new leader accepts writes while the old one, which is cut off, serves reads under its lease.",
+    invariant: ONE_HOLDER,
+    scenario: "ranges",
+    checks: LEASES,
+    difficulty: "easy",
+  },
+  {
+    id: "RANGES-3",
+    title: "A retried write is applied again",
+    source: "source code: spacejam/rasputin, client/mod.rs, which sends a request again after a receive error",
+    mechanism: "The response is lost. The retry overwrites a later value, or reports a successful swap as failed.",
+    invariant: ONCE,
+    scenario: "ranges",
+    checks: ["linearizable"],
+    difficulty: "easy",
+  },
+  {
+    id: "RANGES-4",
+    title: "A holder uses its lease up to the expiration, ignoring the clock offset",
+    source: "invented",
+    mechanism: "The holder's clock is behind. It still reads while a successor, whose clock is ahead, may write.",
+    invariant: ONE_HOLDER,
+    scenario: "ranges",
+    checks: LEASES,
+    difficulty: "medium",
+  },
+  {
+    id: "RANGES-5",
+    title: "A split leaves the results of writes in the left half",
+    source: "invented",
+    mechanism: "A write is applied, the range splits, and the retry reaches the right half, which does not know it.",
+    invariant: ONCE,
+    scenario: "ranges",
+    checks: ["ranges-once", "linearizable"],
+    difficulty: "medium",
+  },
+  {
+    id: "RANGES-6",
+    title: "A neighbour that has split reports a merge as done",
+    source: "invented",
+    mechanism:
+      "The left range splits while the right one freezes. Its later generation is taken for the merge, so the right range is destroyed.",
+    invariant: "the ranges tile the key space",
+    scenario: "ranges",
+    checks: ["ranges-replicas", "specification"],
+    difficulty: "medium",
+  },
+  {
+    id: "RANGES-7",
+    title: "The collector deletes an upload that was committed at the last moment",
+    source: "invented",
+    mechanism: "The commit reaches the log before the collector's command, whose refusal is ignored.",
+    invariant: "the chunks of a visible object are never collected",
+    scenario: "ranges-objects",
+    checks: ["objects-chunks", "objects-collected", "errors-have-a-cause"],
+    difficulty: "medium",
+    rule: 2,
+  },
+  {
+    id: "RANGES-8",
+    title: "A log's tail drops entries that the archive has not taken",
+    source: "invented",
+    mechanism: "A batch crosses a split of the archive. The range stores its own part, and the tail drops all of it.",
+    invariant: "an entry stays until it is trimmed",
+    scenario: "ranges-logs",
+    checks: ["logs-entries", "logs-tidy", "errors-have-a-cause"],
+    difficulty: "easy",
+    rule: 2,
+  },
+];
