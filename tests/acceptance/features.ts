@@ -65,6 +65,7 @@ export type FeatureName =
   | "blink"
   | "level"
   | "lsm"
+  | "ranges"
   | "transactions"
   | "crashCheck"
   | "serve"
@@ -150,6 +151,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({ "lsm.mjs": blocksOf(readPage("docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text });
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 2\n");
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 4\n");
+  },
+  ranges: async (project) => {
+    const { text } = blocksOf(readPage("docs/ranges.md")).find(({ info }) => info === "js store.mjs")!;
+    const own = project.at("ranges");
+    own.write({ "store.mjs": text.replace("7400", `${await lastingPort()}`) });
+    expect(await own.expect("node store.mjs")).toBe("true 100000 0 uploaded\n");
+    expect(await own.expect("node store.mjs")).toBe("false 100000 1 uploaded\n");
   },
   transactions: async (project) => {
     const { text } = blocksOf(readPage("docs/transactions.md")).find(({ info }) => info === "js transfer.mjs")!;
