@@ -14,6 +14,7 @@ import { rangesScenario } from "../ranges/cluster.ts";
 import { withMishaps } from "./mishaps.ts";
 import { clientLimits, type IsolationSetting, isolationOf, keysOf, serviceLimits } from "./settings.ts";
 import { TXN_SETTINGS, type TxnContext } from "./settings.ts";
+import { COMMIT_SPECIFICATION } from "./specification.ts";
 import { watchTransactions } from "./watch.ts";
 
 /** What one attempt of an operation has at hand. `pause` is the application's think time. */
@@ -53,6 +54,7 @@ export function txnScenario(variant: TxnVariant): Scenario {
     title: variant.title,
     default: variant.default,
     settings: { ...TXN_SETTINGS, isolation: isolation as typeof TXN_SETTINGS.isolation },
+    specification: COMMIT_SPECIFICATION,
     services: (context) => [transactionService(serviceLimits(context))],
     // The first of them separates a key from the records that it anchors.
     splitKeys: (context) =>
