@@ -175,6 +175,10 @@ export class RaftNode {
   get lastEntry(): { readonly term: number; readonly index: number } {
     return { term: this.#core.log.lastTerm, index: this.#core.log.lastIndex };
   }
+  /** Of the last entry in the log, committed or not. */
+  get lastTerm(): number {
+    return this.#core.log.lastTerm;
+  }
   get commit(): number {
     return this.#core.commit;
   }

@@ -72,6 +72,8 @@ export class Leader {
 
   /** Each request names a goal, so a retry after the goal is reached gets a yes. */
   async #decide(request: Exclude<ControlRequest, { kind: "describe" }>, key: Bytes): Promise<boolean> {
+    // An offer is decided by generations, which even an outdated state gets right.
+    if (request.kind !== "absorb") await this.holder.office?.confirm();
     const { descriptor } = this.holder.state;
     switch (request.kind) {
       case "split": {

@@ -61,9 +61,11 @@ export class Members {
     else if (underWayOf(state) === null) this.#repair();
   }
 
-  /** Resolves with whether the move has begun. */
+  /** Resolves with whether the move has begun. A range that lacks replicas refuses, so that its repair comes first. */
   async begin(move: Move): Promise<boolean> {
-    return underWayOf(this.#holder.state) === null && this.#holder.commit({ kind: "begin-change", ...move });
+    const { state, context } = this.#holder;
+    const present = state.descriptor.members.filter(({ id }) => !this.#gone.has(id));
+    return present.length >= context.limits.replicas && this.#begin(move);
   }
 
   /** Hands the lease to a voter that answers. False if nothing has begun. */
@@ -71,6 +73,10 @@ export class Members {
     const { raft, state } = this.#holder;
     const isFit = raft.configuration.voters.includes(member) && member !== state.change?.remove;
     return member !== raft.id && isFit && this.isResponsive(member) && this.#holder.handOver(member);
+  }
+
+  async #begin(move: Move): Promise<boolean> {
+    return underWayOf(this.#holder.state) === null && this.#holder.commit({ kind: "begin-change", ...move });
   }
 
   #silentUs(member: number): number {
@@ -88,7 +94,7 @@ export class Members {
     if (move === null) return;
     const health = move.remove === 0 ? "missing" : this.#healthOf({ id: move.remove });
     this.#holder.job("members", async () => {
-      if (await this.begin(move)) host.mark(`ranges.repair-${health === "up" ? "unwanted" : health}`);
+      if (await this.#begin(move)) host.mark(`ranges.repair-${health === "up" ? "unwanted" : health}`);
     });
   }
 

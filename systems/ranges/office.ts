@@ -7,7 +7,7 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { decode, encode } from "../kit/shape.ts";
 import type { NodeContext } from "./context.ts";
 import type { Descriptor } from "./descriptor.ts";
-import { ignoreExpected, RangesError } from "./errors.ts";
+import { ignoreExpected, RangesError, RetryError } from "./errors.ts";
 import { overlaps, wholeSpan } from "./keys.ts";
 import { Latches } from "./latches.ts";
 import { Load } from "./load.ts";
@@ -76,6 +76,17 @@ export class Office {
       this.#active.set(id, asked);
       void this.#handle(this.#desks.get(service)!, asked);
     }
+  }
+
+  /** Resolves once the lease covers the present, so that the range's state is the latest. */
+  confirm(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const run = (): boolean => {
+        resolve();
+        return false;
+      };
+      this.latches.add({ spans: [], isWrite: false, run, fail: () => reject(new RetryError("The tenure has ended.")) });
+    });
   }
 
   tick(): void {

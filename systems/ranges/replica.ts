@@ -11,6 +11,9 @@ import { RangeMachine } from "./machine.ts";
 import type { Holding } from "./registry.ts";
 import { type RangeState, underWayOf } from "./state.ts";
 
+/** The term of a group's first state. An entry of any later term comes from a leader. */
+export const FIRST_TERM = 1;
+
 export class Replica {
   readonly range: number;
   readonly member: number;
@@ -114,6 +117,20 @@ export class Replica {
     if (this.#leader !== null || !this.#isOpen || raft?.isLeader !== true || raft.appliedTerm !== raft.term) return;
     this.#leader = new Leader(this.#context, this.state!, raft, this.#neighbourhood);
     this.#leader.holder.advance();
+  }
+
+  /**
+   * Without a leader, invites the other members: one that missed the founding may be needed for a quorum. A group that
+   * has never had a leader must wait for its founders, or its first state could end up on a single disk.
+   */
+  inviteVoters(): void {
+    const raft = this.#raft;
+    if (this.state === null || raft === null || raft.leader !== 0 || raft.lastTerm <= FIRST_TERM) return;
+    const { descriptor } = this.state;
+    for (const { id: member, node } of descriptor.members) {
+      if (member !== this.member && raft.configuration.voters.includes(member))
+        this.#context.wire.send(node, { kind: "invite", descriptor, member });
+    }
   }
 
   view(): ReplicaView {

@@ -6,11 +6,8 @@ import type { NodeContext } from "./context.ts";
 import { type Descriptor, memberOf } from "./descriptor.ts";
 import type { Neighbourhood } from "./leader.ts";
 import { FOLDER, type Holding, type Registry } from "./registry.ts";
-import { Replica } from "./replica.ts";
+import { FIRST_TERM, Replica } from "./replica.ts";
 import type { Child } from "./state.ts";
-
-/** The term of a group's first state. Any later one has had a leader. */
-const FIRST_TERM = 1;
 
 export class Store implements Neighbourhood {
   /** By range. A damaged replica stays here, without a Raft node, until its range has removed it. */

@@ -31,6 +31,7 @@ export class Upkeep {
     this.#tick();
     host.spawn("reports", async () => {
       for (;;) {
+        for (const replica of this.#store.replicas.values()) replica.inviteVoters();
         await this.#report().catch(ignoreExpected);
         await host.timers.sleep(host.random.between(Math.ceil(limits.reportUs * 0.75), limits.reportUs));
       }

@@ -48,7 +48,7 @@ export type WireMessage =
   | { readonly kind: "raft"; readonly envelope: Envelope }
   | RequestMessage
   | Reply
-  /** A leader asks a silent member's node to create that replica. */
+  /** A replica asks a silent member's node to create that replica. */
   | { readonly kind: "invite"; readonly descriptor: Descriptor; readonly member: number }
   /** The answer if the replica was lost, and so can never run again. */
   | { readonly kind: "gone"; readonly range: number; readonly member: number }
