@@ -11,7 +11,9 @@ export type Place = Omit<Member, "id">;
 export const METADATA_RANGE = 1;
 /** The end of the metadata range, which never splits or merges. */
 export const DATA_START: string = wholeKey(PREFIXES.metadata + 1, "");
-/** Raft's ids have 16 bits. */
+/** A range's id names its Raft group, in 32 bits. */
+export const RANGE_ID_MAX = 0xffff_ffff;
+/** Raft's member ids have 16 bits. */
 export const MEMBER_ID_MAX = 65_535;
 
 export const NODE_NAME: Shape<string> = bytesUpTo(260);
@@ -30,7 +32,7 @@ export const DESCRIPTOR: Shape<Descriptor> = {
   read: (reader) => {
     const descriptor = FIELDS.read(reader);
     const { id, start, members } = descriptor;
-    if (id < 1 || id > 0xffff_ffff) reader.fail(`${id} is not the id of a range.`);
+    if (id < 1 || id > RANGE_ID_MAX) reader.fail(`${id} is not the id of a range.`);
     if (!contains(descriptor, start)) reader.fail(`range ${id} has no keys.`);
     if (members.length === 0 || members.some((member) => member.id < 1 || member.id > MEMBER_ID_MAX))
       reader.fail(`range ${id} has no members, or one with an invalid id.`);

@@ -15,7 +15,7 @@ export const PREFIXES = { metadata: 0, kv: 1, objects: 2, logs: 3, transactions:
 export const KEY_BYTES_MAX = 2_048;
 export const KEY: Shape<Bytes> = bytesUpTo(KEY_BYTES_MAX);
 export const WHOLE_KEY: Shape<Bytes> = bytesUpTo(KEY_BYTES_MAX + 1);
-/** It has room for the end of `spanOf` a longest key. */
+/** Its bounds may be one byte longer than a key, as the end of `spanOf(key)` is. */
 export const SPAN: Shape<Span> = struct<Span>({ start: WHOLE_KEY, end: nullable(WHOLE_KEY) });
 
 export function wholeKey(prefix: number, key: Bytes): Bytes {

@@ -106,7 +106,7 @@ export class Leaseholder {
     return true;
   }
 
-  /** Called from Raft's handler: whoever waits continues after it. */
+  /** Called from Raft's handler. The proposer continues after that handler has returned. */
   applied({ index, term }: Entry, outcome: Outcome): void {
     this.#proposals.get(index)?.(term === this.#term ? outcome : null);
     this.#proposals.delete(index);

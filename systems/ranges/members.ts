@@ -2,7 +2,7 @@
  * The members of a range, as its leader keeps them: who is silent, who must be replaced, and the change under way.
  *
  * A change begins and ends with a command, so the descriptor always lists everyone in Raft's configuration. In between,
- * whoever leads adds the learner, promotes it, and removes the old voter.
+ * the current leader adds the learner, promotes it, and removes the old voter.
  */
 import { isQuorum, membersOf } from "../raft/configuration.ts";
 import { type Member, memberOf } from "./descriptor.ts";

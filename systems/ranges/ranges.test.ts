@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { BLOB } from "../kit/shape.ts";
 import { type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
-import { CONTROL } from "./protocols.ts";
+import { CONTROL, METADATA } from "./protocols.ts";
 import { openRouter } from "./router.ts";
 
 const KEYS = [..."abcdefgh"];
@@ -125,4 +125,11 @@ test("bad requests are refused, and a silent cluster gives unavailable or ambigu
       openRouter(host, { nodes: ["n1"] }).send(COUNTERS, "k", { key: "k", amount: 1 }),
     );
     expect(fresh).toMatchObject({ code: "unavailable" });
+  }));
+
+test("a range does not split when no valid id is left for its right half", () =>
+  withCluster({}, async ({ ask, serving }) => {
+    const last = { ...serving()[1]!.state!.descriptor, id: 0xffff_ffff, start: "\x09", revision: 2 };
+    await ask(({ router }) => router.send(METADATA, "", { kind: "publish", descriptors: [last] }));
+    expect(await ask(async ({ admin, add }) => [await admin.split("\x01m"), await add("m", 1)])).toEqual([false, 1]);
   }));

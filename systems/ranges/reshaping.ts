@@ -7,7 +7,7 @@
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { DATA_START, METADATA_RANGE } from "./descriptor.ts";
+import { DATA_START, METADATA_RANGE, RANGE_ID_MAX } from "./descriptor.ts";
 import { RangesError, RetryError } from "./errors.ts";
 import { contains, KEY_BYTES_MAX, keyBefore, wholeKey } from "./keys.ts";
 import type { Leaseholder } from "./leaseholder.ts";
@@ -56,7 +56,7 @@ export class Reshaping {
       underWayOf(state) === null && key > state.descriptor.start && contains(state.descriptor, key);
     if (state.descriptor.id === METADATA_RANGE || !isPossible()) return false;
     const { response } = await context.router.send(METADATA, "", { kind: "allocate" });
-    if (response.kind !== "id" || !isPossible()) return false;
+    if (response.kind !== "id" || response.id > RANGE_ID_MAX || !isPossible()) return false;
     const closing = this.#holder.closeWith({ kind: "split", key, right: response.id });
     if (closing === null) return false;
     context.host.mark("ranges.split-proposed");
