@@ -12,6 +12,7 @@ import {
   startScheduler,
 } from "../../systems/supervisor/index.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
+import { decoding } from "./wire.ts";
 
 const ROUND_US = 60_000;
 const CALL_US = 200_000;
@@ -20,6 +21,11 @@ const LATE_US_MAX = 3_000_000;
 const SURVEYS_KEPT = 40;
 
 export function programOf(name: string, context: SupervisorContext): Program {
+  const program = plainProgramOf(name, context);
+  return context.settings.isDecoding ? (host) => program(decoding(host)) : program;
+}
+
+function plainProgramOf(name: string, context: SupervisorContext): Program {
   if (name === SCHEDULER) return (host) => runScheduler(host, context);
   if (name === MANAGER) return resourceManager({ silenceUs: 3 * REPORT_US });
   const { snapshotCount } = context.settings;
@@ -67,11 +73,7 @@ function unreliable(host: Host, driver: Driver, { settings }: SupervisorContext)
   };
 }
 
-export function observed(
-  host: Host,
-  driver: Driver,
-  viewOf: () => SupervisorRecords["supervisor.round"]["view"],
-): Driver {
+function observed(host: Host, driver: Driver, viewOf: () => SupervisorRecords["supervisor.round"]["view"]): Driver {
   const send = <T>(command: CommandRecord, call: () => Promise<T>): Promise<T> => {
     host.observe("supervisor.command", () => command);
     return call();

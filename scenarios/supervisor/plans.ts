@@ -22,7 +22,7 @@ export const POINTS: { readonly message: readonly string[]; readonly mark: reado
 /** The first cluster is usually complete by then. */
 const FORMED_US = 2_000_000;
 
-export const LOSSES = ["all-but-one", "machine", "majority-and-machine"] as const;
+export const LOSSES = ["all-but-one", "machine", "majority-and-machine", "during-promotion"] as const;
 export type Loss = (typeof LOSSES)[number];
 
 /** A few faults of any kind, and up to three attacks on the supervisor's own steps. */
@@ -36,7 +36,16 @@ export function drawPlan(random: Random, context: SupervisorContext): Plan {
     harmOf(fault) === "passing" ? fault : ({ ...fault, hosts: [random.pick(["oldest", "newest"])] } as Fault),
   );
   for (let count = random.between(1, 3); count > 0; count--) {
-    const attack = random.pick([loseQuorum, loseQuorum, loseQuorum, loseMember, hideMembers, interruptChange]);
+    const attack = random.pick([
+      loseQuorum,
+      loseQuorum,
+      loseQuorum,
+      loseMember,
+      hideMembers,
+      hideMembers,
+      interruptChange,
+      interruptChange,
+    ]);
     faults.push(...attack(random, random.between(FORMED_US, Math.max(FORMED_US, endUs - 2_000_000))));
   }
   if (random.chance(100_000)) faults.push(loseFounder(random));
@@ -48,6 +57,11 @@ export function lossPlan(random: Random, loss: Loss): Plan {
   const atUs = FORMED_US + random.below(300_000);
   const machine: Fault = { kind: "power-loss", hosts: ["newest"], atUs, forUs: 3_600_000_000 };
   const others = { hosts: ["all-but-newest"], atUs, forUs: random.between(10_000, 300_000) };
+  if (loss === "during-promotion") {
+    const when = { on: "mark", name: "supervisor.promoting", afterUs: atUs, count: 1 } as const;
+    const second = { ...crash(random, [random.pick(["oldest", "leader"])]), forUs: others.forUs, when };
+    return { format: 1, faults: [{ kind: "kill", ...others, hosts: ["newest"] }, second] };
+  }
   if (loss === "all-but-one") return { format: 1, faults: [{ kind: "wipe", ...others }] };
   return {
     format: 1,

@@ -27,6 +27,7 @@ export const SUPERVISOR_SETTINGS = {
     of: [0, 300_000, 1_000_000],
     about: "how often a command arrives again, up to 3 s later",
   },
+  isDecoding: { kind: "boolean", truePerMillion: 150_000, about: "nodes decode datagrams, and malformed copies" },
   snapshotCount: { kind: "choice", of: [8, 30, 1_000], about: "log entries between two snapshots of a member" },
 } as const;
 

@@ -52,7 +52,7 @@ export const supervisorLoss: Scenario = scenario({
     size: { ...SUPERVISOR_SETTINGS.size, of: [3], others: [5] },
     // Each old offer from the dead machine costs a timeout.
     stalePerMillion: { ...SUPERVISOR_SETTINGS.stalePerMillion, of: [0] },
-    loss: { kind: "choice", of: LOSSES, about: "all members but one are wiped, a machine stays down, or both" },
+    loss: { kind: "choice", of: LOSSES, about: "which members end, and whether a machine stays down" },
   },
   plan: (random, { settings }) => lossPlan(random, settings.loss),
   watch: (control, context, options) => watchSupervisor(control, context, options, true),

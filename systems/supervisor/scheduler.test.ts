@@ -59,7 +59,7 @@ test("waits for as many agents as members before it founds a cluster", () =>
       await run(3);
       expect(scheduler.view()).toMatchObject({ phase: "founding", generation: 0, waitsFor: "free agents" });
     },
-    { options: { size: 4 } },
+    { options: { size: 7 } },
   ));
 
 test("reseeds from a stopped member, and waits once all data is lost", () =>
