@@ -48,7 +48,8 @@ export const supervisorLoss: Scenario = scenario({
     ...SUPERVISOR_SETTINGS,
     nodes: { ...SUPERVISOR_SETTINGS.nodes, max: 7 },
     clients: { ...SUPERVISOR_SETTINGS.clients, max: 2 },
-    chaosUs: { ...SUPERVISOR_SETTINGS.chaosUs, min: 7_000_000 },
+    // The loss, both timeouts with slow rounds, an election and two joins take up to 7.2 s.
+    chaosUs: { ...SUPERVISOR_SETTINGS.chaosUs, min: 8_000_000, max: 8_000_000 },
     size: { ...SUPERVISOR_SETTINGS.size, of: [3], others: [5] },
     // Each old offer from the dead machine costs a timeout.
     stalePerMillion: { ...SUPERVISOR_SETTINGS.stalePerMillion, of: [0] },

@@ -3,6 +3,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Driver, Member, Task } from "./driver.ts";
 import type { Ledger } from "./ledger.ts";
 import type { TaskState } from "./state.ts";
+import { shareOf } from "./timeouts.ts";
 
 /** What one round has found. */
 export type Health = {
@@ -11,7 +12,7 @@ export type Health = {
   readonly members: readonly Member[];
   /** Whether a task has answered, and has a leader. */
   readonly isWell: (task: Task) => boolean;
-  /** How long the round counts for. */
+  /** The time since the start of the round before. */
   readonly stepUs: number;
 };
 
@@ -59,7 +60,8 @@ export class Repair {
     const ledger = this.#ledger;
     const wanted = ledger.withRole("learner", "promoting", "voter");
     const unwell = wanted.filter((task) => !isWell(task));
-    this.#unwellUs = new Map(unwell.map(({ number }) => [number, (this.#unwellUs.get(number) ?? 0) + stepUs]));
+    const shareUs = shareOf(this.#options.replaceTimeoutUs, stepUs);
+    this.#unwellUs = new Map(unwell.map(({ number }) => [number, (this.#unwellUs.get(number) ?? 0) + shareUs]));
     const ended = wanted.filter(({ hasEnded }) => hasEnded);
     for (const task of ended) await this.#dismiss(task);
     const overdue = unwell.find(({ number }) => this.#unwellUs.get(number)! >= this.#options.replaceTimeoutUs);

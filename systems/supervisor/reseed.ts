@@ -4,6 +4,7 @@ import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { Driver, LogPosition, Task } from "./driver.ts";
 import type { Ledger } from "./ledger.ts";
 import { isFenced } from "./quorum.ts";
+import { shareOf } from "./timeouts.ts";
 
 type Answer = { readonly task: Task; readonly position: LogPosition | null; readonly atUs: number };
 type Candidate = Answer & { readonly position: LogPosition };
@@ -29,7 +30,7 @@ export class Reseed {
   async step(stepUs: number): Promise<string> {
     const ledger = this.#ledger;
     const { driver, fenceTimeoutUs } = this.#options;
-    const nowUs = this.#nowUs === null ? 0 : this.#nowUs + stepUs;
+    const nowUs = this.#nowUs === null ? 0 : this.#nowUs + shareOf(fenceTimeoutUs, stepUs);
     this.#nowUs = nowUs;
     // Retired tasks count too: they are all that is left if a seed is lost.
     const tasks = ledger.tasks.filter(({ role }) => role !== "discarded");

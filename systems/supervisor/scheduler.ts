@@ -12,6 +12,7 @@ import { isFenced, isLostByOwnAccount, mayVote } from "./quorum.ts";
 import { Repair } from "./repair.ts";
 import { found, Reseed } from "./reseed.ts";
 import { loadState, SupervisorError, type TaskState } from "./state.ts";
+import { shareOf } from "./timeouts.ts";
 
 export type SchedulerTiming = {
   /** The pause between two rounds. Default: 0.5 s. */
@@ -51,22 +52,19 @@ type Progress = Pick<SchedulerView, "phase" | "waitsFor">;
 type Options = SchedulerOptions & SchedulerTiming;
 
 const SIZE_MAX = 7;
-/** A timeout takes at least this many rounds, so that the scheduler's own pause is not held against a member. */
-const ROUNDS_MIN = 4;
 
 /** Rejects with SupervisorError. Ends the boot if the disk fails. */
 export async function startScheduler(host: Host, given: SchedulerOptions): Promise<Scheduler> {
   const options = withDefaults(given);
   const ledger = new Ledger(host, await orExit(host, () => loadState(host)));
   const rounds = new Rounds(host, ledger, options);
-  const stepUsMax = Math.min(options.reseedTimeoutUs, options.replaceTimeoutUs, options.fenceTimeoutUs) / ROUNDS_MIN;
   let progress: Progress = { phase: "unhealthy", waitsFor: "the first round" };
   let isStopping = false;
   const run = async (): Promise<void> => {
     let lastUs = host.clock.monotonicUs();
     while (!isStopping) {
       const nowUs = host.clock.monotonicUs();
-      const next = await rounds.next(Math.min(nowUs - lastUs, stepUsMax));
+      const next = await rounds.next(nowUs - lastUs);
       if (next.waitsFor !== progress.waitsFor)
         host.log(next.waitsFor === "" ? "The cluster is complete." : `Waits for ${next.waitsFor}.`);
       progress = next;
@@ -172,7 +170,7 @@ class Rounds {
       const waitsFor = await this.#repair.step({ via, members, isWell, stepUs });
       return { phase: waitsFor === "" ? "complete" : "repairing", waitsFor };
     }
-    this.#unhealthyUs = this.#unhealthyUs === null ? 0 : this.#unhealthyUs + stepUs;
+    this.#unhealthyUs = this.#unhealthyUs === null ? 0 : this.#unhealthyUs + shareOf(reseedTimeoutUs, stepUs);
     if (this.#unhealthyUs < reseedTimeoutUs) return { phase: "unhealthy", waitsFor: "a quorum" };
     if (!isFenced(ledger.tasks) && !isLostByOwnAccount(ledger.tasks, statuses)) {
       this.#host.reachable("supervisor: waits for members that it cannot see");
