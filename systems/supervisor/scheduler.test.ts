@@ -22,7 +22,7 @@ function withWorld(use, { options = {}, state = null } = {}) {
       if (state !== null) await replaceFile(host, { folder: "/supervisor", name: "state" }, state);
       const driver = agentDriver(host, { manager: "manager" });
       await startScheduler(host, { driver, size: 1, reseedTimeoutUs: SECOND, ...options }).then(
-        (scheduler) => Object.assign(world, { scheduler }),
+        (scheduler) => Object.assign(world, { scheduler, firstView: scheduler.view() }),
         (error) => Object.assign(world, { error: `${error.name}: ${error.message}` }),
       );
     };
@@ -55,7 +55,8 @@ test("a scheduler that has lost its disk does not found a second cluster", () =>
 
 test("waits for as many agents as members before it founds a cluster", () =>
   withWorld(
-    async ({ run, scheduler }) => {
+    async ({ run, scheduler, firstView }) => {
+      expect(firstView).toMatchObject({ phase: "unhealthy", isHealthy: false, waitsFor: "the first round" });
       await run(3);
       expect(scheduler.view()).toMatchObject({ phase: "founding", generation: 0, waitsFor: "free agents" });
     },
