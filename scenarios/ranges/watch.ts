@@ -45,7 +45,8 @@ export function watchRanges(
     new RequestMonitor(layout, {
       splits: settings.splitBytes < NEVER_SPLIT_BYTES || settings.splitRequestsPerSecond > 0,
       merges: settings.mergePerMille > 0,
-      moves: settings.isBalancing || (settings.hasFaults && hasFaultKinds),
+      // Healing to a core keeps a node down, even in a run without faults.
+      moves: settings.isBalancing || (settings.hasFaults && hasFaultKinds) || settings.healing === "core",
     }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, isDamaged),

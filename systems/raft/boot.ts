@@ -27,6 +27,8 @@ export type RaftNodeInit = {
   readonly isNew?: boolean;
   /** Replaces the transport that the options name, and with it all addresses. */
   readonly transport?: (onMessage: (message: Message) => void) => Transport;
+  /** Awaited once the node's files are durable and before it starts, for a caller that keeps its own record. */
+  readonly onOpened?: () => Promise<void>;
   /** Called with the reason if the node stays out of the group because it cannot trust its disk. */
   readonly onRefused?: (reason: string) => void;
 };

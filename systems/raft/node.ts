@@ -40,6 +40,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
   checkRaftOptions(init.options);
   try {
     const opened = await openDisk(host, init);
+    if (init.onOpened !== undefined) await init.onOpened();
     const applier = new Applier(init.stateMachine);
     const configuration = opened.snapshot === null ? null : await applier.restore(opened.snapshot);
     return new RaftNode(host, init, { ...opened, applier, configuration });

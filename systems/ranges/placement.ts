@@ -30,7 +30,7 @@ function meanOf(nodes: readonly NodeStatus[], count: "replicas" | "leases"): num
 
 /**
  * The change that a range needs most, if any. A member that is gone can never return, so it goes first, which also frees
- * its node. One that is dead or leaving stays until there is a replacement.
+ * its node. One that is dead or leaving stays until the range is complete without it.
  */
 export function repairOf(
   situation: Situation,
@@ -50,7 +50,7 @@ export function repairOf(
   if (vacancies.length === 0) return null;
   // The emptier of two: many leaders choose at once, from the same counts.
   const [a, b] = [random.pick(vacancies), random.pick(vacancies)];
-  return { add: placeOf(a.replicas <= b.replicas ? a : b), remove: unwanted?.id ?? 0 };
+  return { add: placeOf(a.replicas <= b.replicas ? a : b), remove: members.length < replicas ? 0 : unwanted!.id };
 }
 
 /** A move from a node with more replicas than the mean to one with fewer, if it narrows the gap between them. */

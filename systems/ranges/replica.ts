@@ -29,7 +29,6 @@ export class Replica {
   #deliver: (message: Message) => void = () => undefined;
   #raft: RaftNode | null = null;
   #leader: Leader | null = null;
-  #isOpen = false;
 
   constructor(context: NodeContext, { joined, member }: Holding, folder: string, neighbourhood: Neighbourhood) {
     this.range = joined.id;
@@ -65,10 +64,10 @@ export class Replica {
   }
 
   /**
-   * Opens the replica's files, or creates them: with the first state of its group, or empty. It stays silent until
-   * `open`. Resolves with false if the files cannot be trusted.
+   * Opens the replica's files, or creates them: with the first state of its group, or empty. It takes no step before
+   * `onOpened` has resolved. Resolves with false if the files cannot be trusted.
    */
-  async start(files: "existing" | "empty" | Uint8Array): Promise<boolean> {
+  async start(files: "existing" | "empty" | Uint8Array, onOpened: () => Promise<void>): Promise<boolean> {
     const { raft: options } = this.#context;
     const founders = this.joined.members.map(({ id, node }) => ({ id, address: { host: node, port: 0 } }));
     this.#raft = await startRaftNode(this.#nested.host, {
@@ -78,6 +77,7 @@ export class Replica {
       options: { ...options, cluster: this.range },
       directory: "/raft",
       stateMachine: this.#machine,
+      onOpened,
       transport: (onMessage) => {
         this.#deliver = onMessage;
         return { send: (message) => this.#send(message), setPeers: () => undefined, close: () => undefined };
@@ -86,13 +86,8 @@ export class Replica {
     return this.#raft !== null;
   }
 
-  open(): void {
-    this.#isOpen = true;
-  }
-
   /** Takes effect at once, and resolves when the files are closed. */
   stop(): Promise<void> {
-    this.#isOpen = false;
     this.#raft?.stop();
     this.#leader?.holder.end();
     this.#leader = null;
@@ -100,7 +95,7 @@ export class Replica {
   }
 
   receive(message: Message, from: Address): void {
-    if (!this.#isOpen || message.to !== this.member) return;
+    if (message.to !== this.member) return;
     this.#senders.set(message.from, from);
     this.#leader?.members.heard(message.from);
     this.#deliver(message);
@@ -114,7 +109,7 @@ export class Replica {
       this.#leader.holder.end();
       this.#leader = null;
     }
-    if (this.#leader !== null || !this.#isOpen || raft?.isLeader !== true || raft.appliedTerm !== raft.term) return;
+    if (this.#leader !== null || raft?.isLeader !== true || raft.appliedTerm !== raft.term) return;
     this.#leader = new Leader(this.#context, this.state!, raft, this.#neighbourhood);
     this.#leader.holder.advance();
   }
@@ -156,7 +151,6 @@ export class Replica {
   }
 
   #send(message: Message): void {
-    if (!this.#isOpen) return;
     const to = memberOf(this.state?.descriptor ?? this.joined, message.to)?.node ?? this.#senders.get(message.to);
     if (to !== undefined) this.#context.wire.send(to, { kind: "raft", envelope: { cluster: this.range, message } });
   }

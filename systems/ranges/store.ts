@@ -82,8 +82,7 @@ export class Store implements Neighbourhood {
 
   async #restart(holding: Holding): Promise<void> {
     const replica = new Replica(this.#context, holding, this.#folderOf(holding), this);
-    if (await replica.start("existing")) replica.open();
-    else {
+    if (!(await replica.start("existing", async () => undefined))) {
       await replica.stop();
       this.#report("damaged", replica);
     }
@@ -95,13 +94,14 @@ export class Store implements Neighbourhood {
     const folder = this.#folderOf(holding);
     await makeFolders(this.#context.host, folder);
     const replica = new Replica(this.#context, holding, folder, this);
-    if (!(await replica.start(files))) return this.#context.host.exit(`${folder} cannot be created.`);
-    this.#context.host.mark("ranges.replica-unrecorded");
-    this.#registry.holdings.set(replica.range, holding);
-    await this.#registry.save();
-    this.#report(files === "empty" ? "invited" : "founded", replica);
-    this.replicas.set(replica.range, replica);
-    replica.open();
+    const record = async (): Promise<void> => {
+      this.#context.host.mark("ranges.replica-unrecorded");
+      this.#registry.holdings.set(replica.range, holding);
+      await this.#registry.save();
+      this.#report(files === "empty" ? "invited" : "founded", replica);
+    };
+    if (await replica.start(files, record)) this.replicas.set(replica.range, replica);
+    else this.#context.host.exit(`${folder} cannot be created.`);
   }
 
   async #destroy(replica: Replica, fate: "removed" | "retired"): Promise<void> {
