@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { LOST_UPDATE, WRITE_SKEW } from "./isolation.ts";
-import { txn, txnRegister } from "./micro-operations.ts";
+import { txnAppend, txnRegister } from "./micro-operations.ts";
 
 const SEEDS_MAX = 20;
 
 test.each([
-  [WRITE_SKEW, "snapshot", txn],
+  [WRITE_SKEW, "snapshot", txnAppend],
   [LOST_UPDATE, "read-committed", txnRegister],
 ])("%s, in runs without any anomaly that %s forbids", async (anomaly, isolation, scenario) => {
   let isFound = false;

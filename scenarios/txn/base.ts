@@ -1,6 +1,7 @@
 /** What the scenarios of transactions share: the range store with its operator and faults, the clients, and the monitor. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Check, Client, Outcome, PlannedOperation, Scenario, Watch } from "../../run/scenario.ts";
+import type { SettingsSpec } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
@@ -15,7 +16,7 @@ import { withMishaps } from "./mishaps.ts";
 import { clientLimits, type IsolationSetting, isolationOf, keysOf, serviceLimits } from "./settings.ts";
 import { TXN_SETTINGS, type TxnContext } from "./settings.ts";
 import { COMMIT_SPECIFICATION } from "./specification.ts";
-import { watchTransactions } from "./watch.ts";
+import { ALL_PATHS, watchTransactions } from "./watch.ts";
 
 /** What one attempt of an operation has at hand. `pause` is the application's think time. */
 export type Performing = {
@@ -28,6 +29,10 @@ export type Performing = {
 type Planned = Pick<PlannedOperation, "f" | "value">;
 
 export type TxnVariant = Listing & {
+  /** Settings that it declares with other ranges. */
+  readonly settings?: SettingsSpec;
+  /** The paths of the protocol that a campaign must reach. Default: all. */
+  readonly paths?: readonly string[];
   /** The levels at which the checks hold. Default: all. */
   readonly isolations?: readonly IsolationSetting[];
   /** Returns a function that draws the next operation. `turn` counts the operations of one client. */
@@ -53,8 +58,8 @@ export function txnScenario(variant: TxnVariant): Scenario {
     name: variant.name,
     title: variant.title,
     default: variant.default,
-    settings: { ...TXN_SETTINGS, isolation: isolation as typeof TXN_SETTINGS.isolation },
     specification: COMMIT_SPECIFICATION,
+    settings: { ...TXN_SETTINGS, isolation, ...variant.settings } as typeof TXN_SETTINGS,
     services: (context) => [transactionService(serviceLimits(context))],
     // The first of them separates a key from the records that it anchors.
     splitKeys: (context) =>
@@ -73,7 +78,7 @@ export function txnScenario(variant: TxnVariant): Scenario {
     })),
     watch: (control, context, options) => {
       const anomalies: Watch = { sometimes: (run) => variant.sometimes?.(withoutProbes(run.history), context) ?? {} };
-      return combineWatches(watchTransactions(control, context, options), anomalies);
+      return combineWatches(watchTransactions(control, context, options, variant.paths ?? ALL_PATHS), anomalies);
     },
     killsClients: true,
     operationsMin: 20,

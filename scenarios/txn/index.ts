@@ -4,9 +4,15 @@ import { type Listed, type Listing, listingIn } from "../listed.ts";
 export const SCENARIOS: readonly Listed[] = [
   {
     name: "txn",
-    title: "transactions that append to lists, at each isolation level, while ranges change under all faults",
+    title: "transactions on three nodes: short runs of txn-append",
     default: true,
     load: async () => (await import("./micro-operations.ts")).txn,
+  },
+  {
+    name: "txn-append",
+    title: "transactions that append to lists, at each isolation level, while ranges change under all faults",
+    default: false,
+    load: async () => (await import("./micro-operations.ts")).txnAppend,
   },
   {
     name: "txn-register",

@@ -8,6 +8,7 @@ import { listed } from "./index.ts";
 import { allowedAnomalies, isolated, seesCompletedAppends } from "./isolation.ts";
 import { readKeys } from "./reading.ts";
 import { keysOf, type TxnContext } from "./settings.ts";
+import { ALL_PATHS } from "./watch.ts";
 
 type Micro = readonly [f: "r" | "w" | "append", key: string, value: PlainJson];
 
@@ -59,11 +60,29 @@ function drawing(f: "w" | "append"): TxnVariant["workload"] {
   };
 }
 
-export const txn: Scenario = txnScenario({
-  ...listed("txn"),
+const APPENDING = {
   ...SHARED,
   workload: drawing("append"),
   checks: [isolated("list-append"), seesCompletedAppends],
+};
+
+export const txn: Scenario = txnScenario({
+  ...listed("txn"),
+  ...APPENDING,
+  settings: {
+    nodes: { kind: "choice", of: [3], about: "nodes" },
+    clients: { kind: "choice", of: [3], about: "client processes" },
+    firstRanges: { kind: "choice", of: [2], about: "ranges at the start, besides the metadata range" },
+    chaosUs: { kind: "choice", of: [1_000_000], about: "length of the chaos phase, in microseconds" },
+  },
+  paths: ["one-phase", "commit"],
+});
+
+export const txnAppend: Scenario = txnScenario({
+  ...listed("txn-append"),
+  ...APPENDING,
+  // A late copy of an append meets the first one's version, and fails.
+  paths: ALL_PATHS.filter((path) => path !== "late-intent"),
   sometimes: allowedAnomalies("list-append"),
 });
 
@@ -86,4 +105,5 @@ export const txnLongFork: Scenario = txnScenario({
     return { f: "txn", value: isWriting ? [["w", group[process]!, 1]] : random.shuffle(group).map(read) };
   },
   checks: [satisfies("long-fork")],
+  paths: ["one-phase", "uncertainty", "ambiguous"],
 });

@@ -24,4 +24,5 @@ export const txnPhantoms: Scenario = txnScenario({
   },
   finalRead: () => ({ f: "look", value: [0, 0] }),
   checks: [satisfies("adya-g2")],
+  paths: ["one-phase", "commit", "uncertainty", "refresh", "ambiguous"],
 });

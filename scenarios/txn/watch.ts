@@ -8,7 +8,7 @@ import type { TxnContext } from "./settings.ts";
 /** For the ranges to recover, and then for an expiry, the retention time and three sweeps. */
 const CLEAN_WITHIN_US = 10_000_000;
 
-const PATHS = {
+const PATHS: { readonly [path: string]: string } = {
   "one-phase": "a transaction commits in one phase",
   commit: "a transaction commits by its record",
   uncertainty: "a snapshot moves past an uncertain version",
@@ -23,13 +23,20 @@ const PATHS = {
   collected: "old versions are collected",
 };
 
-export function watchTransactions(control: Control, { nodes, settings }: TxnContext, options: WatchOptions): Watch {
+export const ALL_PATHS: readonly string[] = Object.keys(PATHS);
+
+export function watchTransactions(
+  control: Control,
+  { nodes, settings }: TxnContext,
+  options: WatchOptions,
+  paths: readonly string[],
+): Watch {
   const monitor = new TransactionMonitor(settings.retentionUs);
   const count = (path: string): number => monitor.paths.get(path) ?? 0;
   return {
     monitors: watchMonitors(control, nodes, options, [monitor]).monitors,
     silently: [{ name: "transactions-cleaned-up", withinUs: CLEAN_WITHIN_US, pending: () => monitor.leftover() }],
     counts: () => ({ onePhaseCommits: count("one-phase"), twoPhaseCommits: count("commit") }),
-    sometimes: () => Object.fromEntries(Object.entries(PATHS).map(([path, text]) => [`txn: ${text}`, count(path) > 0])),
+    sometimes: () => Object.fromEntries(paths.map((path) => [`txn: ${PATHS[path]}`, count(path) > 0])),
   };
 }

@@ -13,7 +13,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The cache of a new tenure starts at 0 instead of the range's floor. After a lease change, split or merge, an older transaction writes below a read.",
     invariant: BELOW_READ,
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
   },
@@ -24,7 +24,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "A snapshot notes a slow node's clock. The node then takes over a range with an earlier write from a faster clock, and treats that write as one from the future.",
     invariant: FRESH,
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "hard",
   },
@@ -35,7 +35,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "An older writer finds no record, takes the owner for aborted, and discards an intent. The delayed commit then creates the record, and a part of the transaction is missing.",
     invariant: "all writes of a transaction become visible, or none",
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
   },
@@ -46,7 +46,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "One transaction writes a key that was read, and another soon replaces the value. The refresh looks at the newest version, finds it above the commit, and misses the conflict with the first.",
     invariant: "what a serializable transaction has read still holds at the timestamp of its commit",
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
   },
@@ -57,7 +57,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The cache takes the entry for the last reader's own, and lets it write at the timestamp of the other's read.",
     invariant: BELOW_READ,
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
   },
@@ -78,7 +78,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "An intent is moved above a read, and the response is lost. The retry finds the intent and does not report its timestamp, so the transaction commits below it.",
     invariant: "a transaction commits at or above all its intents",
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
   },
@@ -89,7 +89,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "A transaction commits above the clock of a node that holds one of its intents. A later snapshot notes that clock before the intent is resolved, and then takes the version for one from the future.",
     invariant: FRESH,
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "hard",
   },
@@ -100,7 +100,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "After a lost response, the retry commits the writes again, or meets its own write and reports a conflict.",
     invariant: "a transaction commits at most once, and never after it was reported as aborted",
-    scenario: "txn",
+    scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "easy",
   },
