@@ -11,6 +11,7 @@ import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort, until } from "../etcd/servers.ts";
 import { freePort } from "../ports.ts";
+import { gatewayExample } from "./gateway.ts";
 import type { Project } from "./project.ts";
 import { libraryExamples, serveExample, serveRangesExample, supervisorExample } from "./servers.ts";
 
@@ -74,6 +75,7 @@ export type FeatureName =
   | "supervisor"
   | "serveRanges"
   | "serveSupervisor"
+  | "gateway"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -182,6 +184,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   serve: serveExample,
   serveRanges: serveRangesExample,
   serveSupervisor: supervisorExample,
+  gateway: gatewayExample,
   membershipAndBalancer: libraryExamples,
   supervisor: async (project) => {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;

@@ -151,6 +151,10 @@ test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package
   expect(project.has("default.etcd")).toBe(false);
 });
 
+test("serve gateway names the packages that it lacks", async () => {
+  expect(await project.expect("seedbed serve gateway", 64)).toContain("cloudevents@10 etcd3@1.1.2");
+});
+
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
 test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));

@@ -8,6 +8,7 @@ import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchEngines } from "./engines.ts";
+import { benchGateway } from "./gateway.ts";
 import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
@@ -38,6 +39,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["try", benchTry],
   ["serve", benchServe],
   ["ranges", benchRanges],
+  ["gateway", benchGateway],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));

@@ -1,6 +1,9 @@
 /** The configuration API and the cache, on real etcd. */
+import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { encode } from "../../systems/gateway/node/records.ts";
+import { serversOf } from "../etcd/served.ts";
+import { ETCD } from "../etcd/servers.ts";
 import { SOON } from "../serve/servers.fixture.ts";
 import { useEtcd } from "./instances.ts";
 
@@ -98,6 +101,19 @@ test("a connection that goes silent is replaced", async () => {
   relay.set("silent");
   const { revision } = await client.subscribe("s", "f");
   await expect.poll(gateway.status, SOON).toMatchObject({ state: "serving", revision });
+});
+
+test("an instance forgets its cache when etcd goes back to an earlier revision", async () => {
+  const { start } = await setUp();
+  const [member] = await serversOf(ETCD).found(1);
+  const { client, gateway } = await start({ etcd: [member.url] });
+  const { revision } = await client.create("spaces", { name: "lost" });
+  await expect.poll(gateway.status, SOON).toMatchObject({ revision });
+  await member.kill();
+  fs.rmSync(member.directory, { recursive: true });
+  await member.start().healthy();
+  await expect.poll(gateway.status, SOON).toMatchObject({ revision: 1 });
+  expect((await client.emit("/lost", "1")).status).toBe(404);
 });
 
 test("a malformed authorizer lets nothing through until it is repaired", async () => {

@@ -1,12 +1,15 @@
 /** Two processes of `seedbed serve gateway` between real clients and real functions, on both kinds of etcd. */
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import * as https from "node:https";
 import { promisify } from "node:util";
 import { CloudEvent, emitterFor, HTTP, httpTransport, Mode } from "cloudevents";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { main, seedbed } from "../cli/seedbed.ts";
 import { CALM, serversOf } from "../etcd/served.ts";
 import { ETCD, lastingPort } from "../etcd/servers.ts";
-import { runNode, SOON, serving } from "../serve/servers.fixture.ts";
+import { runNode, SOON, serving, temporaryFolder } from "../serve/servers.fixture.ts";
 import { Client, Functions, idsOf } from "./clients.ts";
 
 async function startProcess(etcd: string) {
@@ -115,6 +118,33 @@ test.each([
   });
   expect(idsOf(functions.of("audit"))).toEqual(sent.sort());
   expect([functions.of("greet").length, functions.of("stranger").length]).toEqual([8, 0]);
+});
+
+test("both ports serve HTTPS, and a function may have an https URL", async () => {
+  const run = async (program: string, words: string) => (await promisify(execFile)(program, words.split(" "))).stdout;
+  const folder = temporaryFolder();
+  const [cert, key] = [`${folder}/own.crt`, `${folder}/own.key`];
+  const subject = "-subj /CN=test -addext subjectAltName=IP:127.0.0.1";
+  await run("openssl", `req -x509 -newkey ed25519 -nodes -days 1 ${subject} -out ${cert} -keyout ${key}`);
+  const [member] = await serversOf(ETCD).found(1);
+  const [events, config, port] = [await lastingPort(), await lastingPort(), await lastingPort()];
+  const pem = { cert: fs.readFileSync(cert), key: fs.readFileSync(key) };
+  const server = https.createServer(pem, (_request, response) => response.end("secure")).listen(port, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  const flags = `--etcd ${member.url} --listen-events ${events} --listen-config ${config} --cert-file ${cert} --key-file ${key}`;
+  await serving(runNode([...main(), "serve", "gateway", ...flags.split(" ")], { NODE_EXTRA_CA_CERTS: cert }));
+  const ask = (words: string) =>
+    run("curl", `-sS --fail-with-body --noproxy * --cacert ${cert} https://127.0.0.1:${words}`);
+  await expect.poll(() => ask(`${config}/health`), SOON).toContain("ok");
+  for (const [path, record] of [
+    ["", { name: "s" }],
+    ["/s/eventtypes", { name: "http.request" }],
+    ["/s/functions", { functionId: "f", url: `https://127.0.0.1:${port}` }],
+    ["/s/subscriptions", { type: "sync", eventType: "http.request", functionId: "f", method: "GET" }],
+  ])
+    await ask(`${config}/v1/spaces${path} -d ${JSON.stringify(record)}`);
+  await expect.poll(() => ask(`${events}/s`), SOON).toBe("secure");
 });
 
 test("a malformed flag exits with 64, and a port in use with 69", async () => {

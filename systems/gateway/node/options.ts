@@ -2,7 +2,6 @@
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type LogRecord, logLine } from "../../../runtime/real/log.ts";
 import type { Address } from "../../../sim/host.ts";
-import type { HttpTls } from "../../kit/node/http.ts";
 
 export type GatewayOptions = {
   /** The client URLs of etcd's members, over `http:`. Default: `["http://127.0.0.1:2379"]`. */
@@ -13,8 +12,8 @@ export type GatewayOptions = {
   readonly events?: Address;
   /** The address of the configuration API. Default: 127.0.0.1:4001. */
   readonly config?: Address;
-  /** Serves both APIs over HTTPS. */
-  readonly tls?: HttpTls | null;
+  /** PEM texts, to serve both APIs over HTTPS. With `ca`, clients need a certificate from that authority. */
+  readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string | null } | null;
   /** No function is called from a cache that etcd has not confirmed for this long. Default: 10,000. */
   readonly maxStaleMs?: number;
   /** For one request to etcd; the next one goes to another member. Default: 2,000. */
