@@ -87,6 +87,14 @@ export const LAYERS: readonly Layer[] = [
   // The process in which `crash-check` runs its scripts.
   { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },
   { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
+  // Runs against real servers, and the built-in targets of `seedbed live`.
+  { name: "live", path: "run/live", imports: [...RUN_IMPORTS, "run", "runtime/real"], ...TOOL },
+  {
+    name: "targets",
+    path: "cli/targets",
+    imports: [...CAMPAIGN_IMPORTS, "run/live", "runtime/real", "systems/etcd/node"],
+    ...TOOL,
+  },
   // `try` probes an application in a process of its own, and imports only the type of the result.
   {
     name: "cli",
@@ -95,6 +103,8 @@ export const LAYERS: readonly Layer[] = [
       ...REPORT_IMPORTS,
       "cli/report",
       "cli/serve",
+      "cli/targets",
+      "run/live",
       "systems/etcd/node/flags.ts",
       "systems/gateway/node/flags.ts",
       "run/services/look/looked.ts",
@@ -152,6 +162,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",
+  "seedbed/live": "run/live",
   "seedbed/histogram": "runtime/histogram",
   "seedbed/vitest": "cli/vitest",
   "seedbed/fast-check": "run/fast-check",
