@@ -1,12 +1,14 @@
 /** Without faults, every operation succeeds, and so does every kind of administrative request once it is repeated. */
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
-import type { Check, Client, PlannedOperation, Scenario } from "../../run/scenario.ts";
+import type { Check, Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { adminOf, PREFIXES, type Router, wholeKey } from "../../systems/ranges/index.ts";
 import { collectionClient, rangesScenario } from "./cluster.ts";
 import { listed } from "./index.ts";
 import { kvVariant } from "./kv.ts";
 import { observeRequest } from "./operator.ts";
+import { failedProbes } from "./probes.ts";
+import { routerOptions } from "./settings.ts";
 
 const KV = kvVariant(listed("ranges-calm"));
 /** No row is behind it, so that no policy splits or merges here first. */
@@ -33,8 +35,20 @@ export const rangesCalm: Scenario = rangesScenario({
   },
   client: (host, router, context) => {
     const [kv, admin] = [KV.client(host, router, context), adminClient(host, router)];
-    return { invoke: (operation) => (operation.f === "admin" ? admin : kv).invoke(operation) };
+    const probe = async (): Promise<Outcome> => {
+      const failed = await failedProbes(host, router, routerOptions(context));
+      host.always(failed.length === 0, "calls-end-as-documented", () => failed);
+      return { type: "ok" };
+    };
+    return {
+      invoke: (operation) =>
+        operation.value === "probe" ? probe() : (operation.f === "admin" ? admin : kv).invoke(operation),
+    };
   },
+  finalOperations: (context) => [
+    ...KV.finalOperations(context),
+    { process: 0, afterUs: 0, f: "admin", value: "probe" },
+  ],
   livenessOperations: (process, context) => [
     ...KV.livenessOperations(process, context),
     ...(process === 0 ? ["lease", "move", "split", "merge"] : []).map(

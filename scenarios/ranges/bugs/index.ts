@@ -14,7 +14,7 @@ export const BUGS: readonly Bug[] = [
       "A late invitation, or the split that founded the range, creates the destroyed member again, without its votes and its log.",
     invariant: "a member of a Raft group never starts twice with empty files",
     scenario: "ranges",
-    checks: ["ranges-replicas", "ranges-settled", "specification"],
+    checks: ["ranges-replicas", "raft", "ranges-settled", "specification"],
     difficulty: "hard",
   },
   {
