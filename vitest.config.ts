@@ -13,7 +13,12 @@ const foreign = "**/node_modules/**";
 /** Elsewhere there is nothing that these could test (docs/guests.md). */
 const guests = runsGuests(process.versions.node)
   ? []
-  : ["runtime/guests/**", "runtime/emulators/**/server.test.ts", "scenarios/guests/**", "tests/guests/*.long.test.ts"];
+  : [
+      "runtime/guests/**",
+      "runtime/emulators/**/server.test.ts",
+      "scenarios/{guests,gateway}/**",
+      "tests/guests/*.long.test.ts",
+    ];
 
 /**
  * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of

@@ -4,6 +4,7 @@ import { BUGS as balancer } from "./balancer/bugs/index.ts";
 import { BUGS as blink } from "./blink/bugs/index.ts";
 import { BUGS as crdt } from "./crdt/bugs/index.ts";
 import { BUGS as etcd } from "./etcd/bugs/index.ts";
+import { BUGS as gateway } from "./gateway/bugs/index.ts";
 import { BUGS as guests } from "./guests/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as lsm } from "./lsm/bugs/index.ts";
@@ -24,6 +25,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   ranges,
   supervisor,
   txn,
+  gateway,
   guests,
 };
 

@@ -4,6 +4,7 @@ import * as balancer from "./balancer/index.ts";
 import * as blink from "./blink/index.ts";
 import * as crdt from "./crdt/index.ts";
 import * as etcd from "./etcd/index.ts";
+import * as gateway from "./gateway/index.ts";
 import * as guests from "./guests/index.ts";
 import * as kv from "./kv/index.ts";
 import * as lessons from "./lessons/index.ts";
@@ -14,7 +15,7 @@ import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 import * as txn from "./txn/index.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, txn, supervisor, guests, lessons];
+const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, txn, supervisor, gateway, guests, lessons];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

@@ -15,7 +15,7 @@ export type GuestOptions = {
   readonly stdin?: string;
   /** The working directory. Default: "/app". */
   readonly cwd?: string;
-  /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names always resolve. */
+  /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names such as n1 always resolve. */
   readonly dns?: { readonly [name: string]: string };
   /**
    * Project files and directories that the program may read, such as "./public", relative to the entry file. They are
@@ -34,6 +34,8 @@ export type GuestOptions = {
    * thread pool. By default they keep the order in which they were made.
    */
   readonly reordersFileCalls?: boolean;
+  /** Names of `node:diagnostics_channel` channels. Their messages reach monitors, as those of `host.observe` do. */
+  readonly channels?: readonly string[];
   /** The values that `node:os`, `process` and `navigator` report. */
   readonly machine?: MachineOptions;
 };

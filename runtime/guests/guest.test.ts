@@ -46,3 +46,16 @@ test("a file that is not there is an error that names it", () => {
     `There is no file ${JSON.stringify(fileURLToPath(new URL("fixtures/absent.js", import.meta.url)))}`,
   );
 });
+
+test("messages of the listed diagnostics channels are observed, and change no digest", async () => {
+  const heard: unknown[] = [];
+  const run = (channels: readonly string[]): Promise<unknown> =>
+    simulate({ n1: guest("./fixtures/publishes.js", { channels }) }, async (control) => {
+      for (const kind of ["heard", "unheard"])
+        control.world.onObservation(kind, (host, _boot, message) => void heard.push([kind, host, message]));
+      await control.run(250_000);
+    });
+  expect(await run(["heard"])).toEqual(await run([]));
+  expect(heard).toEqual([1, 2].map((count) => ["heard", "n1", { count }]));
+  expect(() => run("heard" as never)).toThrow('channels must be a list of names, found "heard".');
+});

@@ -2,7 +2,19 @@
 import { quoted, UsageError } from "../errors.ts";
 import type { GuestOptions } from "./boot.ts";
 
-const OPTIONS = ["env", "argv", "stdin", "cwd", "dns", "files", "mustRun", "isScript", "reordersFileCalls", "machine"];
+const OPTIONS = [
+  "env",
+  "argv",
+  "stdin",
+  "cwd",
+  "dns",
+  "files",
+  "mustRun",
+  "isScript",
+  "reordersFileCalls",
+  "channels",
+  "machine",
+];
 const RANGES = [
   ["cpus", 1, 1024],
   // More than the program is told that it uses.
@@ -12,7 +24,7 @@ const RANGES = [
 
 /** Throws UsageError for an option that is unknown, out of range, or that would be ignored. */
 export function requireOptions(options: GuestOptions): void {
-  const { machine = {}, env = {} } = options;
+  const { machine = {}, env = {}, channels = [] } = options;
   requireKnown(options, OPTIONS, "A guest");
   requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "A guest's machine");
   for (const [name, min, max] of RANGES) {
@@ -22,6 +34,8 @@ export function requireOptions(options: GuestOptions): void {
   }
   if (options.mustRun === true && options.isScript === true)
     throw new UsageError("A guest cannot have both mustRun and isScript.");
+  if (!Array.isArray(channels) || channels.some((name) => typeof name !== "string"))
+    throw new UsageError(`channels must be a list of names, found ${quoted(channels)}.`);
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
     throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);

@@ -90,6 +90,8 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
   if (scrutiny().isTracingContents) followCallSites(boot, process, globals);
+  for (const name of options.channels ?? [])
+    library.load("diagnostics_channel")["subscribe"](name, (message: unknown) => host.observe(name, () => message));
   const require = requireWithLateModules(boot, assets, globals, (specifier) => library.require(specifier));
   Object.defineProperty(process, "getBuiltinModule", {
     value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),

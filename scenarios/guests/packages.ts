@@ -1,5 +1,7 @@
 /** The optional packages that the programs of each built-in guest scenario import. */
 
+const GATEWAY = ["@grpc/grpc-js", "cloudevents", "etcd3"];
+
 export const GUEST_PACKAGES: { readonly [scenario: string]: readonly string[] } = {
   "guest-redis": ["ioredis"],
   "guest-bullmq": ["bullmq", "ioredis"],
@@ -18,4 +20,7 @@ export const GUEST_PACKAGES: { readonly [scenario: string]: readonly string[] } 
   "guest-write-file-atomic": ["express", "write-file-atomic"],
   "guest-postgres": ["@electric-sql/pglite", "pg"],
   "guest-etcd": ["@grpc/grpc-js", "etcd3"],
+  gateway: GATEWAY,
+  "gateway-calm": GATEWAY,
+  "gateway-cluster": GATEWAY,
 };

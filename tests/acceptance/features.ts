@@ -76,6 +76,7 @@ export type FeatureName =
   | "serveRanges"
   | "serveSupervisor"
   | "gateway"
+  | "gatewayScenarios"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -185,6 +186,10 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   serveRanges: serveRangesExample,
   serveSupervisor: supervisorExample,
   gateway: gatewayExample,
+  gatewayScenarios: async (project) => {
+    const [command] = /seedbed campaign .*/.exec(readPage("docs/gateway.md"))!;
+    expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");
+  },
   membershipAndBalancer: libraryExamples,
   supervisor: async (project) => {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;

@@ -84,7 +84,7 @@ const LAYOUTS: readonly Layout[] = [
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
       return root.at("packages/app");
     },
-    features: [...WITH_PACKAGES, "postgresFromWorkspaceRoot", "gateway", "serveEtcd", "serveSupervisor"],
+    features: [...WITH_PACKAGES, "postgresFromWorkspaceRoot", "gateway", "gatewayScenarios", "serveEtcd", "serveSupervisor"],
   },
 ];
 

@@ -16,7 +16,11 @@ const ZONES: readonly Zone[] = [
   ...LAYERS,
   // Every system builds on it, so it imports none of them.
   { path: "systems/kit", imports: ["sim/host.ts"], usesNode: false },
-  { ...scenarios, path: "scenarios/guests", imports: [...scenarios.imports, "scenarios", "runtime/guests"] },
+  ...["scenarios/guests", "scenarios/gateway"].map((path) => ({
+    ...scenarios,
+    path,
+    imports: [...scenarios.imports, "scenarios", "runtime/guests"],
+  })),
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
 ];

@@ -1,0 +1,65 @@
+/** A cache equals one revision of the store, never goes back, and is fresh while its instance serves. */
+import type { PlainJson } from "../history.ts";
+import { isSameValue } from "../values.ts";
+import type { Demand } from "./properties.ts";
+import { type Boot, type Hooks, SLACK_US, type Traffic } from "./traffic.ts";
+
+/** The body of `GET /v1/cache`. */
+type Contents = {
+  readonly revision: number;
+  readonly records: { readonly [key: string]: number };
+  readonly values: { readonly [key: string]: PlainJson };
+};
+
+export class Caches implements Hooks {
+  readonly #traffic: Traffic;
+  readonly #demand: Demand;
+  /** The revision of the contents that each boot has shown last. */
+  readonly #shown: Map<Boot, number> = new Map();
+
+  constructor(traffic: Traffic, demand: Demand) {
+    this.#traffic = traffic;
+    this.#demand = demand;
+  }
+
+  readonly answered: NonNullable<Hooks["answered"]> = ({ boot, request }, { body }) => {
+    if (request.path !== "/v1/cache") return;
+    const { revision, records, values } = JSON.parse(body) as Contents;
+    // Before its first list, a cache is empty and has revision 0.
+    const stored = this.#traffic.store.at(Math.max(1, revision))?.records;
+    const isEqual = (key: string): boolean =>
+      records[key] === stored?.get(key)?.revision && isSameValue(values[key] ?? null, stored?.get(key)?.fields ?? null);
+    const wrong = [...(stored?.keys() ?? ["its revision"]), ...Object.keys(records)].find(
+      (key) => !(stored && isEqual(key)),
+    );
+    const differs = `At revision ${revision}, the cache of ${boot.name} differs from the store in`;
+    this.#demand("caches", wrong === undefined, () => `${differs} ${wrong}.`);
+    this.#demandAtLeast(boot, revision, boot.knownRevision);
+    this.#shown.set(boot, revision);
+  };
+
+  readonly reported: NonNullable<Hooks["reported"]> = (boot, { state, revision }) => {
+    const { store, nowUs, limits } = this.#traffic;
+    const fresh = state === "serving" ? store.revisionAt(nowUs - limits.staleUs - SLACK_US) : 1;
+    this.#demandAtLeast(boot, revision, Math.max(fresh, boot.knownRevision));
+    const isRight =
+      boot.signalledUs !== null
+        ? state === "draining"
+        : state === "serving" || (state === "stale" && !(limits.isCalm && boot.hasServed));
+    this.#demand("caches", isRight, () => `${boot.name} is ${state} without a cause.`);
+  };
+
+  /** Why this instance does not yet serve the latest revision; null if it does. */
+  behind(host: string): string | null {
+    const boot = this.#traffic.bootOf(host);
+    const { revision } = this.#traffic.store.latest;
+    if (boot?.status?.state !== "serving") return `${host} is ${boot?.status?.state ?? "silent"}`;
+    const shown = this.#shown.get(boot) ?? 0;
+    return shown === revision ? null : `the cache of ${host} is at revision ${shown}, and the store at ${revision}`;
+  }
+
+  #demandAtLeast({ name }: Boot, revision: number, least: number): void {
+    const isRecent = Math.max(1, revision) >= least;
+    this.#demand("caches", isRecent, () => `The cache of ${name} is at revision ${revision}, but must have ${least}.`);
+  }
+}

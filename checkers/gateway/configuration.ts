@@ -1,0 +1,147 @@
+/** Every revision is consistent and was asked for, and the configuration API is linearizable in the order of etcd. */
+import type { PlainJson } from "../history.ts";
+import { isSameValue } from "../values.ts";
+import {
+  compete,
+  type Entry,
+  type Fields,
+  keyOf,
+  objections,
+  ofKind,
+  type Records,
+  referencesOf,
+  type Stored,
+} from "./model.ts";
+import type { Demand } from "./properties.ts";
+import type { HttpRequest, HttpResponse } from "./record.ts";
+import type { Version } from "./store.ts";
+import { type Exchange, type Hooks, hasError, type Traffic } from "./traffic.ts";
+
+/** An instance answers a change this late if its cache does not have it. */
+const CACHE_WAIT_US = 990_000;
+
+export function checkReferences(_: Traffic, demand: Demand): Hooks {
+  return {
+    changed: ({ records, revision }) => {
+      for (const [key, record] of records) {
+        const missing = referencesOf(record).find((needed) => !records.has(needed));
+        const rival = [...records.values()].find((other) => compete(record, other));
+        const at = `At revision ${revision}, ${key}`;
+        demand(
+          "no-dangling-reference",
+          missing === undefined,
+          () => `${at} refers to ${missing}, which does not exist.`,
+        );
+        demand("one-sync-subscriber", rival === undefined, () => `${at} and ${keyOf(rival!)} match the same requests.`);
+      }
+    },
+  };
+}
+
+/** The record that a request names, with the fields of its body. The id of a list is empty. */
+function entryOf({ method, path, body }: HttpRequest): Entry | null {
+  const found = /^\/v1\/spaces(?:\/([^/]+)(?:\/([^/]+)(?:\/([^/]+))?)?)?$/.exec(path);
+  if (found === null) return null;
+  const fields = body === "" ? {} : (JSON.parse(body) as Fields);
+  const [, space = fields.name ?? "", kind = "spaces", id = kind === "spaces" ? space : ""] = found;
+  const isNamed = method === "POST" && kind !== "subscriptions";
+  return { space, kind, id: isNamed ? (fields.name ?? fields.functionId ?? "") : id, fields };
+}
+
+/** The gateway derives the id of a new subscription or CORS rule from these fields. */
+function placed(entry: Entry, records: Records): Entry {
+  const fixed = ["type", "eventType", "functionId", "method", "path"] as const;
+  const isSame = ({ fields }: Entry): boolean => fixed.every((name) => fields[name] === entry.fields[name]);
+  return entry.id === "" ? { ...entry, id: ofKind(records, entry.space, entry.kind).find(isSame)?.id ?? "" } : entry;
+}
+
+function shown({ id, fields, revision }: Stored): PlainJson {
+  return { id, ...fields, revision };
+}
+
+/** The status and the body that a GET must have. */
+function readOf(records: Records, entry: Entry): readonly [status: number, body?: PlainJson] {
+  const { space, kind, id } = entry;
+  if (id !== "") return records.has(keyOf(entry)) ? [200, shown(records.get(keyOf(entry))!)] : [404];
+  if (kind !== "spaces" && !records.has(`spaces/${space}`)) return [404];
+  const listed = ofKind(records, space, kind).sort((a, b) => (a.id < b.id ? -1 : 1));
+  return [200, { [kind]: listed.map(shown) }];
+}
+
+export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
+  const { store, limits } = traffic;
+  const writes = new Map<Exchange, Entry>();
+  /** The revisions that each write may have made. Concurrent deletions of one record look the same. */
+  const effects = new Map<Exchange, number[]>();
+  const claimed = new Set<number>();
+  const nameOf = ({ boot, request }: Exchange): string => `${request.method} ${request.path} at ${boot.name}`;
+
+  const explains = (exchange: Exchange, entry: Entry, key: string, after: Version): boolean => {
+    const { request, response } = exchange;
+    const written = after.records.get(key);
+    if ((response !== null && response.status !== 504) || keyOf(placed(entry, after.records)) !== key) return false;
+    if (written === undefined || request.method === "DELETE")
+      return written === undefined && request.method === "DELETE";
+    const isWritten = ([name, value]: [string, PlainJson]): boolean =>
+      isSameValue(value, written.fields[name as keyof Fields] ?? null);
+    return !effects.has(exchange) && Object.entries(entry.fields).every(isWritten);
+  };
+
+  const isJustified = (exchange: Exchange, entry: Entry, { status, body }: HttpResponse): boolean => {
+    const { request, boot } = exchange;
+    const hasEffect = request.method !== "DELETE" && effects.has(exchange);
+    if (status === 503 || status === 504)
+      return (status === 504 || !hasEffect) && !(limits.isCalm && boot.hasServed && boot.signalledUs === null);
+    const since = store.from(exchange.revision);
+    const given = JSON.parse(body) as { readonly revision: number };
+    if (request.method === "GET")
+      return since.some(({ records }) => {
+        const [expected, value = given] = readOf(records, entry);
+        return expected === status && isSameValue(value, given);
+      });
+    if (status !== 200) {
+      const objects = ({ records }: Version): boolean =>
+        objections(records, request.method, placed(entry, records)).includes(status);
+      return !hasEffect && since.some(objects);
+    }
+    const { revision } = given;
+    if (effects.get(exchange)?.includes(revision) !== true || claimed.has(revision)) return false;
+    claimed.add(revision);
+    const { records, changed, timeUs } = store.at(revision)!;
+    if (traffic.nowUs - timeUs < CACHE_WAIT_US) boot.knownRevision = Math.max(boot.knownRevision, revision);
+    const written = records.get(changed[0]!);
+    return isSameValue(given, written === undefined ? { id: entry.id, revision } : shown(written));
+  };
+
+  return {
+    asked: (exchange) => {
+      const entry = entryOf(exchange.request);
+      if (entry !== null && exchange.request.method !== "GET") writes.set(exchange, entry);
+    },
+    changed: (after, before) => {
+      for (const key of after.changed) {
+        const causes = [...writes].filter(([exchange, entry]) => explains(exchange, entry, key, after));
+        const at = `Revision ${after.revision} changes ${key}`;
+        if (!demand("configuration", causes.length > 0, () => `${at}, which no open request asks for.`)) continue;
+        for (const [exchange] of causes) effects.set(exchange, [...(effects.get(exchange) ?? []), after.revision]);
+        const [exchange, entry] = causes[0]!;
+        const [status] = objections(before.records, exchange.request.method, placed(entry, after.records));
+        demand(
+          "configuration",
+          status === undefined,
+          () => `${at} for ${nameOf(exchange)}, which had to get ${status}.`,
+        );
+      }
+    },
+    answered: (exchange, response) => {
+      const entry = entryOf(exchange.request);
+      if (entry === null) return;
+      demand(
+        "configuration",
+        isJustified(exchange, entry, response) && (response.status === 200 || hasError(response)),
+        () =>
+          `${nameOf(exchange)} got ${response.status} ${response.body.trim()}, which fits no revision from ${exchange.revision} to ${store.latest.revision}.`,
+      );
+    },
+  };
+}

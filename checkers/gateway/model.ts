@@ -1,0 +1,101 @@
+/** What a configuration means. It is written from docs/gateway.md, and shares no code with the gateway. */
+
+/** The fields of all kinds of record. */
+export type Fields = {
+  readonly name?: string;
+  readonly authorizerId?: string;
+  readonly functionId?: string;
+  readonly url?: string;
+  readonly type?: string;
+  readonly eventType?: string;
+  readonly method?: string;
+  readonly path?: string;
+  readonly allowedOrigins?: readonly string[];
+  readonly metadata?: { readonly [label: string]: string };
+};
+
+/** The `space` of a space is its own name. */
+export type Place = { readonly space: string; readonly kind: string; readonly id: string };
+export type Entry = Place & { readonly fields: Fields };
+export type Stored = Entry & { readonly revision: number };
+
+/** By key. */
+export type Records = ReadonlyMap<string, Stored>;
+
+/** Where an event was sent, and its type. */
+export type Route = Readonly<Record<"space" | "method" | "path" | "type", string>>;
+
+export const SYSTEM_PREFIX = "eventgateway.";
+
+export function keyOf({ space, kind, id }: Place): string {
+  return kind === "spaces" ? `spaces/${id}` : `in/${space}/${kind}/${id}`;
+}
+
+export function find(records: Records, space: string, kind: string, id: string): Stored | undefined {
+  return records.get(keyOf({ space, kind, id }));
+}
+
+export function ofKind(records: Records, space: string, kind: string): Stored[] {
+  return [...records.values()].filter((each) => each.kind === kind && (kind === "spaces" || each.space === space));
+}
+
+/** The keys of the records that this one needs. */
+export function referencesOf({ space, kind, fields }: Entry): string[] {
+  if (kind === "spaces") return [];
+  const called = kind === "subscriptions" ? fields.functionId : fields.authorizerId;
+  const keys = [`spaces/${space}`];
+  if (called !== undefined) keys.push(keyOf({ space, kind: "functions", id: called }));
+  if (fields.eventType?.startsWith(SYSTEM_PREFIX) === false)
+    keys.push(keyOf({ space, kind: "eventtypes", id: fields.eventType }));
+  return keys;
+}
+
+function segmentsOf(path: string): string[] {
+  return path.split("/").filter((segment) => segment !== "");
+}
+
+/** The parameters as a query string; null if the path does not match. */
+export function paramsOf(pattern: string, path: string): string | null {
+  const names: string[] = [];
+  const parts = segmentsOf(pattern).map((part) => {
+    if (!/^[:*]/.test(part)) return `/${part}`;
+    names.push(part.slice(1));
+    return part.startsWith(":") ? "/([^/]+)" : "(?:/(.*))?";
+  });
+  const found = new RegExp(`^${parts.join("")}/?$`).exec(path);
+  return found && names.map((name, i) => `${name}=${encodeURIComponent(found[i + 1] ?? "")}`).join("&");
+}
+
+/** Whether one request can match both: two synchronous subscriptions, or two CORS rules. */
+export function compete(a: Entry, b: Entry): boolean {
+  const isExclusive = ({ kind, fields }: Entry): boolean => kind === "cors" || fields.type === "sync";
+  if (!isExclusive(a) || !isExclusive(b) || a.space !== b.space || keyOf(a) === keyOf(b)) return false;
+  if (a.fields.eventType !== b.fields.eventType || a.fields.method !== b.fields.method) return false;
+  // If any path matches both, so does a prefix of the one that takes each fixed segment from either.
+  const [x, y] = [segmentsOf(a.fields.path!), segmentsOf(b.fields.path!)];
+  const length = Math.max(x.length, y.length);
+  const merged = Array.from({ length }, (_, i) => [x[i], y[i]].find((part) => /^[^:*]/.test(part ?? "")) ?? "any");
+  const paths = Array.from({ length: length + 1 }, (_, i) => `/${merged.slice(0, i).join("/")}`);
+  return paths.some((path) => [a, b].every(({ fields }) => paramsOf(fields.path!, path) !== null));
+}
+
+/** The subscriptions or CORS rules whose method and path match. */
+export function matching(records: Records, kind: "subscriptions" | "cors", route: Route): Stored[] {
+  return ofKind(records, route.space, kind).filter(
+    ({ fields }) =>
+      (kind === "cors" || fields.eventType === route.type) &&
+      fields.method === route.method &&
+      paramsOf(fields.path!, route.path) !== null,
+  );
+}
+
+/** The statuses with which this POST, PUT or DELETE may be refused. With none, it must succeed. */
+export function objections(records: Records, method: string, entry: Entry): number[] {
+  const key = keyOf(entry);
+  const others = [...records.values()];
+  const found = records.has(key) === (method === "POST") ? [method === "POST" ? 409 : 404] : [];
+  if (method === "DELETE") return others.some((other) => referencesOf(other).includes(key)) ? [409] : found;
+  for (const needed of referencesOf(entry))
+    if (!records.has(needed)) found.push(needed.startsWith("spaces/") ? 404 : 400);
+  return others.some((other) => compete(entry, other)) ? [...found, 409] : found;
+}

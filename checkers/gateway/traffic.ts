@@ -1,0 +1,262 @@
+/** Puts the records together: which boot of an instance read which request, and which calls it made for it. */
+import type { HostRecords, Listeners, Moment } from "../monitor.ts";
+import { type Carried, carriedBy, deliveryName } from "./events.ts";
+import type { Route } from "./model.ts";
+import type { GatewayRecords, HttpRequest, HttpResponse, Status } from "./record.ts";
+import { Store, type Version } from "./store.ts";
+
+/** The flags of the instances. */
+export type Limits = Readonly<Record<"staleUs" | "functionUs" | "drainUs" | "backlog" | "concurrency", number>> & {
+  /** The only faults are graceful restarts of instances. */
+  readonly isCalm: boolean;
+};
+
+export type Exchange = {
+  readonly boot: Boot;
+  readonly request: HttpRequest;
+  readonly timeUs: number;
+  /** The store's revision when the request was read, and the oldest one that the cache was allowed to have. */
+  readonly revision: number;
+  readonly oldest: number;
+  response: HttpResponse | null;
+};
+
+export type Event = Exchange & Route & { readonly id: string; readonly calls: Call[] };
+
+export type Call = Carried & {
+  readonly boot: Boot;
+  readonly name: string;
+  readonly request: HttpRequest;
+  /** Undefined in the call of an authorizer. */
+  readonly subscriptionId: string | undefined;
+  readonly isSync: boolean;
+  readonly beganUs: number;
+  /** The oldest revision that the cache was allowed to have then. */
+  readonly oldest: number;
+  answer: HttpResponse | null;
+  /** When it was answered or lost; null while it runs. */
+  endedUs: number | null;
+};
+
+type Beginning = Pick<Call, "beganUs" | "oldest">;
+
+export class Boot {
+  readonly name: string;
+  readonly events: Event[] = [];
+  readonly calls: Call[] = [];
+  /** By connection. */
+  readonly exchanges: Map<number, Exchange | Event> = new Map();
+  readonly connecting: Map<number, Beginning> = new Map();
+  readonly running: Map<number, Call> = new Map();
+  /** Connections to functions that ended before they carried a call. */
+  unconnected = 0;
+  /** It has shown that its cache has this revision. */
+  knownRevision = 1;
+  status: Status | null = null;
+  statusUs = 0;
+  hasServed = false;
+  signalledUs: number | null = null;
+  /** When its last pause ended; infinite during a pause, and negative if it had none. */
+  resumedUs = -1;
+  hasExited = false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+}
+
+/** What a check can hear. */
+export type Hooks = {
+  changed?(after: Version, before: Version): void;
+  /** Requests to the configuration API. */
+  asked?(exchange: Exchange): void;
+  answered?(exchange: Exchange, response: HttpResponse): void;
+  responded?(event: Event, response: HttpResponse): void;
+  called?(call: Call): void;
+  /** The instance has closed the connection of a call that had no answer. */
+  abandoned?(call: Call): void;
+  arrived?(request: HttpRequest): void;
+  /** In the response to `GET /v1/status`, or in the last line of its log. */
+  reported?(boot: Boot, status: Status): void;
+  ended?(boot: Boot): void;
+  finished?(): void;
+};
+
+/** More than clocks drift within any of the limits, plus the rounding of timers. */
+export const SLACK_US = 5_000;
+
+export class Traffic {
+  readonly limits: Limits;
+  readonly store: Store = new Store();
+  readonly boots: Boot[] = [];
+  /** By the id that the client gave. */
+  readonly events: Map<string, Event> = new Map();
+  readonly hooks: Hooks[] = [];
+  nowUs = 0;
+  readonly #current: Map<string, Boot> = new Map();
+  readonly #loggedStatus: (host: string) => Status | null;
+
+  /** `loggedStatus` returns the counts in the last line that a host has printed. */
+  constructor(limits: Limits, loggedStatus: (host: string) => Status | null) {
+    this.limits = limits;
+    this.#loggedStatus = loggedStatus;
+  }
+
+  /** Undefined while the instance is down, or has done nothing yet. */
+  bootOf(host: string): Boot | undefined {
+    return this.#current.get(host);
+  }
+
+  /** Whether the instance has drained for so long that it may give up its deliveries. */
+  isDrainOver({ signalledUs }: Boot): boolean {
+    return signalledUs !== null && this.nowUs - signalledUs >= this.limits.drainUs - SLACK_US;
+  }
+
+  /** Pass on the lifecycle records of instances only. */
+  readonly listens: Listeners<GatewayRecords & HostRecords> = {
+    "etcd.applied": (record, { timeUs }) => {
+      this.nowUs = timeUs;
+      const before = this.store.latest;
+      if (this.store.apply(record, timeUs)) this.tell((hooks) => hooks.changed?.(this.store.latest, before));
+    },
+    "gateway.request": ({ connection, api, request }, moment) => {
+      const boot = this.#bootAt(moment);
+      const { revision } = this.store.latest;
+      const exchange = { boot, request, timeUs: this.nowUs, revision, oldest: this.#oldestFor(boot), response: null };
+      boot.exchanges.set(connection, api === "events" ? this.#eventOf(exchange) : exchange);
+      if (api === "config") this.tell((hooks) => hooks.asked?.(exchange));
+    },
+    "gateway.response": ({ connection, response }, moment) => {
+      const boot = this.#bootAt(moment);
+      const exchange = boot.exchanges.get(connection);
+      // Node itself answers a request that has not arrived in time.
+      if (exchange === undefined) return;
+      boot.exchanges.delete(connection);
+      exchange.response = response;
+      if ("calls" in exchange) this.tell((hooks) => hooks.responded?.(exchange, response));
+      else if (exchange.request.path === "/v1/status") this.#report(boot, JSON.parse(response.body) as Status);
+      else this.tell((hooks) => hooks.answered?.(exchange, response));
+    },
+    "gateway.connecting": ({ connection }, moment) => {
+      const boot = this.#bootAt(moment);
+      boot.connecting.set(connection, this.#beginning(boot));
+    },
+    "gateway.call": ({ connection, request }, moment) => {
+      const boot = this.#bootAt(moment);
+      const call = this.#callOf(boot, request, boot.connecting.get(connection) ?? this.#beginning(boot));
+      boot.connecting.delete(connection);
+      boot.running.set(connection, call);
+      boot.calls.push(call);
+      this.events.get(call.id)?.calls.push(call);
+      this.tell((hooks) => hooks.called?.(call));
+    },
+    "gateway.answer": ({ connection, response }, moment) => {
+      const call = this.#end(this.#bootAt(moment), connection);
+      if (call !== undefined) call.answer = response;
+    },
+    "gateway.closed": ({ connection, isByGateway }, moment) => {
+      const boot = this.#bootAt(moment);
+      if (boot.connecting.delete(connection)) boot.unconnected++;
+      const call = this.#end(boot, connection);
+      if (call !== undefined && isByGateway) this.tell((hooks) => hooks.abandoned?.(call));
+    },
+    "gateway.signalled": (_, moment) => {
+      this.#bootAt(moment).signalledUs ??= this.nowUs;
+    },
+    "gateway.exiting": (_, moment) => {
+      const boot = this.#bootAt(moment);
+      const status = this.#loggedStatus(moment.host);
+      boot.hasExited = true;
+      boot.status = null;
+      if (status !== null) this.#report(boot, status);
+    },
+    "gateway.arrived": (request) => this.tell((hooks) => hooks.arrived?.(request)),
+    "host.paused": (_, moment) => {
+      this.#bootAt(moment).resumedUs = Number.POSITIVE_INFINITY;
+    },
+    "host.resumed": (_, moment) => {
+      this.#bootAt(moment).resumedUs = moment.timeUs;
+    },
+    "host.down": (host, moment) => {
+      const boot = this.#bootAt(moment);
+      this.#current.delete(host);
+      this.tell((hooks) => hooks.ended?.(boot));
+    },
+  };
+
+  tell(call: (hooks: Hooks) => void): void {
+    this.hooks.forEach(call);
+  }
+
+  #bootAt({ host, incarnation, timeUs }: Moment): Boot {
+    this.nowUs = timeUs;
+    let boot = this.#current.get(host);
+    if (boot === undefined) {
+      boot = new Boot(`${host} (boot ${incarnation})`);
+      this.#current.set(host, boot);
+      this.boots.push(boot);
+    }
+    return boot;
+  }
+
+  #oldestFor(boot: Boot): number {
+    return Math.max(boot.knownRevision, this.store.revisionAt(this.nowUs - this.limits.staleUs - SLACK_US));
+  }
+
+  #beginning(boot: Boot): Beginning {
+    return { beganUs: this.nowUs, oldest: this.#oldestFor(boot) };
+  }
+
+  #eventOf(exchange: Exchange): Event {
+    const { request, boot } = exchange;
+    const [, space = "", path = ""] = /^\/([^/]*)(.*)$/.exec(request.path) ?? [];
+    const { id, type } = carriedBy(request);
+    const event = { ...exchange, id, type, space, method: request.method, path: path || "/", calls: [] };
+    boot.events.push(event);
+    this.events.set(id, event);
+    return event;
+  }
+
+  #callOf(boot: Boot, request: HttpRequest, beginning: Beginning): Call {
+    const carried = carriedBy(request);
+    const { "gateway-subscription": subscriptionId, "gateway-space": space } = request.headers;
+    const key = `in/${space}/subscriptions/${subscriptionId}`;
+    const isSync = this.store.versions.some(({ records }) => records.get(key)?.fields.type === "sync");
+    const name = deliveryName(carried, subscriptionId);
+    return { ...carried, ...beginning, boot, name, request, subscriptionId, isSync, answer: null, endedUs: null };
+  }
+
+  #end(boot: Boot, connection: number): Call | undefined {
+    const call = boot.running.get(connection);
+    boot.running.delete(connection);
+    if (call !== undefined) call.endedUs = this.nowUs;
+    return call;
+  }
+
+  #report(boot: Boot, status: Status): void {
+    this.tell((hooks) => hooks.reported?.(boot, status));
+    boot.status = status;
+    boot.statusUs = this.nowUs;
+    boot.hasServed ||= status.state === "serving";
+    boot.knownRevision = Math.max(boot.knownRevision, status.revision);
+  }
+}
+
+/** The number of deliveries that the response promises; null unless the event was accepted. */
+export function promisedBy(response: HttpResponse | null): number | null {
+  const count = response?.headers["gateway-deliveries"];
+  return count === undefined ? null : Number(count);
+}
+
+/** Whether the response says what went wrong, as the gateway's own refusals must. */
+export function hasError({ headers, body }: HttpResponse): boolean {
+  return headers["content-type"]?.startsWith("application/json") === true && /^\{"error":"[^"]/.test(body);
+}
+
+export function isAllowing(answer: HttpResponse | null): boolean {
+  return answer !== null && answer.status < 300;
+}
+
+export function isDelivered({ answer, isSync }: Call): boolean {
+  return isSync ? answer !== null : isAllowing(answer);
+}

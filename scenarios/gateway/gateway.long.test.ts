@@ -1,0 +1,8 @@
+import { expect, test } from "vitest";
+import { campaign } from "../../tests/guests/campaign.fixture.ts";
+
+test("every scenario holds, and another process comes to the same digests", () => {
+  const { exitCode, said } = campaign("gateway*", "--all", "--seeds", "1..2", "--verify-determinism");
+  expect(said).toContain("held: 6 runs, 0 failed, 0 unknown");
+  expect(exitCode).toBe(0);
+}, 600_000);

@@ -1,0 +1,105 @@
+/** As much of HTTP/1.1 as the clients, the functions and the tap need. Bodies are ASCII. */
+import type { HttpRequest, HttpResponse } from "../../checkers/gateway/record.ts";
+import type { Address, Connection, Host } from "../../sim/host.ts";
+import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
+
+type Headers = HttpRequest["headers"];
+type Message = { readonly start: readonly string[]; readonly headers: Headers; readonly body: string };
+type Reader = (bytes: Uint8Array) => void;
+
+/** Returns the body and where it ends, or null while it is incomplete. */
+function bodyAt(text: string, start: number, headers: Headers): readonly [body: string, end: number] | null {
+  if (headers["transfer-encoding"] !== "chunked") {
+    const end = start + Number(headers["content-length"] ?? 0);
+    return end > text.length ? null : [text.slice(start, end), end];
+  }
+  for (let at = start, body = ""; ; ) {
+    const from = text.indexOf("\r\n", at) + 2;
+    const length = Number.parseInt(text.slice(at, from), 16);
+    if (from < at + 2 || from + length + 2 > text.length) return null;
+    body += text.slice(from, from + length);
+    at = from + length + 2;
+    if (length === 0) return [body, at];
+  }
+}
+
+function readMessages(onMessage: (message: Message) => void): Reader {
+  let text = "";
+  return (bytes) => {
+    text += bytesOfArray(bytes);
+    for (let end = text.indexOf("\r\n\r\n"); end >= 0; end = text.indexOf("\r\n\r\n")) {
+      const [first, ...lines] = text.slice(0, end).split("\r\n");
+      const headers: { [name: string]: string } = {};
+      for (const line of lines) {
+        const colon = line.indexOf(":");
+        headers[line.slice(0, colon).toLowerCase()] = line.slice(colon + 1).trim();
+      }
+      const body = bodyAt(text, end + 4, headers);
+      if (body === null) return;
+      text = text.slice(body[1]);
+      onMessage({ start: first!.split(" "), headers, body: body[0] });
+    }
+  };
+}
+
+export function readRequests(onRequest: (request: HttpRequest) => void): Reader {
+  return readMessages(({ start, headers, body }) => onRequest({ method: start[0]!, path: start[1]!, headers, body }));
+}
+
+export function readResponses(onResponse: (response: HttpResponse) => void): Reader {
+  return readMessages(({ start, headers, body }) => onResponse({ status: Number(start[1]), headers, body }));
+}
+
+export function encode(start: string, headers: Headers, body: string): Uint8Array {
+  const lines = Object.entries({ ...headers, "content-length": body.length }).map(([name, text]) => `${name}: ${text}`);
+  return arrayOfBytes([start, ...lines, "", body].join("\r\n"));
+}
+
+/** Sends requests to one server, one at a time, over a connection that it keeps. It never repeats a request. */
+export class HttpClient {
+  readonly #host: Host;
+  readonly #to: Address;
+  #connection: Connection | null = null;
+  #settle: (response: HttpResponse | null) => void = () => {};
+
+  constructor(host: Host, to: Address) {
+    this.#host = host;
+    this.#to = to;
+  }
+
+  /** "unsent": there was no connection. "unanswered": the server may have received the request. */
+  async send(request: HttpRequest, timeoutUs: number): Promise<HttpResponse | "unsent" | "unanswered"> {
+    const connection = this.#connection ?? (await this.#connect(timeoutUs));
+    if (connection === null) return "unsent";
+    this.#connection = connection;
+    const timer = this.#host.timers.after(timeoutUs, () => this.#drop(connection));
+    const response = await new Promise<HttpResponse | null>((resolve) => {
+      this.#settle = resolve;
+      const { method, path, headers, body } = request;
+      connection.write(encode(`${method} ${path} HTTP/1.1`, { host: this.#to.host, ...headers }, body));
+    });
+    timer.cancel();
+    if (response?.headers["connection"] === "close") this.#drop(connection);
+    return response ?? "unanswered";
+  }
+
+  #connect(timeoutUs: number): Promise<Connection | null> {
+    const connected = this.#host.net.connect(
+      this.#to,
+      (connection) => ({
+        onData: readResponses((response) => this.#settle(response)),
+        onEnd: () => this.#drop(connection),
+        onClose: () => this.#drop(connection),
+      }),
+      { timeoutUs },
+    );
+    return connected.catch(() => null);
+  }
+
+  #drop(connection: Connection): void {
+    connection.close();
+    if (this.#connection !== connection) return;
+    this.#connection = null;
+    this.#settle(null);
+  }
+}

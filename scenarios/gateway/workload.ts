@@ -1,0 +1,179 @@
+/** The workload: a first configuration, and then rounds in which all clients act at the same instant. */
+import { HTTP_REQUEST } from "../../checkers/gateway/events.ts";
+import { type Fields, SYSTEM_PREFIX } from "../../checkers/gateway/model.ts";
+import type { PlannedOperation } from "../../run/scenario.ts";
+import type { Random } from "../../sim/random.ts";
+import { drawStretches } from "../pace.ts";
+import type { Change, Emit } from "./client.ts";
+
+export type Step = readonly [f: string, value: Change | Emit];
+
+/** The first configuration is complete by then. */
+export const START_US = 1_100_000;
+export const ROUND_US = 110_000;
+const ORIGIN = "https://shop.example";
+
+export const space = (name: string): Change => ({ space: name, kind: "spaces", fields: { name } });
+const record = (kind: string, fields: Fields, space = "a"): Change => ({ space, kind, fields });
+export const fn = (functionId: string, space = "a"): Change => record("functions", { functionId }, space);
+export const eventType = (name: string, more: Fields = {}): Change => record("eventtypes", { name, ...more });
+export const subscription = (
+  type: string,
+  eventType: string,
+  functionId: string,
+  path = "/",
+  method = "POST",
+): Change => record("subscriptions", { type, eventType, functionId, method, path });
+const inB = (change: Change): Change => ({ ...change, space: "b" });
+
+const [F, G, SPARE] = [fn("f"), fn("g"), fn("spare")] as const;
+const ORDERS = subscription("async", "order", "f");
+const GUARDED = subscription("async", "refund", "f");
+const CORS = record("cors", { method: "POST", path: "/", allowedOrigins: [ORIGIN] });
+const ASYNC = [ORDERS, GUARDED, subscription("async", "order", "g", "/*rest")];
+const SYNC = ["/users/:id", "/users/me", "/:kind/7", "/users/*rest", "/users", "/"].flatMap((path) => [
+  subscription("sync", "order", "f", path),
+  subscription("sync", "order", "g", path),
+]);
+const SYSTEM = ["event.received", "function.invoking", "function.invoked", "function.invocationFailed"].map((name) =>
+  subscription("async", SYSTEM_PREFIX + name, "g"),
+);
+
+/** A run has only some of these groups, since every change costs more than several events. */
+const EXTRAS: readonly (readonly Change[])[] = [
+  // The same names in another space.
+  [space("b"), inB(F), inB(eventType("order")), inB(ORDERS)],
+  [eventType(HTTP_REQUEST), subscription("sync", HTTP_REQUEST, "f", "/*rest"), CORS],
+  [subscription("sync", "refund", "g", "/users/:id"), subscription("sync", "order", "g", "/*rest", "PUT")],
+];
+
+/** Steps that prepare a race, the steps that race, and those that clean up. */
+type Race = { readonly before?: readonly Step[]; readonly racing: readonly Step[]; readonly after?: readonly Step[] };
+
+function drawRace(random: Random): Race {
+  const user = random.pick([subscription("async", "order", "spare"), eventType("spare", { authorizerId: "spare" })]);
+  const [one, other] = [random.pick(SYNC), random.pick(SYNC)];
+  const changed = random.pick([...ASYNC, ...ASYNC, random.pick(SYSTEM), SPARE, CORS]);
+  const [parent, child] = random.pick([
+    [SPARE, user],
+    [SPARE, user],
+    [eventType("spare"), subscription("async", "spare", "f")],
+    [space("c"), fn("f", "c")],
+  ] as const);
+  const guard = (authorizerId: string): Change => eventType("refund", { authorizerId });
+  return random.pick<Race>([
+    {
+      before: [["create", parent]],
+      racing: [
+        ["delete", parent],
+        ["create", child],
+        ["get", parent],
+      ],
+      after: [["delete", child]],
+    },
+    {
+      before: [["create", changed]],
+      racing: [
+        ["delete", changed],
+        ["update", changed],
+        ["delete", changed],
+      ],
+    },
+    {
+      racing: [
+        ["create", one],
+        ["create", other],
+        ["list", one],
+      ],
+      after: [
+        ["delete", one],
+        ["delete", other],
+      ],
+    },
+    {
+      racing: [
+        ["update", random.pick([F, G])],
+        ["update", random.pick([guard("f"), guard("g"), eventType("refund")])],
+      ],
+    },
+    {
+      racing: [
+        ["delete", random.pick(ASYNC)],
+        ["create", random.pick([...ASYNC, ...SYSTEM])],
+        ["delete", random.pick([F, eventType("order"), space("a")])],
+      ],
+    },
+  ]);
+}
+
+function drawEmit(random: Random): Step {
+  const type = random.pick(["order", "order", "order", "order", "order", "refund", "refund", HTTP_REQUEST]);
+  const authorization = random.pick(["good", "good", "good", "good", "wrong", "expired", "garbled"]);
+  const origin = random.chance(80_000) ? { origin: random.pick([ORIGIN, ORIGIN, "https://other.example"]) } : {};
+  const emit: Emit = {
+    space: random.chance(880_000) ? "a" : random.pick(["b", "b", "c"]),
+    method: random.chance(900_000) ? "POST" : "PUT",
+    path: random.chance(600_000)
+      ? "/"
+      : random.pick(["/users/7", "/users/7", "/users/me", "/users", "/users/7/x", "/files/7"]),
+    type,
+    isStructured: random.chance(500_000),
+    behaviour: random.chance(880_000)
+      ? random.pick(["quick", "slow"])
+      : random.pick(["error", "error", "silent", "close"]),
+    headers: { authorization, ...origin },
+  };
+  return ["emit", emit];
+}
+
+export function operationOf(
+  process: number,
+  [f, value]: readonly [string, object],
+  at: number,
+  untilUs = 0,
+): PlannedOperation {
+  return { process, afterUs: 0, f, value: { ...value, at, untilUs } };
+}
+
+function firstConfiguration(random: Random): Change[] {
+  const types = [eventType("order"), eventType("refund", { authorizerId: "g" })];
+  const subscriptions = [...ASYNC, random.pick(SYNC), ...SYSTEM.filter(() => random.chance(300_000))];
+  return [space("a"), F, G, ...types, ...subscriptions, ...EXTRAS.filter(() => random.chance(400_000)).flat()];
+}
+
+export function drawOperations(random: Random, clients: number, endUs: number, isVaried: boolean): PlannedOperation[] {
+  const steps: (readonly [string, object])[] = firstConfiguration(random).map((change) => ["create", change]);
+  const operations = [operationOf(0, ["await", {}], 0), ...steps.map((step) => operationOf(0, step, 0))];
+  const stretches = isVaried ? drawStretches(random.fork("pace"), endUs - START_US) : [];
+  let left: readonly Step[] = [];
+  for (let untilUs = START_US; untilUs < endUs; untilUs += ROUND_US) {
+    const sinceUs = untilUs - START_US;
+    const pace = stretches.find(({ fromUs, toUs }) => sinceUs >= fromUs && sinceUs < toUs)?.kind;
+    if (pace === "sparse" && random.chance(800_000)) continue;
+    // Neighbours ask different instances, because the changes of one instance take turns.
+    const [first, at] = [random.below(clients), random.below(6)];
+    const add = (step: Step, i: number, timeUs: number): void =>
+      void operations.push(operationOf((first + i) % clients, step, at + i, timeUs));
+    if (pace === undefined) {
+      for (const [i, step] of left.entries()) add(step, i, untilUs - ROUND_US / 2);
+      const { before = [], racing = [], after = [] } = random.chance(300_000) ? drawRace(random) : {};
+      for (const step of before) add(step, 0, untilUs - ROUND_US / 2);
+      for (const [i, step] of racing.entries()) add(step, i, untilUs);
+      left = after;
+    }
+    // Now and then a burst, which fills a backlog.
+    const count = random.chance(100_000) ? 3 * clients : random.between(1, clients);
+    for (let i = 0; i < count; i++) add(drawEmit(random), i, untilUs);
+  }
+  return operations;
+}
+
+/** Each client must get a change and an event through an instance of its own. */
+export function livenessOperations(process: number): PlannedOperation[] {
+  const own = "alive";
+  return [
+    operationOf(process, ["ensure", space(own)], process),
+    operationOf(process, ["ensure", record("eventtypes", { name: "ping" }, own)], process),
+    operationOf(process, ["emit", { space: own, method: "POST", path: "/", type: "ping" }], process),
+  ];
+}
