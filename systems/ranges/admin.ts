@@ -16,6 +16,8 @@ export type Admin = {
   transferLease(key: Bytes, to: string): Promise<boolean>;
   /** The descriptors in the metadata range, in the order of their keys. They may lag behind the ranges. */
   ranges(): Promise<readonly Descriptor[]>;
+  /** The nodes that vote in the key's range. A descriptor also lists a member that is still receiving its copy. */
+  voters(key: Bytes): Promise<readonly string[]>;
   nodes(): Promise<readonly NodeStatus[]>;
   /** A leaving node gives up its replicas, as far as other nodes can take them, and gets no new ones. */
   setLeaving(node: string, isLeaving: boolean): Promise<void>;
@@ -23,7 +25,7 @@ export type Admin = {
 
 const PAGE_COUNT = 100;
 
-export function adminOf(router: Router): Admin {
+export function adminOf(router: Pick<Router, "send">): Admin {
   const ask = async (key: Bytes, request: ControlRequest): Promise<boolean> => {
     const { response } = await router.send(CONTROL, key, request);
     return response.kind === "verdict" && response.verdict === "yes";
@@ -34,6 +36,10 @@ export function adminOf(router: Router): Admin {
     move: (key, from, to) => ask(key, { kind: "move", from, to }),
     transferLease: (key, to) => ask(key, { kind: "transfer", to }),
     ranges: () => listRanges(router),
+    voters: async (key) => {
+      const { response } = await router.send(CONTROL, key, { kind: "voters" });
+      return response.kind === "voters" ? response.nodes : [];
+    },
     nodes: async () => {
       const { response } = await router.send(METADATA, "", { kind: "nodes" });
       return response.kind === "nodes" ? response.nodes : [];
@@ -44,7 +50,7 @@ export function adminOf(router: Router): Admin {
   };
 }
 
-async function listRanges(router: Router): Promise<Descriptor[]> {
+async function listRanges(router: Pick<Router, "send">): Promise<Descriptor[]> {
   const all: Descriptor[] = [];
   for (;;) {
     // Each page starts with the last descriptor of the page before, or with what has replaced it.

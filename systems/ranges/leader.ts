@@ -63,7 +63,11 @@ export class Leader {
   }
 
   async #control(request: ControlRequest, key: Bytes): Promise<ControlResponse> {
-    const { state, office } = this.holder;
+    const { state, office, raft } = this.holder;
+    if (request.kind === "voters") {
+      const voters = state.descriptor.members.filter(({ id }) => raft.appliedConfiguration.voters.includes(id));
+      return { kind: "voters", nodes: voters.map(({ node }) => node) };
+    }
     if (request.kind !== "describe")
       return { kind: "verdict", verdict: (await this.#decide(request, key)) ? "yes" : "no" };
     const isQuiet = office?.load.isQuiet ?? false;
@@ -71,7 +75,7 @@ export class Leader {
   }
 
   /** Each request names a goal, so a retry after the goal is reached gets a yes. */
-  async #decide(request: Exclude<ControlRequest, { kind: "describe" }>, key: Bytes): Promise<boolean> {
+  async #decide(request: Exclude<ControlRequest, { kind: "describe" | "voters" }>, key: Bytes): Promise<boolean> {
     // An offer is decided by generations, which even an outdated state gets right.
     if (request.kind !== "absorb") await this.holder.office?.confirm();
     const { descriptor } = this.holder.state;

@@ -70,11 +70,13 @@ export type ControlRequest =
   | { readonly kind: "move"; readonly from: string; readonly to: string }
   | { readonly kind: "transfer"; readonly to: string }
   | { readonly kind: "describe" }
+  | { readonly kind: "voters" }
   /** A frozen range offers its state to its left neighbour. */
   | { readonly kind: "absorb"; readonly state: Uint8Array };
 
 export type ControlResponse =
   | { readonly kind: "verdict"; readonly verdict: "yes" | "no" }
+  | { readonly kind: "voters"; readonly nodes: readonly string[] }
   | {
       readonly kind: "description";
       readonly descriptor: Descriptor;
@@ -92,10 +94,12 @@ export const CONTROL: Protocol<ControlRequest, ControlResponse> = {
     transfer: { to: NODE_NAME },
     describe: {},
     absorb: { state: BLOB },
+    voters: {},
   }),
   response: union<ControlResponse>({
     verdict: { verdict: oneOf(["yes", "no"]) },
     description: { descriptor: DESCRIPTOR, bytes: UINT, isQuiet: FLAG },
+    voters: { nodes: listOf(NODE_NAME) },
   }),
 };
 

@@ -19,9 +19,12 @@ async function startCluster(count: number, flags: readonly string[]) {
   const store = await connect(namesOf(nodes), { timeoutUs: 20_000_000 });
   onTestFinished(() => store.close());
   await expect.poll(async () => (await store.admin.nodes()).length, SOON).toBe(count);
-  await expect.poll(async () => (await store.admin.ranges()).every(isReplicated), SOON).toBe(true);
+  await expect.poll(() => hasThreeVoters(nodes[0]), SOON).toBe(true);
   return { nodes, store };
 }
+
+const hasThreeVoters = async (node: Node) =>
+  (await node.get("/ranges")).ranges?.every(({ voters }) => voters?.length === 3);
 
 const isReplicated = ({ members }) => members.length === 3;
 
@@ -54,7 +57,7 @@ test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges 
     else await store.admin.move(key, random.pick(holders), random.pick(others));
   };
   const operator = (async () => {
-    for (; isRunning; await sleep(300)) await operate().catch(ignoreRangesError);
+    for (; isRunning; await sleep(500)) await operate().catch(ignoreRangesError);
   })();
   const clients = [0, 1, 2, 3].map((client) => bank.work(client, () => isRunning));
   const working = Promise.all([operator, ...clients]);
@@ -86,7 +89,7 @@ test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges 
   console.log(`${bank.transferCount} transfers, ${seen.ranges.size} ranges, ${seen.moves} moves\n${verdict}`);
 });
 
-test("the founder can leave: its data moves to the others", async () => {
+test("the founder can leave, and a node that has lost its directory joins again", async () => {
   const { nodes, store } = await startCluster(4, []);
   const [founder, ...others] = nodes;
   const picture = Uint8Array.from({ length: 300_000 }, (_, i) => i % 251);
@@ -101,7 +104,17 @@ test("the founder can leave: its data moves to the others", async () => {
   await Promise.all(others.map((node) => node.stop("SIGKILL")));
   await Promise.all(others.map((node) => node.start()));
   expect(Buffer.compare((await store.objects.get("picture"))!, picture)).toBe(0);
-  expect((await others[1].get("/ranges")).ranges.every(isReplicated)).toBe(true);
+  await expect.poll(() => hasThreeVoters(others[1]), SOON).toBe(true);
+
+  await others[2].stop("SIGKILL");
+  fs.rmSync(others[2].directory, { recursive: true });
+  const storeOf = async () => (await store.admin.nodes()).find(({ name }) => name === others[2].name)!.store;
+  const lost = await storeOf();
+  await others[2].start([`--join=${others[0].name}`]);
+  const isReplaced = async () =>
+    (await store.admin.ranges()).every(({ members }) => members.every((member) => member.store !== lost));
+  await expect.poll(isReplaced, SOON).toBe(true);
+  await expect.poll(() => hasThreeVoters(others[0]), SOON).toBe(true);
   store.close();
   await expect(store.kv.get("a")).rejects.toThrow(RangesError);
 });

@@ -5,7 +5,15 @@ import { HttpError, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
 import { transactionService } from "../../transactions/index.ts";
 import { collectionServices } from "../collections/index.ts";
-import { type Admin, adminOf, type RangeLimits, RangesError, startRangeNode } from "../index.ts";
+import {
+  type Admin,
+  adminOf,
+  type Descriptor,
+  type RangeLimits,
+  RangesError,
+  type Router,
+  startRangeNode,
+} from "../index.ts";
 import { REGISTRY_PATH } from "../registry.ts";
 
 export type RangesServerOptions = {
@@ -18,8 +26,8 @@ export type RangesServerOptions = {
   readonly limits: Partial<RangeLimits>;
 };
 
-/** Below the time after which the HTTP listener gives up on a handler. */
-const TIMEOUT_US = 4_000_000;
+/** Two requests in a row fit into the time that the HTTP listener gives a handler. */
+const ADMIN_US = 2_000_000;
 
 /** Whether a node has started in this data directory before. */
 export function hasNodeData(directory: string): boolean {
@@ -37,10 +45,11 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
         isNew,
         cluster,
         limits,
-        timeoutUs: TIMEOUT_US,
         services: [...collectionServices(), transactionService()],
       });
-      return { routes: routesOf(adminOf(node.router)) };
+      const send: Router["send"] = (protocol, key, request) =>
+        node.router.send(protocol, key, request, { timeoutUs: ADMIN_US });
+      return { routes: routesOf(adminOf({ send })) };
     },
   };
 }
@@ -50,9 +59,17 @@ function routesOf(admin: Admin): Route[] {
     await admin.setLeaving(name, isLeaving);
     return { name, isLeaving };
   };
+  const withVoters = async (range: Descriptor): Promise<object> => ({
+    ...range,
+    voters: await admin.voters(range.start).catch((error: unknown) => {
+      if (error instanceof RangesError) return null;
+      throw error;
+    }),
+  });
+  const ranges = async (): Promise<unknown> => ({ ranges: await Promise.all((await admin.ranges()).map(withVoters)) });
   const routes: Route[] = [
     { method: "GET", path: "/nodes", handle: async () => ({ nodes: await admin.nodes() }) },
-    { method: "GET", path: "/ranges", handle: async () => ({ ranges: await admin.ranges() }) },
+    { method: "GET", path: "/ranges", handle: ranges },
     { method: "PUT", path: "/leaving/<node>", handle: ({ parts }) => setLeaving(parts[0]!, true) },
     { method: "DELETE", path: "/leaving/<node>", handle: ({ parts }) => setLeaving(parts[0]!, false) },
   ];
