@@ -18,7 +18,7 @@ const ORDERS = subscription("async", "order", "f");
 const FIRST = [space("a"), fn("f"), fn("g"), eventType("order"), ORDERS];
 const CUT_OFF = { kind: "partition", shape: "isolate", hosts: ["g2"], atUs: 1_000_000, forUs: 1_000_000 };
 /** The connection of g2 to etcd breaks for long, while its functions stay in reach. */
-const NO_ETCD = { kind: "partition", shape: "link", links: ["g2>e1"], atUs: 1_000_000, forUs: 1_500_000 };
+const NO_ETCD = { kind: "partition", shape: "link", links: ["e1>g2"], atUs: 1_000_000, forUs: 1_500_000 };
 
 function emit(timeMs: number, client: number, more: Partial<Emit> = {}): Line {
   return [timeMs, client, "emit", { space: "a", method: "POST", path: "/", type: "order", ...more }];
@@ -54,7 +54,7 @@ export const CASES: { readonly [id: string]: Case } = {
     witness: script([[1_100, 0, "delete", ORDERS], [1_200, 0, "update", fn("g")], emit(2_900, 1)], [CUT_OFF]),
     breaks: ["caches", "subscribed"],
   },
-  "GATE-2": { witness: script([[1_000, 1, "update", ORDERS], emit(1_100, 1)]), breaks: ["at-most-once"] },
+  "GATE-2": { witness: script([[1_000, 0, "update", ORDERS], emit(1_100, 1)]), breaks: ["at-most-once"] },
   "GATE-3": {
     witness: script([
       [1_000, 0, "delete", fn("g")],
