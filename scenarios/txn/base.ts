@@ -13,6 +13,7 @@ import { type PaceOptions, paced } from "../pace.ts";
 import { combineWatches } from "../raft/groups.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
 import { withMishaps } from "./mishaps.ts";
+import { tryOddInput } from "./odd-input.ts";
 import { clientLimits, type IsolationSetting, isolationOf, keysOf, serviceLimits } from "./settings.ts";
 import { TXN_SETTINGS, type TxnContext } from "./settings.ts";
 import { COMMIT_SPECIFICATION } from "./specification.ts";
@@ -123,6 +124,7 @@ function clientOf(host: Host, router: Router, context: TxnContext, variant: TxnV
       await ready;
       const client = transactionClient(host, withMishaps(host, router, context), clientLimits(context));
       try {
+        if (operation.f === PROBE && host.name === context.clients[0]) await tryOddInput(host, router);
         return await client.run((txn) => perform(operation, txn), { isolation });
       } catch (error) {
         if (error instanceof TransactionRetryError) return { type: "fail", error: error.reason };

@@ -41,5 +41,9 @@ export function withMishaps(host: Host, router: Router, { settings }: TxnContext
     host.spawn("late-copy", () => bestEffort(delay().then(deliver)));
     return deliver();
   };
-  return { clock: router.clock, send, boundsOf: (prefix, key) => router.boundsOf(prefix, key), close: () => {} };
+  // As if it had not heard of any split.
+  const isStale = host.random.chance(settings.mishapsPerMille * 4_000);
+  const boundsOf: Router["boundsOf"] = async (prefix, key) =>
+    isStale ? { start: "", end: null } : router.boundsOf(prefix, key);
+  return { clock: router.clock, send, boundsOf, close: () => {} };
 }

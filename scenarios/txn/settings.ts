@@ -21,8 +21,8 @@ export const TXN_SETTINGS = {
   pauseUsMax: { kind: "choice", of: [0, 10_000, 40_000], about: "maximum think time within a transaction" },
   mishapsPerMille: {
     kind: "choice",
-    of: [0, 20, 60],
-    about: "a coordinator's requests that are held up, come again late, or are its last",
+    of: [0, 20, 60, 60],
+    about: "a coordinator's requests that are held up, come again late, are misrouted, or are its last",
   },
   heartbeatUs: { kind: "integer", min: 15_000, max: 100_000, isLogarithmic: true, about: "interval of heartbeats" },
   retentionUs: {

@@ -3,6 +3,9 @@ import { TransactionMonitor } from "../../checkers/txn/monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
+import { PREFIXES } from "../../systems/ranges/keys.ts";
+import type { Row } from "../../systems/transactions/rows.ts";
+import { inspectNodes, type LiveNodes, rowsOf } from "../ranges/nodes.ts";
 import type { TxnContext } from "./settings.ts";
 
 /** For the ranges to recover, and then for an expiry, the retention time and three sweeps. */
@@ -32,11 +35,27 @@ export function watchTransactions(
   paths: readonly string[],
 ): Watch {
   const monitor = new TransactionMonitor(settings.retentionUs);
+  const live = inspectNodes(control);
   const count = (path: string): number => monitor.paths.get(path) ?? 0;
   return {
     monitors: watchMonitors(control, nodes, options, [monitor]).monitors,
-    silently: [{ name: "transactions-cleaned-up", withinUs: CLEAN_WITHIN_US, pending: () => monitor.leftover() }],
+    silently: [
+      {
+        name: "transactions-cleaned-up",
+        withinUs: CLEAN_WITHIN_US,
+        pending: () => monitor.leftover() ?? untidyRow(live),
+      },
+    ],
     counts: () => ({ onePhaseCommits: count("one-phase"), twoPhaseCommits: count("commit") }),
     sometimes: () => Object.fromEntries(paths.map((path) => [`txn: ${PATHS[path]}`, count(path) > 0])),
   };
+}
+
+/** The steps that the monitor has seen must also have changed the rows: each holds one value, and nothing else. */
+function untidyRow(nodes: LiveNodes): string | null {
+  for (const [key, { history, intent, record }] of rowsOf<Row>(nodes, PREFIXES.transactions)) {
+    const isTidy = intent === null && record === null && history?.older === null && history.value !== null;
+    if (!isTidy) return `the row of ${JSON.stringify(key)} is not cleaned up`;
+  }
+  return null;
 }
