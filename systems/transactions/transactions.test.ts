@@ -60,6 +60,33 @@ describe("isolation", () => {
       expect(stage.monitor.paths.get("uncertainty")).toBe(1);
     }));
 
+  test("a node's observed clock does not hide a write that it took over later (cockroachdb/cockroach#23749)", () =>
+    play(
+      async (stage) => {
+        await stage.client({ aheadUs: 50 * MS }).run((txn) => txn.put("a", "1"));
+        const reader = stage.client().begin();
+        await reader.get("z");
+        stage.moveLease("a", "n2");
+        expect(await reader.get("a")).toBe("1");
+      },
+      { aheadUs: { n1: 50 * MS } },
+    ));
+
+  test("nor an intent that it resolves later, at a higher timestamp (cockroachdb/cockroach#36431)", () =>
+    play(async (stage) => {
+      const writer = stage.client().begin();
+      await stage.client({ aheadUs: 50 * MS }).run((txn) => txn.get("a"));
+      const { tap, release } = holding("resolve");
+      stage.nodeTap = tap;
+      putBoth("1")(writer);
+      await writer.commit();
+      const reader = stage.client().begin();
+      await reader.get("y");
+      release();
+      await stage.sleep(MS);
+      expect(await reader.get("z")).toBe("1");
+    }));
+
   test("what a node writes after a snapshot has visited it is not uncertain", () =>
     play(async (stage) => {
       const reader = stage.client().begin();

@@ -1,14 +1,14 @@
 /** The witness of each bug of transactions, and the rules of the monitor that it breaks. */
 import type { Operations, Transaction } from "../../../systems/transactions/index.ts";
-import { doubling, holding, MS, Stage, type StageOptions } from "../../../systems/transactions/stage.fixture.ts";
+import { doubling, holding, MS, Stage } from "../../../systems/transactions/stage.fixture.ts";
 import { type Case, expectStep, load } from "../../witness.fixture.ts";
 
 type System = typeof import("../../../systems/transactions/index.ts");
 
-/** By default "a" and "b" are on n1, and "y" and "z" on n2. */
-function staged(breaks: string, script: (stage: Stage) => Promise<unknown>, options?: StageOptions): Case {
+/** "a" and "b" are on n1, and "z" is on n2. */
+function staged(breaks: string, script: (stage: Stage) => Promise<unknown>): Case {
   const witness: Case["witness"] = async (root) => {
-    const stage = new Stage(await load<System>(root, "systems/transactions/index.ts"), options);
+    const stage = new Stage(await load<System>(root, "systems/transactions/index.ts"));
     await stage.play(script);
     const { violations } = stage.monitor;
     return { violated: violations.map(({ property }) => property!), told: violations[0]?.message ?? "every rule held" };
@@ -42,17 +42,6 @@ export const CASES: { readonly [id: string]: Case } = {
     stage.moveLease("a", "n2");
     await commitWith(older, "a");
   }),
-  "PUB-38": staged(
-    "no-stale-read",
-    async (stage) => {
-      await stage.client({ aheadUs: 50 * MS }).run(putting("a"));
-      const reader = stage.client().begin();
-      await reader.get("z");
-      stage.moveLease("a", "n2");
-      await reader.get("a");
-    },
-    { aheadUs: { n1: 50 * MS } },
-  ),
   "PUB-39": staged("atomicity", async (stage) => {
     const older = stage.client().begin();
     await stage.sleep(MS);
@@ -81,17 +70,5 @@ export const CASES: { readonly [id: string]: Case } = {
   "TXN-3": staged("atomicity", async (stage) => {
     await commitWith(await olderThanRead(stage, stage.client({ tap: doubling("intents") })), "a", "z");
   }),
-  "TXN-4": staged("no-stale-read", async (stage) => {
-    const writer = stage.client().begin();
-    await stage.client({ aheadUs: 50 * MS }).run((txn) => txn.get("a"));
-    const { tap, release } = holding("resolve");
-    stage.nodeTap = tap;
-    await commitWith(writer, "a", "z");
-    const reader = stage.client().begin();
-    await reader.get("y");
-    release();
-    await stage.sleep(MS);
-    await reader.get("z");
-  }),
-  "TXN-5": staged("atomicity", (stage) => commitWith(stage.client({ tap: doubling("one-phase") }).begin(), "a")),
+  "TXN-4": staged("atomicity", (stage) => commitWith(stage.client({ tap: doubling("one-phase") }).begin(), "a")),
 };

@@ -3,7 +3,6 @@ import type { Bug } from "../../bug.ts";
 
 const ISOLATION: Bug["checks"] = ["transactions", "list-append", "sees-completed-appends"];
 const BELOW_READ = "no value commits at or below a timestamp at which another transaction has read its key";
-const FRESH = "a snapshot sees every transaction that committed before it was taken";
 
 export const BUGS: readonly Bug[] = [
   {
@@ -16,17 +15,6 @@ export const BUGS: readonly Bug[] = [
     scenario: "txn-append",
     checks: ISOLATION,
     difficulty: "medium",
-  },
-  {
-    id: "PUB-38",
-    title: "A node's observed clock is trusted for a range that it did not hold then",
-    source: "reported: cockroachdb/cockroach#23749",
-    mechanism:
-      "A snapshot notes a slow node's clock. The node then takes over a range with an earlier write from a faster clock, and treats that write as one from the future.",
-    invariant: FRESH,
-    scenario: "txn-append",
-    checks: ISOLATION,
-    difficulty: "hard",
   },
   {
     id: "PUB-39",
@@ -84,17 +72,6 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: "TXN-4",
-    title: "A resolved intent counts as written at the timestamp of its commit",
-    source: "reported: cockroachdb/cockroach#36431",
-    mechanism:
-      "A transaction commits above the clock of a node that holds one of its intents. A later snapshot notes that clock before the intent is resolved, and then takes the version for one from the future.",
-    invariant: FRESH,
-    scenario: "txn-append",
-    checks: ISOLATION,
-    difficulty: "hard",
-  },
-  {
-    id: "TXN-5",
     title: "A commit in one phase is not deduplicated",
     source: "invented: a retry is applied once",
     mechanism:
