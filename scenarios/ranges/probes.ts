@@ -4,6 +4,7 @@ import { UINT } from "../../systems/kit/shape.ts";
 import { KV_PROTOCOL } from "../../systems/ranges/collections/kv-service.ts";
 import { ARCHIVE, entryKey, LOG_PROTOCOL, stemOfName, TAIL } from "../../systems/ranges/collections/log-rows.ts";
 import { CHUNK, HEAD, OBJECT_PROTOCOL } from "../../systems/ranges/collections/object-rows.ts";
+import { MEMBER_ID_MAX, RANGE_ID_MAX } from "../../systems/ranges/descriptor.ts";
 import {
   adminOf,
   collectionServices,
@@ -21,6 +22,7 @@ import {
   wholeKey,
 } from "../../systems/ranges/index.ts";
 import { contains } from "../../systems/ranges/keys.ts";
+import { METADATA } from "../../systems/ranges/protocols.ts";
 
 /** A call, and its result as JSON, the code of its RangesError, or the name of another error. */
 type Probe = readonly [expected: string, call: () => unknown];
@@ -146,7 +148,16 @@ function logProbes(router: Router): Probe[] {
 function adminProbes(router: Router): Probe[] {
   const admin = adminOf(router);
   const key = wholeKey(PREFIXES.kv, "");
+  // Its revision is outdated, so the metadata range ignores a descriptor that it accepts.
+  const member = { id: 1, node: "n1", store: 1 };
+  const sound = { id: 1, start: "", end: null, generation: 0, revision: 0, members: [member] };
+  const publish = (fields: object) => async () =>
+    (await router.send(METADATA, "", { kind: "publish", descriptors: [{ ...sound, ...fields }] })).response.kind;
+  const withMember = (id: number) => ({ members: [member, { ...member, id }] });
+  const malformed = [{ id: 0 }, { id: RANGE_ID_MAX + 1 }, { end: "" }, { members: [] }, withMember(0)];
   return [
+    ...all("invalid", ...[...malformed, withMember(MEMBER_ID_MAX + 1)].map(publish)),
+    ...all('"done"', ...[{ id: RANGE_ID_MAX }, withMember(MEMBER_ID_MAX)].map(publish)),
     ["invalid", () => admin.setLeaving("stranger", true)],
     ["invalid", () => admin.split("x".repeat(KEY_BYTES_MAX + 2))],
     ...all(
