@@ -77,7 +77,7 @@ export const BUGS: readonly Bug[] = [
     invariant: ONCE,
     scenario: "ranges",
     checks: ["ranges-once", "linearizable"],
-    difficulty: "medium",
+    difficulty: "hard",
   },
   {
     id: "RANGES-6",
