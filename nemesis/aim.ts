@@ -2,14 +2,12 @@
  * Aim: from the entries of a fault to the hosts that it strikes now, in three steps: what the entries stand for, which
  * of these can be struck, and what of them the budget covers.
  */
-import type { Control } from "../sim/control.ts";
-import { scale } from "../sim/hash.ts";
-import { PURPOSE } from "../sim/kernel.ts";
 import { shuffled } from "../sim/random.ts";
 import { HarmBudget, type HarmOptions } from "./budget.ts";
-import type { Field, Where } from "./kinds/record.ts";
+import type { Hosts, Where } from "./kinds/record.ts";
 import { familyOf, KINDS, laneOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
+import type { FaultStage } from "./stage.ts";
 import type { Strike } from "./strike.ts";
 import {
   type Pick,
@@ -22,26 +20,26 @@ import {
 
 export class Aim {
   readonly budget: HarmBudget;
-  readonly #control: Control;
-  readonly #field: Field;
+  readonly #stage: FaultStage;
+  readonly #hosts: Hosts;
   readonly #targets: TargetResolvers;
   /** "n1/drift" and so on: who has taken what of which host. */
   readonly #lanes: Map<string, Strike> = new Map();
 
-  constructor(field: Field, targets: TargetResolvers, harm: HarmOptions) {
-    this.#control = field.control;
-    this.#field = field;
+  constructor(stage: FaultStage, hosts: Hosts, targets: TargetResolvers, harm: HarmOptions) {
+    this.#stage = stage;
+    this.#hosts = hosts;
     this.#targets = targets;
     this.budget = new HarmBudget(harm);
   }
 
   /** The hosts whose points a trigger counts. */
   watched(target: string | undefined): readonly string[] {
-    if (target === undefined) return this.#field.nodes;
+    if (target === undefined) return this.#hosts.nodes;
     // Asked at every point of the name: what needs no picking is answered without the rest.
     const resolver = this.#targets[target];
     if (resolver !== undefined) return resolver();
-    if (this.#field.nodes.includes(target)) return [target];
+    if (this.#hosts.nodes.includes(target)) return [target];
     return resolveEntry(
       target,
       [],
@@ -64,13 +62,13 @@ export class Aim {
 
   /** What of the hosts the budget covers; harm is charged, of those that are struck and no others. */
   cover(fault: Fault, hosts: readonly string[]): readonly string[] {
-    const { nodes } = this.#field;
+    const { nodes } = this.#hosts;
     const covered: string[] = [];
-    let room = this.budget.downMax - nodes.filter((node) => this.#control.stateOf(node) !== "up").length;
+    let room = this.budget.downMax - nodes.filter((node) => this.#stage.stateOf(node) !== "up").length;
     for (const host of hosts) {
       // A paused host that is killed takes no more room than it did.
       const takesRoom =
-        familyOf(fault.kind) === "process" && nodes.includes(host) && this.#control.stateOf(host) !== "paused";
+        familyOf(fault.kind) === "process" && nodes.includes(host) && this.#stage.stateOf(host) !== "paused";
       if (takesRoom && room <= 0) continue;
       if (this.budget.charge(fault, [host]).length === 0) continue;
       if (takesRoom) room--;
@@ -93,48 +91,40 @@ export class Aim {
   #resolve({ fault, index, sender }: Strike, triggerHost: string | null): Where | null {
     const { struck } = fault;
     if (struck !== undefined) {
-      if (this.#control.nowUs < struck.timeUs) return null;
+      if (this.#stage.nowUs() < struck.timeUs) return null;
       return { hosts: struck.hosts, order: struck.order ?? [], links: struck.links ?? [] };
     }
-    const pick = this.#picker(index);
+    const pick = this.#stage.picker(index);
     const around = { ...this.#surroundings((host) => this.#isPickable(fault, host)), sender };
     const entries = "hosts" in fault ? (fault.hosts ?? []) : [];
     const hosts = resolveHosts(entries, fault.groups ?? [], triggerHost, around, pick);
     const named = "links" in fault ? fault.links : undefined;
     const links = resolveLinks(named ?? [], triggerHost, around, pick);
     if (hosts === null || links === null) return null;
-    const order = fault.kind === "partition" ? orderOf(fault, hosts, this.#field.nodes, pick) : [];
+    const order = fault.kind === "partition" ? orderOf(fault, hosts, this.#hosts.nodes, pick) : [];
     return { hosts, order, links };
   }
 
   #canStrike(fault: Fault, host: string): boolean {
     const { strikesWhen } = KINDS[fault.kind];
-    if (strikesWhen !== undefined && !strikesWhen.includes(this.#control.host(host).state)) return false;
+    if (strikesWhen !== undefined && !strikesWhen.includes(this.#stage.stateOf(host))) return false;
     const lane = laneOf(fault.kind, host);
     return lane === null || !this.#lanes.has(lane);
   }
 
   /** Random picks are made among hosts that run and that the budget still covers. */
   #isPickable(fault: Fault, host: string): boolean {
-    const isRunning = this.#control.stateOf(host) !== "down";
+    const isRunning = this.#stage.stateOf(host) !== "down";
     return isRunning && this.#canStrike(fault, host) && this.budget.allows(fault, host);
   }
 
   #surroundings(isUp: (host: string) => boolean): Surroundings {
     return {
-      ...this.#field,
+      ...this.#hosts,
       targets: this.#targets,
-      groupMembers: (group) => this.#control.group(group).map((machine) => machine.name),
+      groupMembers: (group) => this.#stage.groupMembers(group),
       isUp,
     };
-  }
-
-  /** Picks of a fault are keyed by its place in the plan. */
-  #picker(index: number): Pick {
-    const { world } = this.#control;
-    const consumer = world.consumer(`nemesis/${index}`);
-    let ordinal = 0;
-    return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
   }
 }
 

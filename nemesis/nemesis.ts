@@ -1,5 +1,5 @@
 /**
- * The nemesis executes a plan in a running simulation.
+ * The nemesis executes a plan in a running simulation, or on the stage of a live run.
  *
  * Each fault is injected at its time or trigger, and healed after its duration. It is effective only if it had an
  * observable effect. A fault whose target matches no host is retried for a while, and one that exceeds the damage
@@ -8,11 +8,12 @@
 import type { Control } from "../sim/control.ts";
 import { Aim } from "./aim.ts";
 import type { HarmOptions } from "./budget.ts";
-import type { Field, Where } from "./kinds/record.ts";
-import { type FaultKind, strikeFault } from "./kinds/registry.ts";
+import type { Hosts, Where } from "./kinds/record.ts";
+import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault, Plan, StrikePoint, When } from "./plan.ts";
+import { type FaultStage, simulatedStage } from "./stage.ts";
 import { makeStrike, type Miss, type MissCode, type Strike } from "./strike.ts";
-import { pairsBetween, type TargetResolvers } from "./targets.ts";
+import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
 export type NemesisOptions = {
@@ -44,8 +45,8 @@ const STRIKE_NOTE = 0x5712_0000;
 const HEAL_NOTE = 0x4ea1_0000;
 
 export class Nemesis {
-  readonly #control: Control;
-  readonly #field: Field;
+  readonly #stage: FaultStage;
+  readonly #hosts: Hosts;
   readonly #aim: Aim;
   readonly #waitUsMax: number;
   readonly #strikes: readonly Strike[];
@@ -56,11 +57,11 @@ export class Nemesis {
   readonly #fired: Set<Strike> = new Set();
   #isOver = false;
 
-  constructor(control: Control, plan: Plan, options: NemesisOptions) {
-    this.#control = control;
-    this.#field = { control, nodes: options.nodes, clients: options.clients ?? [], keptDown: new Set() };
+  constructor(control: Control | FaultStage, plan: Plan, options: NemesisOptions) {
+    this.#hosts = { nodes: options.nodes, clients: options.clients ?? [] };
+    this.#stage = "world" in control ? simulatedStage(control, this.#hosts) : control;
     this.#waitUsMax = options.waitUsMax ?? WAIT_US_MAX;
-    this.#aim = new Aim(this.#field, options.targets ?? {}, {
+    this.#aim = new Aim(this.#stage, this.#hosts, options.targets ?? {}, {
       lastingHarmMax: options.lastingHarmMax ?? 0,
       selfQuarantined: options.selfQuarantined ?? [],
       downMax: options.downMax ?? options.nodes.length,
@@ -70,11 +71,11 @@ export class Nemesis {
 
   /** Schedules every fault. A fault whose time has passed is injected immediately. */
   start(): void {
-    const { world } = this.#control;
+    const stage = this.#stage;
     for (const strike of this.#strikes) {
       const { atUs, when } = strike.fault;
       if (when === undefined) {
-        world.schedule(Math.max(atUs ?? 0, world.nowUs), () => this.#attempt(strike, null, null));
+        stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
         continue;
       }
       const counted = this.#triggers.add(
@@ -90,12 +91,9 @@ export class Nemesis {
       this.#counted.set(strike, counted);
     }
     if (this.#triggers.isEmpty) return;
-    const before = world.onPoint;
-    const offer: typeof before = (on, name, incarnation, sender) => {
-      before?.(on, name, incarnation, sender);
-      if (!this.#isOver) this.#triggers.offer(on, name, incarnation, world.nowUs, sender);
-    };
-    world.onPoint = offer;
+    stage.onPoint((on, name, incarnation, sender) => {
+      if (!this.#isOver) this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
+    });
   }
 
   /**
@@ -104,22 +102,12 @@ export class Nemesis {
    */
   healAll(options: { readonly keepDown?: readonly string[] } = {}): void {
     this.#isOver = true;
-    for (const name of options.keepDown ?? []) {
-      this.#field.keptDown.add(name);
-      this.#control.host(name).isHeldDown = true;
-      this.#control.kill(name, "left out of the core");
-    }
+    for (const name of options.keepDown ?? []) this.#stage.keepDown(name);
     for (const strike of this.#strikes) {
       if (strike.state === "active") this.#heal(strike);
       else if (strike.state === "waiting") this.#miss(strike, this.#whyWaiting(strike));
     }
-    for (const name of [...this.#field.nodes, ...this.#field.clients]) {
-      if (this.#field.keptDown.has(name)) continue;
-      const machine = this.#control.host(name);
-      machine.isHeldDown = false;
-      if (machine.state === "paused") machine.resume();
-      else machine.boot(false);
-    }
+    for (const name of [...this.#hosts.nodes, ...this.#hosts.clients]) this.#stage.revive(name);
   }
 
   /** Returns the plan with where and when each fault was injected. With the same seed, it reproduces the run. */
@@ -145,7 +133,7 @@ export class Nemesis {
   windows(): readonly FaultWindow[] {
     return this.#strikes.flatMap(({ fault, struck, state, endUs }) => {
       if (struck === null) return [];
-      return [{ kind: fault.kind, startUs: struck.timeUs, endUs: state === "active" ? this.#control.nowUs : endUs }];
+      return [{ kind: fault.kind, startUs: struck.timeUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
     });
   }
 
@@ -165,7 +153,7 @@ export class Nemesis {
   }
 
   #whyWaiting(strike: Strike): Miss {
-    const { nowUs } = this.#control;
+    const nowUs = this.#stage.nowUs();
     const { when, atUs } = strike.fault;
     if (when === undefined && (atUs ?? 0) >= nowUs) {
       const reason = `it was scheduled for ${atUs} us, but fault injection ended at ${nowUs} us`;
@@ -199,23 +187,23 @@ export class Nemesis {
 
   #attempt(strike: Strike, at: TriggerPoint | null, deadlineUs: number | null): void {
     if (this.#isOver || strike.state !== "waiting") return;
-    const { world } = this.#control;
+    const stage = this.#stage;
     const where = this.#aim.at(strike, at?.host ?? null);
     if (where !== null) {
       this.#execute(strike, where, at);
       return;
     }
-    const untilUs = deadlineUs ?? world.nowUs + this.#waitUsMax;
-    if (world.nowUs + RETRY_US > untilUs) {
+    const untilUs = deadlineUs ?? stage.nowUs() + this.#waitUsMax;
+    if (stage.nowUs() + RETRY_US > untilUs) {
       const reason = `its target matched no host for ${this.#waitUsMax / 1000} ms`;
       this.#miss(strike, { code: "no-target", reason });
       return;
     }
-    world.schedule(world.nowUs + RETRY_US, () => this.#attempt(strike, at, untilUs));
+    stage.schedule(stage.nowUs() + RETRY_US, () => this.#attempt(strike, at, untilUs));
   }
 
   #execute(strike: Strike, found: Where, at: TriggerPoint | null): void {
-    const { world } = this.#control;
+    const stage = this.#stage;
     const { fault } = strike;
     const hosts = this.#aim.cover(fault, found.hosts);
     if (hosts.length === 0 && found.hosts.length > 0) {
@@ -227,22 +215,22 @@ export class Nemesis {
     if (!isDummy && this.#aim.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
     this.#aim.occupy(strike, hosts);
     strike.state = "active";
-    strike.struck = struckAt(world.nowUs, where, at);
-    world.note(STRIKE_NOTE ^ strike.index);
-    world.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
-    strike.heal = isDummy ? () => {} : strikeFault(fault.kind, fault, where, strike.active, this.#field);
-    world.schedule(world.nowUs + fault.forUs, () => {
+    strike.struck = struckAt(stage.nowUs(), where, at);
+    stage.note(STRIKE_NOTE ^ strike.index);
+    stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
+    strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active);
+    stage.schedule(stage.nowUs() + fault.forUs, () => {
       if (strike.state === "active") this.#heal(strike);
     });
   }
 
   #heal(strike: Strike): void {
-    const { world } = this.#control;
+    const stage = this.#stage;
     strike.state = "healed";
-    strike.endUs = world.nowUs;
+    strike.endUs = stage.nowUs();
     this.#aim.release(strike);
-    world.note(HEAL_NOTE ^ strike.index);
-    world.trace("nemesis.heal", null, { fault: strike.index, kind: strike.fault.kind, effects: strike.active.effects });
+    stage.note(HEAL_NOTE ^ strike.index);
+    stage.trace("nemesis.heal", null, { fault: strike.index, kind: strike.fault.kind, effects: strike.active.effects });
     strike.heal();
   }
 
@@ -250,7 +238,7 @@ export class Nemesis {
     strike.state = "missed";
     strike.miss = miss;
     const { index, fault } = strike;
-    this.#control.world.trace("nemesis.miss", null, { fault: index, kind: fault.kind, reason: miss.reason });
+    this.#stage.trace("nemesis.miss", null, { fault: index, kind: fault.kind, reason: miss.reason });
   }
 
   #refuse(strike: Strike, hosts: readonly string[]): void {
@@ -260,18 +248,15 @@ export class Nemesis {
     const reason = `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
     strike.miss = { code: "over-budget", reason };
     const { index, fault } = strike;
-    this.#control.world.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });
+    this.#stage.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });
   }
 
   /** Nothing that the node sends arrives any more: it never votes, acks or counts. No fault is credited for it. */
   #quarantine(host: string): void {
     if (this.#quarantined.has(host)) return;
     this.#quarantined.add(host);
-    const { network, quarantined, world } = this.#control;
-    quarantined.add(host);
-    const others = [...this.#field.nodes, ...this.#field.clients];
-    network.addRule({ pairs: pairsBetween([host], others), props: { block: true }, fault: null });
-    world.trace("nemesis.quarantine", host);
+    this.#stage.quarantine(host);
+    this.#stage.trace("nemesis.quarantine", host);
   }
 }
 

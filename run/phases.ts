@@ -11,6 +11,7 @@ import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, W
 import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
 import { remainingOperations } from "./catch-up.ts";
+import { simulatedClients } from "./client-stage.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
@@ -145,7 +146,7 @@ export class Run {
     this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
     this.#control.world.onObserverError = observerError;
     if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
-    this.#workload = new Workload(this.#control, this.#context.clients);
+    this.#workload = new Workload(simulatedClients(this.#control), this.#context.clients);
     this.#addHosts();
     this.#isSpecificationAlone = options.isSpecificationAlone ?? false;
     const isCheckSought = scenario.checks.some(({ name }) => name === options.soughtProperty);

@@ -8,9 +8,7 @@ import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import { resemblesResult } from "../checkers/results.ts";
 import { requireOutcome } from "./answers.ts";
 import type { Client, Outcome, PlannedOperation } from "./scenario.ts";
-import type { Control } from "../sim/control.ts";
-import { hashWords } from "../sim/hash.ts";
-import type { EventKind, Incarnation } from "../sim/kernel.ts";
+import type { ClientStage } from "./client-stage.ts";
 import { describeThrown } from "./place.ts";
 import type { Thrown } from "./result.ts";
 
@@ -33,19 +31,17 @@ const RETRY_PAUSE_US = 20_000;
 /** Different errors that are kept. */
 const THROWN_MAX = 20;
 
-const INVOKE: EventKind = { name: "client.invoke", sync: false, run: (invoke: () => void) => invoke() };
-
 export class Workload {
   readonly history: HistoryEvent[] = [];
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 };
-  readonly #control: Control;
+  readonly #stage: ClientStage;
   readonly #slots: Slot[];
   readonly #thrown: Map<string, { readonly error: string; times: number }> = new Map();
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
 
-  constructor(control: Control, hosts: readonly string[]) {
-    this.#control = control;
+  constructor(stage: ClientStage, hosts: readonly string[]) {
+    this.#stage = stage;
     this.#slots = hosts.map((host, place) => ({
       host,
       place,
@@ -108,11 +104,7 @@ export class Workload {
       this.onIdle?.();
       return;
     }
-    const incarnation = this.#control.host(slot.host).incarnation;
-    if (incarnation === null) return;
-    const world = this.#control.world;
-    const atUs = world.nowUs + operation.afterUs + pauseUs;
-    world.at(atUs, { owner: incarnation, kind: INVOKE, a: () => this.#invoke(slot) });
+    this.#stage.schedule(slot.host, operation.afterUs + pauseUs, () => this.#invoke(slot));
   }
 
   #invoke(slot: Slot): void {
@@ -121,7 +113,7 @@ export class Workload {
     if (operation === undefined || slot.outstanding !== null || slot.client === null) return;
     slot.next++;
     slot.outstanding = operation;
-    slot.invokedUs = this.#control.nowUs;
+    slot.invokedUs = this.#stage.nowUs();
     this.#record(slot, operation, "invoke", operation.value);
     const lost = (error: unknown): Outcome => {
       this.#noteThrown(error);
@@ -134,20 +126,20 @@ export class Workload {
     } catch (error) {
       answer = Promise.resolve(lost(error));
     }
-    const { incarnation } = this.#control.host(slot.host);
+    const uncaught = this.#stage.uncaughtOf(slot.host);
     void answer.then(
-      (outcome) => this.#take(slot, operation, outcome, incarnation),
+      (outcome) => this.#take(slot, operation, outcome, uncaught),
       (error: unknown) => this.#complete(slot, operation, lost(error)),
     );
   }
 
   /** An outcome that nobody can use ends the run. */
-  #take(slot: Slot, operation: PlannedOperation, outcome: Outcome, incarnation: Incarnation | null): void {
+  #take(slot: Slot, operation: PlannedOperation, outcome: Outcome, uncaught: (error: unknown) => void): void {
     let sound: Outcome;
     try {
       sound = requireOutcome(outcome, `client().invoke(${operation.f})`);
     } catch (error) {
-      if (incarnation !== null) this.#control.world.uncaught(incarnation, error);
+      uncaught(error);
       return;
     }
     this.#complete(slot, operation, sound);
@@ -189,29 +181,18 @@ export class Workload {
     result?: PlainJson,
     error?: string,
   ): void {
-    const { world } = this.#control;
     const index = this.history.length;
-    const timeUs = world.nowUs;
+    const timeUs = this.#stage.nowUs();
     const { process } = slot;
     const { f, key } = operation;
     const value = reported === undefined ? operation.value : reported;
     const event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } =
       key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
     if (result !== undefined) event.result = result;
-    // The digest below hashes only what the client reported, so this null does not change it.
+    // The digest hashes only what the client reported, so this null does not change it.
     else if (reported === undefined && resemblesResult(f, value)) event.result = null;
     if (error !== undefined) event.error = error;
     this.history.push(event);
-    world.note(slot.process);
-    world.note(hashWords([type, f, key ?? "", jsonOf(value), jsonOf(result)]));
-    if (world.isTracing) {
-      const { index: _index, timeUs: _timeUs, ...data } = event;
-      world.trace(`client.${type}`, slot.host, data);
-    }
+    this.#stage.record(slot.host, event, result);
   }
-}
-
-/** Most values are absent, and JSON.stringify is a call out of compiled code. */
-function jsonOf(value: PlainJson | undefined): string {
-  return value === null || value === undefined ? `${value}` : JSON.stringify(value);
 }

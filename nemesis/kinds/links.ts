@@ -9,7 +9,7 @@ import type { Random } from "../../sim/random.ts";
 import { pairsBetween, splitLink } from "../targets.ts";
 import { drawLinks } from "./draw-targets.ts";
 import { count, type OnLinks, onLinks, type Rate, rate, rates, type CommonFields } from "./fields.ts";
-import { type Executor, type Field, type RecordsOf, usual, type Where } from "./record.ts";
+import { type Executor, type Hosts, type RecordsOf, usual, type Where } from "./record.ts";
 
 export type LinkFaults = {
   loss: OnLinks & Rate;
@@ -180,7 +180,7 @@ function byRule<Fault extends CommonFields & OnLinks>(properties: (fault: Fault)
 }
 
 /** Exact links, or those of the hosts in the given direction, or all. */
-function scopeOf(fault: OnLinks, where: Where, { nodes, clients }: Field): RuleScope {
+export function scopeOf(fault: OnLinks, where: Where, { nodes, clients }: Hosts): RuleScope {
   const all = [...nodes, ...clients];
   if (fault.links !== undefined) return { pairs: where.links.map(splitLink) };
   if (fault.hosts === undefined && fault.groups === undefined) return { from: all, to: all };

@@ -4,7 +4,7 @@ import type { Random } from "../../sim/random.ts";
 import { majorityOf, pairsBetween, splitLink } from "../targets.ts";
 import { drawHost, leaderOr, sideOfLeader } from "./draw-targets.ts";
 import { type LinkEntry, links, onHosts, type OnHosts } from "./fields.ts";
-import type { Complain, DrawContext, FaultFrom, Field, RecordsOf, Where } from "./record.ts";
+import type { Complain, DrawContext, FaultFrom, Hosts, RecordsOf, Where } from "./record.ts";
 
 type Partition = OnHosts & {
   readonly shape: "halves" | "ring" | "bridge" | "isolate" | "one-way" | "link";
@@ -92,7 +92,7 @@ function drawPartition(random: Random, context: DrawContext): Partition {
 
 type LinkPair = readonly [from: string, to: string];
 
-function cutLinks(fault: PartitionFault, where: Where, { nodes, clients }: Field): readonly LinkPair[] {
+export function cutLinks(fault: PartitionFault, where: Where, { nodes, clients }: Hosts): readonly LinkPair[] {
   const { hosts, order } = where;
   // Clients that a halves partition names stand on their side and are cut from the other one.
   const cut = fault.cutClients === true ? [...nodes, ...clients] : nodes;

@@ -128,10 +128,10 @@ export type Where = {
   readonly links: readonly string[];
 };
 
-export type Field = {
+export type Hosts = { readonly nodes: readonly string[]; readonly clients: readonly string[] };
+
+export type Field = Hosts & {
   readonly control: Control;
-  readonly nodes: readonly string[];
-  readonly clients: readonly string[];
   /** Hosts that no heal boots any more. */
   readonly keptDown: Set<string>;
 };

@@ -1,0 +1,77 @@
+/** What the nemesis needs of the system that it strikes. The simulator implements it here, live runs in run/live. */
+import type { Control } from "../sim/control.ts";
+import { scale } from "../sim/hash.ts";
+import type { PlainData } from "../sim/host.ts";
+import { type ActiveFault, type Incarnation, PURPOSE } from "../sim/kernel.ts";
+import type { MachineState } from "../sim/machine.ts";
+import type { Field, Hosts, Where } from "./kinds/record.ts";
+import { strikeFault } from "./kinds/registry.ts";
+import type { Fault } from "./plan.ts";
+import { type Pick, pairsBetween } from "./targets.ts";
+
+export type PointListener = (on: string, name: string, incarnation: Incarnation | null, sender?: string | null) => void;
+
+export type FaultStage = {
+  nowUs(): number;
+  schedule(atUs: number, callback: () => void): void;
+  stateOf(host: string): MachineState;
+  groupMembers(group: string): readonly string[];
+  /** The random picks of the fault with this index in the plan. They are the same at every call. */
+  picker(index: number): Pick;
+  /** Starts a fault, counts its effects in `active`, and returns the function that heals it. */
+  strike(fault: Fault, where: Where, active: ActiveFault): () => void;
+  /** Resumes or boots a host, unless it is kept down. */
+  revive(host: string): void;
+  /** Kills a host for the rest of the run. */
+  keepDown(host: string): void;
+  /** Drops everything that a host sends, for the rest of the run. */
+  quarantine(host: string): void;
+  /** Reports the points that triggers wait for. */
+  onPoint(listener: PointListener): void;
+  /** Mixes a word into the digest. */
+  note(word: number): void;
+  trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
+};
+
+export function simulatedStage(control: Control, { nodes, clients }: Hosts): FaultStage {
+  const { world } = control;
+  const field: Field = { control, nodes, clients, keptDown: new Set() };
+  return {
+    nowUs: () => world.nowUs,
+    schedule: (atUs, callback) => void world.schedule(atUs, callback),
+    stateOf: (host) => control.stateOf(host),
+    groupMembers: (group) => control.group(group).map((machine) => machine.name),
+    picker: (index) => {
+      const consumer = world.consumer(`nemesis/${index}`);
+      let ordinal = 0;
+      return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
+    },
+    strike: (fault, where, active) => strikeFault(fault.kind, fault, where, active, field),
+    revive: (host) => {
+      if (field.keptDown.has(host)) return;
+      const machine = control.host(host);
+      machine.isHeldDown = false;
+      if (machine.state === "paused") machine.resume();
+      else machine.boot(false);
+    },
+    keepDown: (host) => {
+      field.keptDown.add(host);
+      control.host(host).isHeldDown = true;
+      control.kill(host, "left out of the core");
+    },
+    quarantine: (host) => {
+      control.quarantined.add(host);
+      const pairs = pairsBetween([host], [...nodes, ...clients]);
+      control.network.addRule({ pairs, props: { block: true }, fault: null });
+    },
+    onPoint: (listener) => {
+      const before = world.onPoint;
+      world.onPoint = (on, name, incarnation, sender) => {
+        before?.(on, name, incarnation, sender);
+        listener(on, name, incarnation, sender);
+      };
+    },
+    note: (word) => world.note(word),
+    trace: (action, host, data) => world.trace(action, host, data),
+  };
+}
