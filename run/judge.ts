@@ -31,9 +31,11 @@ type Evidence = {
   readonly liveness: Verdict | null;
   /** What `eventually` came to, each by its name. */
   readonly eventually: readonly Verdict[];
+  /** What a live run found after its faults had ended. */
+  readonly recovery?: readonly Verdict[];
   readonly bounds: readonly { readonly name: string; readonly reason: string }[];
   readonly windows: readonly FaultWindow[];
-  readonly limits: Limits;
+  readonly limits: Pick<Limits, "checkerStepsMax">;
   readonly validation: RunValidation | null;
   readonly isSpecificationAlone: boolean;
   /** What ended the run: then nothing was seen to its end, and no check is asked. */
@@ -157,6 +159,7 @@ function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerd
   named.push(...claims(evidence));
   if (evidence.liveness !== null)
     named.push({ name: evidence.liveness.checker, verdict: evidence.liveness, monitor: false });
+  for (const verdict of evidence.recovery ?? []) named.push({ name: verdict.checker, verdict, monitor: false });
   for (const verdict of evidence.eventually) named.push({ name: verdict.checker, verdict, monitor: true });
   for (const { name, reason } of evidence.bounds)
     named.push({ name, verdict: invalidVerdict(name, 0, [reason]), monitor: false });

@@ -22,6 +22,8 @@ export type FailureText = {
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
   /** The command that runs it again. */
   readonly replay: string;
+  /** The run was against real servers: its time is real, and it has no digest. */
+  readonly isLive?: boolean;
 };
 
 export function failureOf(details: FailureDetails, replay: string): FailureText {
@@ -41,10 +43,12 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
     head.push(`  ${style.bold(first.name)}${monitor}${others.length > 0 ? `; also ${others.join(", ")}` : ""}`);
   }
   const { ok, fail, info } = result.operations;
+  const seconds = (result.virtualUs / 1e6).toFixed(2);
+  const isLive = failure.isLive === true;
   const tail = [
     `  faults: ${describeFaults(failure.faultWindows, provenAtUs(failure), describeFates(result.input.choices))}`,
-    `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${(result.virtualUs / 1e6).toFixed(2)} virtual s; trace digest ${result.digest}`,
-    `  replay: ${style.bold(failure.replay)}`,
+    `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${isLive ? `${seconds} s` : `${seconds} virtual s; trace digest ${result.digest}`}`,
+    `  ${isLive ? "run the plan again" : "replay"}: ${style.bold(failure.replay)}`,
   ];
   const room = LINES_MAX - head.length - tail.length;
   const shown =

@@ -10,6 +10,7 @@ import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/proje
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort, until } from "../etcd/servers.ts";
+import { canIsolate } from "../live/live.fixture.ts";
 import { freePort } from "../ports.ts";
 import { gatewayExample } from "./gateway.ts";
 import type { Project } from "./project.ts";
@@ -77,6 +78,7 @@ export type FeatureName =
   | "serveSupervisor"
   | "gateway"
   | "gatewayScenarios"
+  | "live"
   | "lua"
   | "postgres"
   | "postgresFromWorkspaceRoot"
@@ -195,6 +197,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;
     project.write({ "supervisor.mjs": text });
     expect(await project.expect("node supervisor.mjs")).toBe("complete 2 3\n");
+  },
+  live: async (project) => {
+    const { text } = blocksOf(readPage("docs/live.md")).find(({ info }) => info === "js register.target.mjs")!;
+    project.write({ "register.target.mjs": text });
+    const command = "seedbed live register.target.mjs --duration 6s --faults partition --seed 1 --out live-run";
+    if (!canIsolate()) expect(await project.expect(command, 69)).toMatch(/no permission|need Linux/);
+    else expect(await project.expect(command)).toMatch(/packets dropped.*held.*checked: linearizable, recovers/s);
   },
   lua: async (project) => {
     expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");

@@ -159,6 +159,8 @@ test("the library merges, shrinks, explains and reports", () => FEATURES.library
 
 test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));
 
+test("the target of live.md runs", () => FEATURES.live(project));
+
 test("the example of serve.md runs", () => FEATURES.serve(project));
 
 test("the example of serve-ranges.md runs", () => FEATURES.serveRanges(project));

@@ -144,6 +144,8 @@ export type RunPage = {
   readonly digest: string | null;
   readonly virtualUs: number;
   readonly events: number;
+  /** Present for a run against real servers. */
+  readonly isLive?: true;
   /** The command that runs it again. */
   readonly replay: string;
   readonly settings: { readonly [name: string]: string | number | boolean };

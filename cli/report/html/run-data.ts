@@ -23,6 +23,7 @@ export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
 export type PageOptions = {
   /** The command that runs it again. */
   readonly replay: string;
+  readonly isLive?: true;
   readonly explanation?: PageExplanation | null;
   readonly comparison?: Comparison | null;
   /** The number of an event that has to be in the page of a long run; default: where the failure was seen. */
@@ -55,6 +56,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
     digest: result.digest,
     virtualUs: result.virtualUs,
     events: result.events,
+    ...(options.isLive === true ? { isLive: true } : {}),
     replay: options.replay,
     settings: result.input.settings,
     properties,

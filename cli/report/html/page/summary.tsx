@@ -48,14 +48,20 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
           to {milliseconds(window.toUs)}. <code>report --around EVENT</code> writes a page for another part.
         </p>
       )}
+      {page.isLive && (
+        <p>
+          This is a live run against real servers. It cannot be replayed exactly, and their messages are not recorded.
+          Their logs are in <code>logs/</code>, next to this page.
+        </p>
+      )}
       <details>
         <summary>
           {[
             counted(page.events, "event"),
-            `${(page.virtualUs / 1e6).toFixed(2)} virtual s`,
+            `${(page.virtualUs / 1e6).toFixed(2)} ${page.isLive ? "s" : "virtual s"}`,
             counted(page.operations.length, "operation"),
             counted(page.faults.length, "fault"),
-            `trace digest ${page.digest ?? "none"}`,
+            ...(page.isLive ? [] : [`trace digest ${page.digest ?? "none"}`]),
           ].join(", ")}
         </summary>
         <p>

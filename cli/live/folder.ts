@@ -1,0 +1,42 @@
+/** The folder in which a live run is kept. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { HistoryEvent } from "../../checkers/history.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { writeOut } from "../write-out.ts";
+
+const RUNS = path.join(".seedbed", "live");
+
+export class LiveFolder {
+  readonly path: string;
+  #eventsWritten = 0;
+
+  /** Throws UsageError. An earlier run is never overwritten, because it cannot be produced again. */
+  constructor(out: string | undefined, name: string) {
+    const stamp = new Date().toISOString().replace(/[-:]|\..*/g, "");
+    try {
+      fs.mkdirSync(out ?? RUNS, { recursive: true });
+      this.path = out ?? fs.mkdtempSync(path.join(RUNS, `${stamp}-${name}-`));
+      if (fs.readdirSync(this.path).length === 0) return;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      throw new UsageError(`${out ?? RUNS} cannot be used as a folder: ${code}. Choose another one with --out.`);
+    }
+    throw new UsageError(`--out: ${out} is not empty. Choose another folder.`);
+  }
+
+  file(name: string): string {
+    return path.join(this.path, name);
+  }
+
+  writeJson(name: string, value: unknown): void {
+    writeOut(this.file(name), `${JSON.stringify(value, null, 2)}\n`);
+  }
+
+  /** Appends the events that are new since the last call. */
+  saveHistory(history: readonly HistoryEvent[]): void {
+    const lines = history.slice(this.#eventsWritten).map((event) => `${JSON.stringify(event)}\n`);
+    fs.appendFileSync(this.file("history.jsonl"), lines.join(""));
+    this.#eventsWritten += lines.length;
+  }
+}

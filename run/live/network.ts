@@ -1,0 +1,89 @@
+/**
+ * The network of a live run. The runner's namespace holds a bridge, the clients' address and the packet filter. Each
+ * node has a namespace with one link to the bridge. Nothing has a route to anywhere else.
+ */
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { requireIsolation } from "./isolation.ts";
+import { CannotRun, findProgram, runTool } from "./programs.ts";
+
+export const CLIENT_ADDRESS = "10.77.0.1";
+
+export function addressesOf(nodes: readonly string[]): { readonly [node: string]: string } {
+  return Object.fromEntries(nodes.map((node, i) => [node, `10.77.0.${11 + i}`]));
+}
+
+/** Creates the network. Returns, for each address, the process that keeps its namespace alive. */
+export async function createNetwork(addresses: readonly string[]): Promise<readonly number[]> {
+  requireIsolation();
+  const holders = await Promise.all(addresses.map(holdNamespace));
+  const hub = [
+    "link add seedbed type bridge",
+    `address add ${CLIENT_ADDRESS}/24 dev seedbed`,
+    ...bringUp("seedbed"),
+    ...holders.flatMap((pid, i) => [
+      `link add node${i} type veth peer name eth0 netns ${pid}`,
+      `link set node${i} master seedbed up`,
+    ]),
+  ];
+  await runTool("ip", ["-batch", "-"], hub.join("\n"));
+  await Promise.all([
+    ...holders.map((pid, i) => {
+      const lines = [`address add ${addresses[i]}/24 dev eth0`, ...bringUp("eth0")];
+      return runTool("nsenter", [enter(pid), findProgram("ip"), "-batch", "-"], lines.join("\n"));
+    }),
+    // A kernel that lacks a part of the filter is found before the run.
+    runTool("nft", ["--check", "-f", "-"], tableOf("probe", [[CLIENT_ADDRESS, CLIENT_ADDRESS]], 1)),
+  ]);
+  return holders;
+}
+
+/** The flag of `nsenter` for the namespace of this process. */
+export function enter(holder: number): string {
+  return `--net=/proc/${holder}/ns/net`;
+}
+
+/** Without an IPv6 address, which the filter would not match. */
+function bringUp(link: string): string[] {
+  return ["link set lo up", ...(hasIpv6() ? [`link set ${link} addrgenmode none`] : []), `link set ${link} up`];
+}
+
+function hasIpv6(): boolean {
+  return existsSync("/proc/net/if_inet6");
+}
+
+function holdNamespace(): Promise<number> {
+  const child = spawn(findProgram("unshare"), ["--net", "/bin/sh", "-c", "echo; read _"], { stdio: "pipe" });
+  return new Promise((resolve, reject) => {
+    child.stdout.once("data", () => resolve(child.pid!));
+    child.stderr.once("data", (text) => reject(new CannotRun(`a node's namespace cannot be created: ${text}`.trim())));
+    child.once("error", reject);
+  });
+}
+
+export type AddressPair = readonly [from: string, to: string];
+
+/** Silently drops this share of the packets between the addresses, and counts them. */
+export async function addFilter(name: string, pairs: readonly AddressPair[], perMillion: number): Promise<void> {
+  await runTool("nft", ["-f", "-"], tableOf(name, pairs, perMillion));
+}
+
+/** Resolves with the number of packets that the filter has dropped. */
+export async function removeFilter(name: string): Promise<number> {
+  const counter = await runTool("nft", ["list", "counter", "bridge", name, "dropped"]);
+  await runTool("nft", ["delete", "table", "bridge", name]);
+  return Number(/packets (\d+)/.exec(counter)![1]);
+}
+
+/** Packets of nodes enter the bridge at `prerouting`, those of clients at `output`. */
+function tableOf(name: string, pairs: readonly AddressPair[], perMillion: number): string {
+  const links = [...new Set(pairs.map(([from, to]) => `${from} . ${to}`))].join(", ");
+  const share = perMillion < 1_000_000 ? `numgen random mod 1000000 < ${perMillion}` : "";
+  const chains = ["prerouting", "output"].map(
+    (hook) => `chain at_${hook} {
+      type filter hook ${hook} priority 0
+      ip saddr . ip daddr { ${links} } ${share} counter name dropped drop
+    }`,
+  );
+  return [`table bridge ${name} {`, "counter dropped { }", ...chains, "}", ""].join("\n");
+}

@@ -1,0 +1,58 @@
+/** Finds and runs the programs that a live run needs. */
+import { execFile } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+
+/** The machine cannot do the run. The command line prints the message, and exits with 69. */
+export class CannotRun extends Error {
+  constructor(message: string) {
+    super(message);
+    this.name = "StartError";
+  }
+}
+
+const UTIL_LINUX = "apt-get install util-linux";
+
+export const TOOLS: { readonly [program: string]: string } = {
+  unshare: UTIL_LINUX,
+  nsenter: UTIL_LINUX,
+  setpriv: UTIL_LINUX,
+  ip: "apt-get install iproute2",
+  nft: "apt-get install nftables",
+};
+
+/** An ordinary user's PATH often lacks these. */
+const SYSTEM_FOLDERS = ["/usr/sbin", "/sbin"];
+const TOOL_MS_MAX = 30_000;
+
+/** The absolute path of a program. Throws CannotRun, with `advice` on how to install it. */
+export function findProgram(program: string, advice: string | undefined = TOOLS[program]): string {
+  const isPath = program.includes("/");
+  const folders = isPath ? ["."] : [...(process.env["PATH"] ?? "").split(":").filter(Boolean), ...SYSTEM_FOLDERS];
+  const found = folders.map((folder) => path.resolve(folder, program)).find(isExecutable);
+  if (found !== undefined) return found;
+  const what = isPath ? "is not an executable file" : "was not found on PATH";
+  const next = typeof advice === "string" ? ` To install it: ${advice}` : "";
+  throw new CannotRun(`the program ${JSON.stringify(program)} ${what}.${next}`);
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    fs.accessSync(file, fs.constants.X_OK);
+    return fs.statSync(file).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Resolves with the program's output. Rejects with CannotRun. */
+export function runTool(program: string, words: readonly string[], input: string = ""): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const child = execFile(findProgram(program), words, { timeout: TOOL_MS_MAX }, (error, stdout, stderr) => {
+      if (error === null) resolve(stdout);
+      else reject(new CannotRun(`${program} failed: ${(stderr.trim() || error.message).split("\n")[0]}`));
+    });
+    // A program that exits without reading reports its own error.
+    child.stdin?.on("error", () => {}).end(input);
+  });
+}
