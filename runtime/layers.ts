@@ -157,6 +157,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/ranges/client": "systems/ranges/node",
   "seedbed/transactions": "systems/transactions",
   "seedbed/supervisor": "systems/supervisor",
+  "seedbed/mysql": "systems/mysql",
   "seedbed/gateway": "systems/gateway/node",
   "seedbed/level": "systems/storage/level",
   "seedbed/tla": "tla",

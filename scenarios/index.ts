@@ -10,12 +10,28 @@ import * as kv from "./kv/index.ts";
 import * as lessons from "./lessons/index.ts";
 import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
+import * as mysql from "./mysql/index.ts";
 import * as supervisor from "./supervisor/index.ts";
 import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 import * as txn from "./txn/index.ts";
 
-const SYSTEMS = [kv, etcd, crdt, balancer, membership, lsm, blink, ranges, txn, supervisor, gateway, guests, lessons];
+const SYSTEMS = [
+  kv,
+  etcd,
+  crdt,
+  balancer,
+  membership,
+  lsm,
+  blink,
+  ranges,
+  txn,
+  supervisor,
+  mysql,
+  gateway,
+  guests,
+  lessons,
+];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
 

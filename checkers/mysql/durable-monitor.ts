@@ -1,0 +1,81 @@
+/** At all times, a shard's primary has each acknowledged write or a later one, unless a failover reported its loss. */
+import type { Monitor, Violation } from "../monitor.ts";
+import { contains, type Fleet } from "./fleet.ts";
+import type { MysqlRecords, PoolRecord } from "./record.ts";
+
+type Write = { readonly value: string; readonly sequence: number };
+
+export class DurableMonitor implements Monitor<MysqlRecords> {
+  readonly name = "mysql.durable";
+  readonly violations: Violation[] = [];
+  /** The acknowledged writes that failovers have given up. */
+  givenUp = 0;
+  readonly #fleet: Fleet;
+  /** Each value is written once. They are numbered in the order in which they were logged. */
+  readonly #order = new Map<string | null | undefined, number>();
+  /** By id, the newest last. */
+  readonly #acknowledged = new Map<number, Write[]>();
+  #judged = 0;
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+  }
+
+  readonly listens: Monitor<MysqlRecords>["listens"] = {
+    "mysql.logged": ({ writes }) => {
+      for (const [, value] of writes) if (value !== null) this.#order.set(value, this.#order.size + 1);
+    },
+    "mysql.acknowledged": ({ gtid, writes }, { host, timeUs }) => {
+      if (this.#fleet.cutOff.get(host) === true) return;
+      for (const [id, value] of writes) {
+        const all = [...(this.#acknowledged.get(id) ?? []), { value: value!, sequence: gtid.sequence }];
+        this.#acknowledged.set(
+          id,
+          all.sort((a, b) => this.#rank(a.value) - this.#rank(b.value)),
+        );
+        this.#judged++;
+        this.#check(this.#fleet.ownerOf(id), timeUs);
+      }
+    },
+    "mysql.server": (_, { host, timeUs }) =>
+      this.#check(
+        this.#fleet.serving().find(({ primary }) => primary === host),
+        timeUs,
+      ),
+    "mysql.stored": (_, { timeUs }) => {
+      for (const pool of this.#fleet.losing) this.#giveUp(pool);
+      for (const pool of this.#fleet.serving()) this.#check(pool, timeUs);
+    },
+  };
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  #rank(value: string | undefined): number {
+    return this.#order.get(value) ?? 0;
+  }
+
+  #giveUp({ range, loss }: PoolRecord): void {
+    const after = loss?.after[0]?.sequence ?? 0;
+    for (const [id, writes] of this.#acknowledged) {
+      if (!contains(range, id)) continue;
+      const kept = writes.filter(({ sequence }) => sequence <= after);
+      this.givenUp += writes.length - kept.length;
+      this.#acknowledged.set(id, kept);
+    }
+  }
+
+  #check(pool: PoolRecord | undefined, timeUs: number): void {
+    if (pool === undefined) return;
+    const rows = this.#fleet.servers.get(pool.primary)?.rows;
+    for (const [id, writes] of this.#acknowledged) {
+      const [last, found] = [writes.at(-1), rows?.get(id)];
+      if (last === undefined || !contains(pool.range, id) || this.#rank(found) >= this.#rank(last.value)) continue;
+      const has = found === undefined ? "no such row" : `the older value ${found}`;
+      const message = `${last.value} was acknowledged for id ${id}, but the primary ${pool.primary} has ${has}.`;
+      this.violations.push({ message, host: pool.primary, timeUs });
+      return;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+/** A topology store, two managers and up to eleven simulated servers, under an application's writes. */
+import { linearizable } from "../../run/checks.ts";
+import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
+import type { Program } from "../../sim/host.ts";
+import { mysqlServer, storeServer } from "../../systems/mysql/index.ts";
+import { floorsOf } from "../floors.ts";
+import { listed } from "./index.ts";
+import { operatorOf } from "./operator.ts";
+import { drawPlan, failoverPlan, KINDS, POINTS } from "./plans.ts";
+import { MANAGERS, MYSQL_SETTINGS, type MysqlContext, SERVERS, STORE } from "./settings.ts";
+import { TARGETS, watchMysql } from "./watch.ts";
+import { clientOf, finalReads, livenessOf, operationsOf, writesOf } from "./workload.ts";
+
+/** The only reads are the final ones: each finds the last acknowledged write, or one that may be later. */
+const lastWrite: Check = {
+  name: "linearizable",
+  check: (run) =>
+    linearizable("kv").check({ ...run, history: run.history.filter(({ f }) => f === "put" || f === "get") }),
+};
+
+function programOf(name: string, context: MysqlContext): Program {
+  if (name === STORE) return storeServer();
+  if (MANAGERS.includes(name)) return operatorOf(context);
+  return mysqlServer({ id: SERVERS.indexOf(name) + 1, lagUsMax: context.settings.lagUsMax });
+}
+
+const SHARED = {
+  nodeNames: [STORE, ...MANAGERS, ...SERVERS],
+  node: programOf,
+  client: clientOf,
+  livenessOperations: livenessOf,
+  finalOperations: finalReads,
+  faults: { kinds: KINDS, points: POINTS },
+  targets: TARGETS,
+  floors: floorsOf(25),
+  limits: { livenessUsMax: 20_000_000 },
+} as const;
+
+export const mysql: Scenario = scenario({
+  ...listed("mysql"),
+  ...SHARED,
+  settings: MYSQL_SETTINGS,
+  operations: operationsOf,
+  plan: drawPlan,
+  watch: watchMysql,
+  checks: [lastWrite],
+});
+
+export const mysqlLossy: Scenario = scenario({
+  ...listed("mysql-lossy"),
+  ...SHARED,
+  settings: {
+    ...MYSQL_SETTINGS,
+    isSemiSync: { ...MYSQL_SETTINGS.isSemiSync, truePerMillion: 400_000 },
+    acceptsLoss: { ...MYSQL_SETTINGS.acceptsLoss, truePerMillion: 1_000_000 },
+  },
+  operations: operationsOf,
+  plan: drawPlan,
+  watch: watchMysql,
+  checks: [],
+});
+
+export const mysqlFailover: Scenario = scenario({
+  ...listed("mysql-failover"),
+  ...SHARED,
+  nodeNames: [STORE, ...MANAGERS, ...SERVERS.slice(0, 4)],
+  settings: { ...MYSQL_SETTINGS, chaosUs: { ...MYSQL_SETTINGS.chaosUs, min: 2_200_000, max: 2_200_000 } },
+  operations: writesOf,
+  plan: failoverPlan,
+  watch: (control, context, options) => watchMysql(control, context, options, true),
+  checks: [lastWrite],
+});

@@ -1,0 +1,180 @@
+/** The program of a manager's host. It carries out the console's orders, and repairs what it finds broken. */
+import type { Host, Program } from "../../sim/host.ts";
+import * as mysql from "../../systems/mysql/index.ts";
+import { serveCalls } from "../../systems/mysql/model/calls.ts";
+import { queue } from "../../systems/mysql/model/data.ts";
+import { CUTOVER_ID, layoutOf, MANAGERS, type MysqlContext, STORE } from "./settings.ts";
+
+export const ORDERS = [
+  "promote",
+  "failover",
+  "reopen",
+  "clone",
+  "rejoin",
+  "replace",
+  "split",
+  "cutover",
+  "resume",
+] as const;
+export type Order = (typeof ORDERS)[number];
+/** `pick` chooses the pool, the replica and the variant. */
+export type Console = { order(order: Order, pick: number): void };
+
+const ROUND_US = 150_000;
+/** An operation that makes no step for this long is resumed, and after two failures abandoned. */
+const PATIENCE_US = 500_000;
+
+type Desk = {
+  readonly host: Host;
+  readonly context: MysqlContext;
+  readonly manager: mysql.Manager;
+  readonly driver: mysql.Driver;
+};
+
+function deskOf(host: Host, context: MysqlContext): Desk {
+  const driver = mysql.modelDriver(host);
+  const manager = mysql.createManager(host, {
+    ...{ driver, store: mysql.modelStore(host, STORE), chunkRows: context.settings.chunkRows },
+    ...{ pollUs: 15_000, catchUpUs: 600_000 },
+    publish: async (routing) => host.observe("mysql.published", () => routing),
+    onStep: (text) => host.log(text),
+  });
+  return { host, context, manager, driver };
+}
+
+/** Null after a failure that the manager declares. */
+function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
+  return work.catch((error) => {
+    const isDeclared =
+      error instanceof mysql.ServerError || (error instanceof mysql.ManagerError && error.code !== "corrupt");
+    if (!isDeclared) throw error;
+    host.log(error.message);
+    return null;
+  });
+}
+
+async function run({ host, manager }: Desk, request: mysql.Request): Promise<mysql.Report | null> {
+  host.log("request", () => request);
+  const report = await tolerate(host, manager.run(request));
+  if (report === null) return null;
+  host.mark(`mysql.${request.kind}-done`);
+  host.observe("mysql.reported", () => report);
+  return report;
+}
+
+async function failOver(desk: Desk, pool: string): Promise<void> {
+  const report = await run(desk, { kind: "failover", pool, acceptsLoss: false });
+  if (report === null && desk.context.settings.acceptsLoss)
+    await run(desk, { kind: "failover", pool, acceptsLoss: true });
+}
+
+function splitRequestOf({ pools }: mysql.Topology, { name, range }: mysql.Pool): mysql.Request {
+  const child = pools.find(({ parent }) => parent !== null);
+  if (child === undefined) {
+    const children = [0, 1].map((half) => ({ name: `${name}${half}`, min: range.min + 7 * half }));
+    return { kind: "split", pool: name, children, replicas: 1 };
+  }
+  const kind = child.state === "copied" ? "split-reads" : child.state === "reads" ? "split-writes" : "split-cleanup";
+  return { kind, pool: child.parent! };
+}
+
+async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
+  const topology = await desk.manager.topology();
+  const serving = topology.pools.filter(({ state }) => state === "serving");
+  const chosen = serving[pick % serving.length]!;
+  const { name: pool, replicas } = chosen;
+  const { server } = replicas[(pick >> 2) % replicas.length]!;
+  if (order === "resume") return desk.manager.resume(pick % 2 === 0 ? pool : undefined);
+  if (order === "failover") return failOver(desk, pool);
+  if (order === "reopen") return run(desk, { kind: order, pool });
+  if (order === "promote") return run(desk, { kind: order, pool, to: pick % 3 === 0 ? null : server });
+  if (order === "rejoin") return run(desk, { kind: order, pool, server });
+  if (order === "clone")
+    return run(desk, { kind: order, pool, role: (["active", "standby", "backup"] as const)[pick % 3]! });
+  if (order === "split") return run(desk, splitRequestOf(topology, serving[0]!));
+  if (order === "replace") {
+    const removal = await run(desk, { kind: "remove", pool, server, isGone: false });
+    // No client has ever sent a write to a backup, so it can be used again at once.
+    const isBackup = replicas.some((one) => one.server === server && one.role === "backup");
+    return removal !== null && isBackup ? run(desk, { kind: "add-spare", server }) : null;
+  }
+  // Sometimes the operator names an id that is in use, which the manager must refuse.
+  const last = serving.find(({ range }) => range.max === null)!;
+  const used = { min: last.range.min + 1, max: null };
+  const isMistaken =
+    pick % 4 === 0 && !desk.context.settings.acceptsLoss && (await desk.driver.countRows(last.primary, used)) > 1;
+  return run(desk, { kind: order, pool: last.name, name: "z", min: isMistaken ? used.min : CUTOVER_ID, replicas: 1 });
+}
+
+type Stuck = { readonly progress: string; readonly sinceUs: number; readonly failures: number };
+
+async function repair(
+  desk: Desk,
+  stuck: Map<string, Stuck>,
+  { name: pool, primary, replicas }: mysql.Pool,
+  operation?: mysql.Operation,
+): Promise<unknown> {
+  const { host, driver, manager } = desk;
+  const nowUs = host.clock.monotonicUs();
+  const known = stuck.get(pool);
+  if (operation === undefined) stuck.delete(pool);
+  else {
+    const progress = `${operation.epoch}.${operation.step}`;
+    if (known?.progress !== progress)
+      return stuck.set(pool, { progress, sinceUs: nowUs, failures: known?.failures ?? 0 });
+    if (nowUs - known.sinceUs < PATIENCE_US) return;
+  }
+  const [status, ...others] = await Promise.all(
+    [primary, ...replicas.map(({ server }) => server)].map((server) => tolerate(host, driver.status(server))),
+  );
+  if (operation !== undefined) {
+    const failures = known!.failures + 1;
+    stuck.set(pool, { ...known!, failures: failures % 3 });
+    if (failures < 3 && (status !== null || operation.request.kind === "failover")) {
+      await manager.resume(pool);
+      return host.mark("mysql.resumed");
+    }
+  }
+  if (status === null) return failOver(desk, pool);
+  if (status!.isReadOnly || operation !== undefined) return run(desk, { kind: "reopen", pool });
+  const broken = replicas.find(
+    ({ state }, i) => others[i] !== null && (state !== "attached" || !others[i]!.replication?.isReceiving),
+  );
+  return broken === undefined ? null : run(desk, { kind: "rejoin", pool, server: broken.server });
+}
+
+export function operatorOf(context: MysqlContext): Program {
+  return async (host) => {
+    const [ordered, desk] = [deskOf(host, context), deskOf(host, context)];
+    const inTurn = queue();
+    const orders: Console = {
+      order: (order, pick) =>
+        host.spawn("order", async () => void (await inTurn(() => tolerate(host, obey(ordered, order, pick))))),
+    };
+    serveCalls(host, orders);
+    const stuck = new Map<string, Stuck>();
+    let isResumed = host.boot.incarnation === 1;
+    const round = async (): Promise<unknown> => {
+      const topology = await tolerate(host, desk.manager.topology());
+      if (topology === null) return host.name === MANAGERS[0] ? desk.manager.init(layoutOf(context)) : null;
+      // After a restart, as an operator would.
+      if (!isResumed) isResumed = (await tolerate(host, desk.manager.resume())) !== null;
+      for (const pool of topology.pools.filter(({ state }) => state === "serving"))
+        await tolerate(
+          host,
+          repair(
+            desk,
+            stuck,
+            pool,
+            topology.operations.find(({ pools }) => pools.includes(pool.name)),
+          ),
+        );
+      if (topology.operations.some(({ request }) => request.kind === "add-spare")) await desk.manager.resume();
+      return null;
+    };
+    for (;;) {
+      await host.timers.sleep(ROUND_US * (1 + 2 * MANAGERS.indexOf(host.name)));
+      await tolerate(host, round());
+    }
+  };
+}

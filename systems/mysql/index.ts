@@ -1,0 +1,34 @@
+/** `seedbed/mysql`: a manager for range-sharded MySQL, and a simulated server to test it with. See docs/mysql.md. */
+export type {
+  Chunk,
+  Driver,
+  IdRange,
+  Replication,
+  ServerErrorCode,
+  ServerStatus,
+  Snapshot,
+  Target,
+  TopologyStore,
+} from "./driver.ts";
+export { ServerError } from "./driver.ts";
+export { ManagerError, type ManagerErrorCode } from "./errors.ts";
+export type { ManagerHost } from "./job.ts";
+export type { Layout } from "./layout.ts";
+export { createManager, type Manager, type ManagerOptions, type Report } from "./manager.ts";
+export { type ModelClient, modelClient, modelDriver, type WriteOutcome } from "./model/client.ts";
+export { mysqlServer, type ServerOptions } from "./model/server.ts";
+export { modelStore, storeServer } from "./model/store.ts";
+export { formatPosition, type Gtid, type Position, parsePosition } from "./position.ts";
+export { type Routing, type Shard, shardFor } from "./routing.ts";
+export type {
+  Child,
+  Loss,
+  Operation,
+  Pool,
+  PoolState,
+  Replica,
+  ReplicaState,
+  Request,
+  Role,
+  Topology,
+} from "./topology.ts";

@@ -1,0 +1,152 @@
+/** Runs operations step by step, and stores each step's completion. */
+import type { Driver, TopologyStore } from "./driver.ts";
+import { checkRequest } from "./format.ts";
+import { type Edit, Job, type ManagerHost, type Tools } from "./job.ts";
+import { type Layout, topologyOf } from "./layout.ts";
+import { Ledger } from "./ledger.ts";
+import { begin, checkEmpty, checkServers, stepsOf } from "./requests.ts";
+import { type Routing, shardsOf } from "./routing.ts";
+import { childrenOf, type Loss, type Operation, poolOf, type Request, type Topology } from "./topology.ts";
+
+export type ManagerOptions = {
+  readonly driver: Driver;
+  readonly store: TopologyStore;
+  /** Hands the routing configuration to the application. Calls of several managers may arrive out of order. */
+  readonly publish?: (routing: Routing) => Promise<void>;
+  /** Called before each step. `index` counts from 0. */
+  readonly onStep?: (text: string, index: number, count: number) => void;
+  /** Rows that are copied or deleted at once. Default: 2,000. */
+  readonly chunkRows?: number;
+  /** The pause between two questions to a replica that catches up. Default: 10 ms. */
+  readonly pollUs?: number;
+  /** How long a replica may take to catch up. Default: 60 s. */
+  readonly catchUpUs?: number;
+};
+
+export type Report = {
+  readonly request: Request;
+  /** The pool's primary after a promotion, a failover or reopening. */
+  readonly primary: string | null;
+  /** Null unless this failover may have lost acknowledged writes. */
+  readonly loss: Loss | null;
+  /** Replicas of the operation's pools that need `rejoin`. */
+  readonly notAttached: readonly string[];
+};
+
+/** Methods fail with ManagerError, ServerError, or an error of the store or of `publish`. */
+export type Manager = {
+  /** Stores the first topology, sets up replication and opens the primaries. */
+  init(layout: Layout): Promise<readonly Report[]>;
+  /** Makes the checks of `run`, and describes its steps. It changes nothing. */
+  plan(request: Request): Promise<readonly string[]>;
+  /** If a step fails, the operation stays stored. */
+  run(request: Request): Promise<Report>;
+  /** Takes over and completes the unfinished operations, or those of one pool. Throws the first failure at the end. */
+  resume(pool?: string): Promise<readonly Report[]>;
+  topology(): Promise<Topology>;
+  routing(): Promise<Routing>;
+};
+
+function reportOf({ topology, operation }: Job): Report {
+  const { request, choice } = operation;
+  const pools = topology.pools.filter(({ name, state }) => state === "serving" && operation.pools.includes(name));
+  const pool = choice === null || request.kind === "split-writes" ? undefined : pools[0];
+  const replicas = pools.flatMap((one) => one.replicas);
+  return {
+    request,
+    primary: pool?.primary ?? null,
+    loss: pool !== undefined && choice!.doubts.length > 0 ? pool.loss : null,
+    notAttached: replicas.filter(({ state }) => state !== "attached").map(({ server }) => server),
+  };
+}
+
+export function createManager(host: ManagerHost, options: ManagerOptions): Manager {
+  const { driver, chunkRows = 2_000, pollUs = 10_000, catchUpUs = 60_000_000 } = options;
+  for (const [name, value] of Object.entries({ chunkRows, pollUs, catchUpUs }))
+    if (!Number.isSafeInteger(value) || value < 1) throw new RangeError(`${name} must be an integer from 1.`);
+  const ledger = new Ledger(options.store, options.publish);
+  const tools: Tools = { host, driver, ledger, chunkRows, pollUs, catchUpUs };
+
+  const complete = async (job: Job): Promise<Report> => {
+    const steps = stepsOf(job.operation);
+    while (job.operation.step < steps.length) {
+      const step = steps[job.operation.step]!;
+      const isDue = step.pool === undefined || job.operation.pools.includes(step.pool);
+      if (isDue) options.onStep?.(step.text, job.operation.step, steps.length);
+      const edit = isDue ? ((await step.run(job)) as Edit | undefined) : undefined;
+      host.mark("mysql.step-done");
+      await job.change((topology, operation) => {
+        edit?.(topology, operation);
+        if (++operation.step === steps.length)
+          topology.operations = topology.operations.filter((one) => one !== operation);
+      });
+    }
+    return reportOf(job);
+  };
+
+  const plan = async (request: Request): Promise<readonly string[]> => {
+    checkRequest(request);
+    const { topology } = await ledger.read();
+    const before = { ...topology };
+    const operation = begin(topology, request);
+    await checkServers(driver, before, request);
+    const ended = before.operations.filter((one) => !topology.operations.includes(one));
+    const dissolved =
+      "pool" in request ? childrenOf(before, request.pool).filter((one) => !topology.pools.includes(one)) : [];
+    return [
+      ...ended.map((one) => `abandon the unfinished ${one.request.kind}`),
+      ...dissolved.map(({ name }) => `dissolve ${name}, and list its servers as spares`),
+      ...stepsOf(operation).map(({ text }) => text),
+    ];
+  };
+
+  const takeOver = (known: Operation): Promise<Job | null> =>
+    ledger.change((topology) => {
+      const operation = topology.operations.find(({ epoch }) => epoch === known.epoch);
+      if (operation === undefined) return null;
+      operation.epoch = ++topology.epoch;
+      return new Job(tools, topology, operation);
+    });
+
+  const resume = async (pool?: string): Promise<readonly Report[]> => {
+    const { version, topology } = await ledger.read();
+    if (pool !== undefined) poolOf(topology, pool);
+    // A manager may have been killed between its last change and the publication.
+    await ledger.announce(version, topology);
+    const reports: Report[] = [];
+    const failures: unknown[] = [];
+    for (const operation of topology.operations) {
+      const { pools, request } = operation;
+      if (pool !== undefined && !pools.includes(pool) && !("pool" in request && request.pool === pool)) continue;
+      try {
+        const job = await takeOver(operation);
+        if (job !== null) reports.push(await complete(job));
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    if (failures.length > 0) throw failures[0];
+    return reports;
+  };
+
+  return {
+    init: async (layout) => {
+      const topology = topologyOf(layout);
+      for (const server of layout.spares) await checkEmpty(driver, server);
+      for (const { name } of topology.pools) begin(topology, { kind: "reopen", pool: name });
+      await ledger.create(topology);
+      return resume();
+    },
+    plan,
+    run: async (request) => {
+      await plan(request);
+      return complete(await ledger.change((topology) => new Job(tools, topology, begin(topology, request))));
+    },
+    resume,
+    topology: async () => (await ledger.read()).topology,
+    routing: async () => {
+      const { version, topology } = await ledger.read();
+      return { version, shards: shardsOf(topology) };
+    },
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * Calls over datagrams that behave like calls over a connection: a call that changes something takes effect at most
+ * once, never after a later one, and only in the boot of the server that the caller knows.
+ */
+import type { Host } from "../../../sim/host.ts";
+import { jsonCodec } from "../../kit/json-codec.ts";
+import { ServerError } from "../driver.ts";
+
+export const CALL_PORT = 3306;
+export const CALL_US = 150_000;
+const SERIALS_PER_BOOT = 4_294_967_296;
+
+type Failure = { readonly code: ServerError["code"]; readonly detail: string };
+/** `boot` is null in a call that changes nothing. In an answer, it is the server's. */
+type Message = {
+  readonly type: string;
+  readonly serial: number;
+  readonly boot: number | null;
+  readonly body: unknown;
+  readonly failure?: Failure;
+};
+
+// biome-ignore lint/suspicious/noExplicitAny: a table of functions with any arguments
+type Handlers = { readonly [type: string]: (...args: any[]) => unknown };
+type Call<H extends Handlers> = <Type extends keyof H & string>(
+  server: string,
+  type: Type,
+  ...args: Parameters<H[Type]>
+) => Promise<Awaited<ReturnType<H[Type]>>>;
+
+export function serveCalls(host: Host, handlers: Handlers): void {
+  const boot = host.boot.incarnation;
+  const serials = new Map<string, number>();
+  const socket = host.net.open<Message>({
+    port: CALL_PORT,
+    codec: jsonCodec(),
+    onMessage: async (call, from) => {
+      const answer = { type: "answer", serial: call.serial, boot, body: null };
+      if (call.boot !== null) {
+        const caller = `${from.host}:${from.port}`;
+        if (call.serial <= (serials.get(caller) ?? 0)) return;
+        serials.set(caller, call.serial);
+      }
+      try {
+        if ((call.boot ?? boot) !== boot) throw new ServerError("unreachable", host.name, "the connection was reset.");
+        socket.send(from, { ...answer, body: (await handlers[call.type]?.(...(call.body as unknown[]))) ?? null });
+      } catch (error) {
+        if (!(error instanceof ServerError)) throw error;
+        const detail = error.message.slice(`${host.name}: `.length);
+        socket.send(from, { ...answer, failure: { code: error.code, detail } });
+      }
+    },
+  });
+}
+
+/** `ask` is for calls that change nothing. Both fail with ServerError. */
+export function openCalls<H extends Handlers>(host: Host): { readonly ask: Call<H>; readonly tell: Call<H> } {
+  let last = host.boot.incarnation * SERIALS_PER_BOOT;
+  const boots = new Map<string, number>();
+  const waiting = new Map<number, (answer: Message | null) => void>();
+  const socket = host.net.open<Message>({
+    port: 0,
+    codec: jsonCodec(),
+    onMessage: (answer) => waiting.get(answer.serial)?.(answer),
+  });
+  const send = async (server: string, type: string, body: unknown, boot: number | null): Promise<never> => {
+    const serial = ++last;
+    socket.send({ host: server, port: CALL_PORT }, { type, serial, boot, body });
+    const timer = host.timers.after(CALL_US, () => waiting.get(serial)?.(null));
+    const answer = await new Promise<Message | null>((resolve) => waiting.set(serial, resolve));
+    waiting.delete(serial);
+    timer.cancel();
+    if (answer === null) throw new ServerError("unreachable", server, "no answer.");
+    boots.set(server, answer.boot!);
+    if (answer.failure !== undefined) throw new ServerError(answer.failure.code, server, answer.failure.detail);
+    return answer.body as never;
+  };
+  return {
+    ask: (server, type, ...args) => send(server, type, args, null),
+    tell: async (server, type, ...args): Promise<never> => {
+      if (!boots.has(server)) await send(server, "hello", [], null);
+      return send(server, type, args, boots.get(server)!);
+    },
+  };
+}

@@ -1,0 +1,112 @@
+/** What a simulated server keeps on disk: one table, the binary log, its source and the manager's epoch. */
+import type { Transaction } from "../../../checkers/mysql/record.ts";
+import type { Host } from "../../../sim/host.ts";
+import { Journal } from "../../kit/journal.ts";
+import type { Gtid } from "../position.ts";
+
+export type Row = readonly [id: number, value: string];
+
+export type Change =
+  | { readonly kind: "epoch"; readonly epoch: number }
+  | { readonly kind: "source"; readonly source: string | null }
+  /** Empties the table and the log. */
+  | { readonly kind: "reset" }
+  | { readonly kind: "rows"; readonly rows: readonly Row[] }
+  | { readonly kind: "start"; readonly gtid: Gtid | null }
+  | { readonly kind: "log"; readonly transactions: readonly Transaction[] };
+
+/** A list of JSON values on disk. `values` has those that earlier boots appended. */
+export async function openList<T>(
+  host: Host,
+  folder: string,
+): Promise<{ values: T[]; append(value: T): Promise<void> }> {
+  const records: Uint8Array[] = [];
+  const journal = await Journal.open(host, {
+    ...{ folder, name: "mysql", bytesMax: Number.MAX_SAFE_INTEGER },
+    absorb: (record) => records.push(record) > 0,
+    snapshot: () => records,
+  });
+  return {
+    values: records.map((record) => JSON.parse(new TextDecoder().decode(record)) as T),
+    append: (value) => journal.append(new TextEncoder().encode(JSON.stringify(value))),
+  };
+}
+
+/** Runs tasks one after the other. */
+export function queue(): <T>(task: () => Promise<T>) => Promise<T> {
+  let tail: Promise<unknown> = Promise.resolve();
+  return (task) => {
+    const result = tail.then(task);
+    tail = result.catch(() => {});
+    return result;
+  };
+}
+
+export function isSame(a: Gtid | null, b: Gtid | null): boolean {
+  return a?.server === b?.server && a?.sequence === b?.sequence;
+}
+
+export class Data {
+  epoch = 0;
+  source: string | null = null;
+  rows: Map<number, string> = new Map();
+  /** The last transaction before the log. */
+  start: Gtid | null = null;
+  log: Transaction[] = [];
+  /** How many transactions of the log the rows show. */
+  committed = 0;
+  #append: (change: Change) => Promise<void> = async () => {};
+
+  /** Crash recovery commits all that is in the log, acknowledged or not. */
+  static async open(host: Host): Promise<Data> {
+    const { values, append } = await openList<Change>(host, "/mysql");
+    const data = new Data();
+    for (const change of values) {
+      data.#apply(change);
+      data.commit(data.log.length);
+    }
+    data.#append = append;
+    return data;
+  }
+
+  /** The change is visible once it is durable. */
+  async store(change: Change): Promise<void> {
+    await this.#append(change);
+    this.#apply(change);
+  }
+
+  #apply(change: Change): void {
+    if (change.kind === "epoch") this.epoch = change.epoch;
+    else if (change.kind === "source") this.source = change.source;
+    else if (change.kind === "reset") Object.assign(this, { rows: new Map(), start: null, log: [], committed: 0 });
+    else if (change.kind === "rows") for (const [id, value] of change.rows) this.rows.set(id, value);
+    else if (change.kind === "start") this.start = change.gtid;
+    else this.log.push(...change.transactions);
+  }
+
+  /** Makes the first `count` transactions of the log visible. */
+  commit(count: number): void {
+    for (; this.committed < count; this.committed++)
+      for (const [id, value] of this.log[this.committed]!.writes) {
+        if (value === null) this.rows.delete(id);
+        else this.rows.set(id, value);
+      }
+  }
+
+  /** The position after the first `count` transactions of the log. */
+  gtidAfter(count: number = this.log.length): Gtid | null {
+    return this.log[count - 1]?.gtid ?? this.start;
+  }
+
+  /** The inverse of `gtidAfter`. Null if the log does not pass through this position. */
+  countUpTo(gtid: Gtid | null): number | null {
+    const count = (gtid?.sequence ?? 0) - (this.start?.sequence ?? 0);
+    return count >= 0 && count <= this.log.length && isSame(this.gtidAfter(count), gtid) ? count : null;
+  }
+
+  history(): readonly Gtid[] {
+    const last = new Map(this.start === null ? [] : [[this.start.server, this.start]]);
+    for (const { gtid } of this.log) last.set(gtid.server, gtid);
+    return [...last.values()];
+  }
+}

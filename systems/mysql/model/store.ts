@@ -1,0 +1,47 @@
+/** A store for the topology on one simulated host. */
+import type { Host, Program } from "../../../sim/host.ts";
+import { arrayOfBytes, bytesOfArray } from "../../kit/byte-string.ts";
+import type { TopologyStore } from "../driver.ts";
+import { decodeTopology } from "../format.ts";
+import { openCalls, serveCalls } from "./calls.ts";
+import { openList, queue } from "./data.ts";
+
+type Verbs = {
+  read(): { readonly version: number; readonly text: string } | null;
+  swap(version: number, text: string): Promise<boolean>;
+};
+
+export function storeServer(): Program {
+  return async (host) => {
+    const { values, append } = await openList<string>(host, "/topology");
+    const inTurn = queue();
+    const show = (): void =>
+      host.observe("mysql.stored", () => ({ version: values.length, ...decodeTopology(arrayOfBytes(values.at(-1)!)) }));
+    // The last boot may have ended between a write and its answer.
+    if (values.length > 0) show();
+    const verbs: Verbs = {
+      read: () => (values.length === 0 ? null : { version: values.length, text: values.at(-1)! }),
+      swap: (version, text) =>
+        inTurn(async () => {
+          if (version !== values.length) return false;
+          await append(text);
+          values.push(text);
+          show();
+          return true;
+        }),
+    };
+    serveCalls(host, verbs);
+  };
+}
+
+/** The client of the `storeServer` on the host `server`. Its calls fail with ServerError. */
+export function modelStore(host: Host, server: string): TopologyStore {
+  const { ask, tell } = openCalls<Verbs>(host);
+  return {
+    read: async () => {
+      const stored = await ask(server, "read");
+      return stored === null ? null : { version: stored.version, bytes: arrayOfBytes(stored.text) };
+    },
+    swap: (version, bytes) => tell(server, "swap", version, bytesOfArray(bytes)),
+  };
+}
