@@ -70,6 +70,8 @@ export async function addFilter(name: string, pairs: readonly AddressPair[], per
 
 /** Resolves with the number of packets that the filter has dropped. */
 export async function removeFilter(name: string): Promise<number> {
+  // The rules go first, so that the count is final.
+  await runTool("nft", ["flush", "table", "bridge", name]);
   const counter = await runTool("nft", ["list", "counter", "bridge", name, "dropped"]);
   await runTool("nft", ["delete", "table", "bridge", name]);
   return Number(/packets (\d+)/.exec(counter)![1]);
