@@ -9,6 +9,7 @@ import { BUGS as guests } from "./guests/bugs/index.ts";
 import { BUGS as kv } from "./kv/bugs/index.ts";
 import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
+import { BUGS as mysql } from "./mysql/bugs/index.ts";
 import { BUGS as ranges } from "./ranges/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
@@ -24,6 +25,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   blink,
   ranges,
   supervisor,
+  mysql,
   txn,
   gateway,
   guests,

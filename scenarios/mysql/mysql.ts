@@ -21,7 +21,8 @@ const lastWrite: Check = {
 function programOf(name: string, context: MysqlContext): Program {
   if (name === STORE) return storeServer();
   if (MANAGERS.includes(name)) return operatorOf(context);
-  return mysqlServer({ id: SERVERS.indexOf(name) + 1, lagUsMax: context.settings.lagUsMax });
+  const { lagUsMax, stallAtUs, stallUs } = context.settings;
+  return mysqlServer({ id: SERVERS.indexOf(name) + 1, lagUsMax, stall: { atUs: stallAtUs, forUs: stallUs } });
 }
 
 const SHARED = {
@@ -64,7 +65,11 @@ export const mysqlFailover: Scenario = scenario({
   ...listed("mysql-failover"),
   ...SHARED,
   nodeNames: [STORE, ...MANAGERS, ...SERVERS.slice(0, 4)],
-  settings: { ...MYSQL_SETTINGS, chaosUs: { ...MYSQL_SETTINGS.chaosUs, min: 2_200_000, max: 2_200_000 } },
+  settings: {
+    ...MYSQL_SETTINGS,
+    chaosUs: { ...MYSQL_SETTINGS.chaosUs, min: 2_200_000, max: 2_200_000 },
+    stallAtUs: { ...MYSQL_SETTINGS.stallAtUs, min: 900_000, max: 1_000_000 },
+  },
   operations: writesOf,
   plan: failoverPlan,
   watch: (control, context, options) => watchMysql(control, context, options, true),

@@ -83,7 +83,7 @@ async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
   const serving = topology.pools.filter(({ state }) => state === "serving");
   const chosen = serving[pick % serving.length]!;
   const { name: pool, replicas } = chosen;
-  const { server } = replicas[(pick >> 2) % replicas.length]!;
+  const server = replicas[(pick >> 2) % replicas.length]?.server ?? chosen.primary;
   if (order === "resume") return desk.manager.resume(pick % 2 === 0 ? pool : undefined);
   if (order === "failover") return failOver(desk, pool);
   if (order === "reopen") return run(desk, { kind: order, pool });

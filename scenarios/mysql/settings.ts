@@ -19,6 +19,8 @@ export const MYSQL_SETTINGS = {
   acceptsLoss: { kind: "boolean", truePerMillion: 0, about: "the operator forces a failover that is refused" },
   hasBackup: { kind: "boolean", truePerMillion: 500_000, about: "the first pool has a backup replica" },
   lagUsMax: { kind: "choice", of: [0, 20_000, 80_000, 200_000], about: "the longest wait of a replica's applier" },
+  stallAtUs: { kind: "integer", min: 700_000, max: 3_500_000, about: "when the appliers stall, after each boot" },
+  stallUs: { kind: "choice", of: [0, 1_000_000], about: "how long the appliers stall" },
   chunkRows: { kind: "choice", of: [2, 5, 100], about: "rows that are copied or deleted at once" },
 } as const;
 

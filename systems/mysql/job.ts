@@ -24,7 +24,8 @@ export type Step = {
   /** The step is skipped once another operation has taken this pool. */
   readonly pool?: string;
   /** It runs again after an interruption. Its edit is stored atomically with its completion. */
-  run(job: Job): Promise<Edit | undefined> | Promise<void>;
+  // biome-ignore lint/suspicious/noConfusingVoidType: most steps return nothing
+  run(job: Job): Promise<Edit | void>;
 };
 
 /** Null if the server fails or does not answer. Being fenced is still an error. */

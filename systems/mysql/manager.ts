@@ -1,7 +1,7 @@
 /** Runs operations step by step, and stores each step's completion. */
 import type { Driver, TopologyStore } from "./driver.ts";
 import { checkRequest } from "./format.ts";
-import { type Edit, Job, type ManagerHost, type Tools } from "./job.ts";
+import { Job, type ManagerHost, type Tools } from "./job.ts";
 import { type Layout, topologyOf } from "./layout.ts";
 import { Ledger } from "./ledger.ts";
 import { begin, checkEmpty, checkServers, stepsOf } from "./requests.ts";
@@ -73,7 +73,7 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
       const step = steps[job.operation.step]!;
       const isDue = step.pool === undefined || job.operation.pools.includes(step.pool);
       if (isDue) options.onStep?.(step.text, job.operation.step, steps.length);
-      const edit = isDue ? ((await step.run(job)) as Edit | undefined) : undefined;
+      const edit = isDue ? await step.run(job) : undefined;
       host.mark("mysql.step-done");
       await job.change((topology, operation) => {
         edit?.(topology, operation);

@@ -74,6 +74,7 @@ export type FeatureName =
   | "membershipAndBalancer"
   | "serveEtcd"
   | "supervisor"
+  | "mysql"
   | "serveRanges"
   | "serveSupervisor"
   | "gateway"
@@ -193,6 +194,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");
   },
   membershipAndBalancer: libraryExamples,
+  mysql: async (project) => {
+    const { text } = blocksOf(readPage("docs/mysql.md")).find(({ info }) => info === "js mysql.mjs")!;
+    project.write({ "mysql.mjs": text });
+    expect(await project.expect("node mysql.mjs")).toBe("db2 Ada refused\n");
+  },
   supervisor: async (project) => {
     const { text } = blocksOf(readPage("docs/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;
     project.write({ "supervisor.mjs": text });

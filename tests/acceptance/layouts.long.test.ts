@@ -69,7 +69,7 @@ const LAYOUTS: readonly Layout[] = [
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
-    features: [...WITH_PACKAGES, "coverage", "services", "crashCheck", "supervisor"],
+    features: [...WITH_PACKAGES, "coverage", "services", "crashCheck", "supervisor", "mysql"],
   },
   {
     name: "in an npm workspace, next to the oldest versions, which are not hoisted",
@@ -84,7 +84,14 @@ const LAYOUTS: readonly Layout[] = [
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
       return root.at("packages/app");
     },
-    features: [...WITH_PACKAGES, "postgresFromWorkspaceRoot", "gateway", "gatewayScenarios", "serveEtcd", "serveSupervisor"],
+    features: [
+      ...WITH_PACKAGES,
+      "postgresFromWorkspaceRoot",
+      "gateway",
+      "gatewayScenarios",
+      "serveEtcd",
+      "serveSupervisor",
+    ],
   },
 ];
 

@@ -20,16 +20,20 @@ export async function openList<T>(
   host: Host,
   folder: string,
 ): Promise<{ values: T[]; append(value: T): Promise<void> }> {
-  const records: Uint8Array[] = [];
+  const values: T[] = [];
+  const recordOf = (value: T, index: number): Uint8Array => new TextEncoder().encode(JSON.stringify([index, value]));
   const journal = await Journal.open(host, {
     ...{ folder, name: "mysql", bytesMax: Number.MAX_SAFE_INTEGER },
-    absorb: (record) => records.push(record) > 0,
-    snapshot: () => records,
+    // After a crash during a boot, the journal's files repeat each other.
+    absorb: (record) => {
+      const [index, value] = JSON.parse(new TextDecoder().decode(record)) as [number, T];
+      if (index === values.length) values.push(value);
+      return index < values.length;
+    },
+    snapshot: () => values.map(recordOf),
   });
-  return {
-    values: records.map((record) => JSON.parse(new TextDecoder().decode(record)) as T),
-    append: (value) => journal.append(new TextEncoder().encode(JSON.stringify(value))),
-  };
+  let count = values.length;
+  return { values, append: (value) => journal.append(recordOf(value, count++)) };
 }
 
 /** Runs tasks one after the other. */

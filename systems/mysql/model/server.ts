@@ -13,6 +13,8 @@ export type ServerOptions = {
   readonly id: number;
   /** A replica waits up to this long before it applies what it has received. Default: 0. */
   readonly lagUsMax?: number;
+  /** In each boot, the replica applies nothing in this period, as behind a long transaction. */
+  readonly stall?: { readonly atUs: number; readonly forUs: number };
 };
 
 /** `unknown`: the session was disconnected, or no answer came. */
@@ -45,7 +47,7 @@ export function mysqlServer(options: ServerOptions): Program {
   return async (host) => serveCalls(host, verbsOf(host, await Data.open(host), options));
 }
 
-function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0 }: ServerOptions): Verbs {
+function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: ServerOptions): Verbs {
   let isReadOnly = true;
   let isSemiSync = false;
   /** The sessions whose transactions are logged and not committed, in the order of the log. */
@@ -72,6 +74,8 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0 }: ServerOpt
     onAcknowledged: (count) => commit(count, true),
     apply: async (relay) => {
       if (lagUsMax > 0) await host.timers.sleep(host.random.below(lagUsMax));
+      const stalledUs = host.clock.monotonicUs() - (stall?.atUs ?? Infinity);
+      if (stalledUs >= 0 && stalledUs < stall!.forUs) await host.timers.sleep(stall!.forUs - stalledUs);
       await inTurn(async () => {
         const transactions = relay().splice(0);
         if (transactions.length === 0) return;
