@@ -1,6 +1,13 @@
 /** The key-value collection, while its ranges split, merge and move. */
 import { checkScannedKeys } from "../../checkers/ranges/scans.ts";
-import type { Check, Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
+import {
+  type Check,
+  type Client,
+  type Outcome,
+  type PlannedOperation,
+  type Scenario,
+  scenario,
+} from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
@@ -53,8 +60,7 @@ export function kvVariant(listing: Listing): RangesVariant {
 
 export const ranges: Scenario = rangesScenario(kvVariant(listed("ranges")));
 
-/** It is in the default campaign, so it is short. */
-export const rangesBrief: Scenario = rangesScenario({
+const { specification: _specification, ...brief } = rangesScenario({
   ...kvVariant(listed("ranges-brief")),
   kinds: ["kill", "partition"],
   intensityPerMille: 4000,
@@ -70,6 +76,9 @@ export const rangesBrief: Scenario = rangesScenario({
     hasInputChecks: { kind: "choice", of: [false], about: "monitors verify each response to each input" },
   },
 });
+
+/** It is in the default campaign, so it is short and has no specification. */
+export const rangesBrief: Scenario = scenario(brief);
 
 function kvClient(host: Host, router: Router): Client {
   const kv = kvCollection(router);
