@@ -8,6 +8,7 @@ import { etcdServer } from "../../systems/etcd/server.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { etcdLeases, etcdLinearizable, etcdMembersAgree, etcdWatches } from "./checks.ts";
 import { EtcdProcess, isRequest } from "./client.ts";
+import { DirectClient } from "./direct.ts";
 import { engineOf } from "./engines.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import { ObservedClient } from "./observed-client.ts";
@@ -70,7 +71,11 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     client: (host, context) => {
       const onInvoke = variant.operate?.(host, context);
       const own = variant.client?.(host, new ObservedClient(host, clientOptions(context)));
-      const process = new EtcdProcess(host, clientOptions(context));
+      const process = new EtcdProcess(host, {
+        client: new ObservedClient(host, clientOptions(context)),
+        servers: context.nodes.length,
+        direct: (knowledge) => new DirectClient(host, clientOptions(context), knowledge),
+      });
       const isOwn = ({ f }: PlannedOperation): boolean => own !== undefined && !isRequest(f);
       return {
         invoke: (operation) => {
@@ -124,7 +129,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
   });
 }
 
-function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
+export function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
   const keys = etcdKeys(context);
   const key = keys[process % keys.length]!; // below the length
   const value = `live.${process}`;

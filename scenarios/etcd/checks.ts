@@ -94,12 +94,13 @@ export function etcdMembersAgree(): Check {
   return checkOf("members-agree", ({ hashes }) => hashes.length, judgeHashes);
 }
 
-export function etcdLeases(): Check {
+/** `dropsWaiters`: the server deletes the key of a lock or election request that is abandoned, as etcd itself does. */
+export function etcdLeases(dropsWaiters: boolean = false): Check {
   return {
     name: "leases",
     check: (run) => {
       const evidence = evidenceOf(run.history);
-      const options = { driftPpmMax: DRIFT_PPM_MAX, ...pendingEnds(run) };
+      const options = { driftPpmMax: DRIFT_PPM_MAX, ...pendingEnds(run, dropsWaiters) };
       const renewals = evidence.answers.filter(({ method }) => method.startsWith("lease/")).length;
       return verdictOf("leases", renewals, judgeLeases(evidence, options));
     },
@@ -107,20 +108,23 @@ export function etcdLeases(): Check {
 }
 
 /** Clients that want to end a lease, or delete keys, and have no answer: it may have happened. */
-function pendingEnds({ history, clients }: RunData): Pick<LeaseOptions, "revoked" | "mayBeDeleted"> {
+function pendingEnds({ history, clients }: RunData, dropsWaiters: boolean): Pick<LeaseOptions, "revoked" | "mayBeDeleted"> {
   const deletions = history.flatMap(({ f, type, value }) => {
     if (type !== "info") return [];
     return f === "kv/deleterange" ? [value as Fields] : partsOf("request_delete_range", value);
   });
   const ranges = deletions.map(rangeOf);
-  return { revoked: givenUp(history, clients.length), mayBeDeleted: (key) => ranges.some((isIn) => isIn(key)) };
+  const { leases, waiters } = givenUp(history, clients.length);
+  const mayBeDeleted = (key: string): boolean => (dropsWaiters && waiters.has(key)) || ranges.some((isIn) => isIn(key));
+  return { revoked: leases, mayBeDeleted };
 }
 
 /**
  * An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before.
  */
-function givenUp(history: readonly HistoryEvent[], clients: number): ReadonlySet<string> {
+function givenUp(history: readonly HistoryEvent[], clients: number): { readonly leases: ReadonlySet<string>; readonly waiters: ReadonlySet<string> } {
   const leases = new Set<string>();
+  const waiters = new Set<string>();
   const own = Array.from({ length: clients }, () => ({ granted: "", held: new Set<string>() }));
   for (const { process, f, type, value } of history) {
     // A process that has no answer goes on under another number.
@@ -130,8 +134,10 @@ function givenUp(history: readonly HistoryEvent[], clients: number): ReadonlySet
     else if (type === "ok" && HOLDS.includes(f)) client.held.add(client.granted);
     else if (type === "invoke" && f === "lease/revoke") leases.add(ID ?? client.granted);
     else if (type === "info" && ENDS.includes(f)) for (const lease of client.held) leases.add(lease);
+    else if (type === "info" && HOLDS.includes(f))
+      waiters.add(`${(value as Fields)["name"]}/${BigInt(client.granted).toString(16)}`);
   }
-  return leases;
+  return { leases, waiters };
 }
 
 type Reading = { readonly history: RunData["history"]; readonly evidence: Evidence; order?: OrderVerdict };

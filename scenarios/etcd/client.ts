@@ -7,14 +7,13 @@ import { plain } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
-import type { EtcdClient, EtcdClientOptions } from "../../systems/etcd/client.ts";
 import { isMethod, METHODS, type Method } from "../../systems/etcd/handler.ts";
 import { isStreamMethod } from "../../systems/etcd/streams.ts";
-import { DIRECT, DirectClient } from "./direct.ts";
+import { DIRECT } from "./direct.ts";
 import { Knowledge } from "./knowledge.ts";
 import { messageOf } from "./message-of.ts";
-import { ObservedClient } from "./observed-client.ts";
 import { keepAliveFor, observeFor, readBackup } from "./streaming.ts";
+import type { StreamingStub } from "./stub.ts";
 import { followFor, watchFor, type WatchPlan } from "./watching.ts";
 
 /** True for what EtcdProcess can do. */
@@ -29,21 +28,31 @@ const FOLLOWED_MAX = 10;
 
 type Planned = { readonly [name: string]: PlainJson };
 
+/** Performs the operations that are listed in DIRECT. */
+export type Direct = { invoke(f: string, planned: Planned): Promise<Outcome> };
+
+/** How a process reaches the members, simulated or real. */
+export type EtcdAccess = {
+  readonly client: StreamingStub;
+  readonly servers: number;
+  readonly direct: (knowledge: Knowledge) => Direct;
+};
+
 export class EtcdProcess implements Client {
   readonly #host: Host;
-  readonly #client: EtcdClient;
-  readonly #direct: DirectClient;
+  readonly #client: StreamingStub;
+  readonly #direct: Direct;
   readonly #servers: number;
   readonly #knowledge: Knowledge = new Knowledge();
   /** Where the next watch goes on. */
   #watchFrom = 1;
   #freshValues = 0;
 
-  constructor(host: Host, options: EtcdClientOptions) {
+  constructor(host: Host, { client, servers, direct }: EtcdAccess) {
     this.#host = host;
-    this.#client = new ObservedClient(host, options);
-    this.#direct = new DirectClient(host, options, this.#knowledge);
-    this.#servers = options.servers.length;
+    this.#client = client;
+    this.#direct = direct(this.#knowledge);
+    this.#servers = servers;
   }
 
   async invoke({ f, value }: PlannedOperation): Promise<Outcome> {

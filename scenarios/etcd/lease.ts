@@ -47,11 +47,11 @@ export const kvLease: Scenario = etcdScenario({
   checks: [etcdLocks()],
 });
 
-function lockOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+export function lockOperations(random: Random, context: EtcdContext, rounds: number = ROUNDS_PER_PROCESS): PlannedOperation[] {
   const { settings, clients } = context;
   const operations: PlannedOperation[] = [];
   const everywhere = random.fork("ask-all");
-  for (let round = 0; round < ROUNDS_PER_PROCESS; round++) {
+  for (let round = 0; round < rounds; round++) {
     for (let process = 0; process < clients.length; process++) {
       const steps = process < WATCHERS ? lookOf(random, process) : roundOf(random, `p${process}.${round}`);
       for (const step of steps) {

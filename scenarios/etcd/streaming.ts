@@ -16,11 +16,12 @@ import { make, type Message } from "../../systems/etcd/messages.ts";
 import { answerRange } from "../../systems/etcd/range.ts";
 import { Store } from "../../systems/etcd/store.ts";
 import { ALL_KEYS } from "./keys.ts";
+import type { StreamingStub } from "./stub.ts";
 
 const BACKUP_US_MAX = 400_000;
 
 /** Restores a backup into a store of the client's own, and reads all keys there. */
-export async function readBackup(host: Host, client: EtcdClient, forUs: number = BACKUP_US_MAX): Promise<Outcome> {
+export async function readBackup(host: Host, client: StreamingStub, forUs: number = BACKUP_US_MAX): Promise<Outcome> {
   const backup = await fetchBackup(host, client, forUs);
   if (backup === null) return { type: "fail", error: "no answer in time" };
   const engine = new MemoryEngine();
@@ -32,7 +33,7 @@ export async function readBackup(host: Host, client: EtcdClient, forUs: number =
 }
 
 /** Each response says who led at its revision. */
-export async function observeFor(host: Host, client: EtcdClient, name: string, forUs: number): Promise<Outcome> {
+export async function observeFor(host: Host, client: StreamingStub, name: string, forUs: number): Promise<Outcome> {
   const requests: PlainJson[] = [];
   const note = (response: object): void =>
     void requests.push({ method: "election/leader", asked: { name }, answered: plain(response) });
@@ -46,7 +47,7 @@ export async function observeFor(host: Host, client: EtcdClient, name: string, f
 }
 
 /** Renews a lease by the client's own `keepAlive`. */
-export async function keepAliveFor(host: Host, client: EtcdClient, ID: string, forUs: number): Promise<Outcome> {
+export async function keepAliveFor(host: Host, client: StreamingStub, ID: string, forUs: number): Promise<Outcome> {
   if (ID === "") return { type: "fail", error: "there is nothing to ask for yet" };
   const requests: PlainJson[] = [];
   /** Of the last response, and when it came. */

@@ -2,3 +2,5 @@
 import type { EtcdClient } from "../../systems/etcd/client.ts";
 
 export type EtcdStub = Pick<EtcdClient, "call" | "watch">;
+
+export type StreamingStub = Pick<EtcdClient, "call" | "watch" | "stream">;

@@ -23,11 +23,11 @@ export const kvTxn: Scenario = etcdScenario({
   operations: txnOperations,
 });
 
-function txnOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+export function txnOperations(random: Random, context: EtcdContext, turns?: number): PlannedOperation[] {
   const own = random.fork("transactions");
   const edges = random.fork("edges");
   const keys = etcdKeys(context);
-  return etcdOperations(random, context).map((operation, i) => {
+  return etcdOperations(random, context, turns).map((operation, i) => {
     if (operation.process < WATCHERS || !own.chance(TXN_PER_MILLION)) return operation;
     const draw = { random: own, keys, value: `t${i}` };
     const value = edges.chance(EDGE_PER_MILLION) ? drawEdgeTxn({ ...draw, random: edges }) : drawTxn(draw);

@@ -37,11 +37,11 @@ export const kvWatch: Scenario = etcdScenario({
   operations: watchOperations,
 });
 
-function watchOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+export function watchOperations(random: Random, context: EtcdContext, turns?: number): PlannedOperation[] {
   const parts = random.fork("parts");
   const many = random.fork("many");
   const slow = random.fork("slow");
-  return etcdOperations(random, context).map((operation) => {
+  return etcdOperations(random, context, turns).map((operation) => {
     const isAsItWas = operation.process < WATCHERS || operation.process % 2 === 0;
     if (isAsItWas) return operation;
     if (slow.chance(SLOW_PER_MILLION)) return { ...operation, f: "watch-many", value: slowReaderOf(slow) };

@@ -41,13 +41,13 @@ type Kind = keyof typeof WEIGHTS;
 const KINDS = Object.keys(WEIGHTS) as readonly Kind[];
 const LEASE_KINDS: readonly Kind[] = ["grant", "put with lease", "renew", "revoke"];
 
-export function etcdOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+export function etcdOperations(random: Random, context: EtcdContext, turns: number = OPERATIONS_PER_PROCESS): PlannedOperation[] {
   const { settings, clients } = context;
   const kinds = drawKinds(random.fork("weights"), context);
   const keys = etcdKeys(context);
   const everywhere = random.fork("ask-all");
   const operations: PlannedOperation[] = [];
-  for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
+  for (let turn = 0; turn < turns; turn++) {
     for (let process = 0; process < clients.length; process++) {
       const afterUs = random.between(0, settings.thinkUsMax);
       const key = random.chance(HOT_KEY_PER_MILLION) ? keys[0]! : random.pick(keys);

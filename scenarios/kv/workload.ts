@@ -20,13 +20,13 @@ export function kvKeys({ settings }: KvContext): string[] {
   return Array.from({ length: settings.keys }, (_, i) => `k${i}`);
 }
 
-export function kvOperations(random: Random, context: KvContext): PlannedOperation[] {
+export function kvOperations(random: Random, context: KvContext, turns: number = OPERATIONS_PER_PROCESS): PlannedOperation[] {
   const keys = kvKeys(context);
   const kinds = drawKinds(random.fork("weights"));
   const thinkUsMax = context.settings.thinkUsMax;
   const latest = new Map<string, string>();
   const operations: PlannedOperation[] = [];
-  for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
+  for (let turn = 0; turn < turns; turn++) {
     for (let process = 0; process < context.clients.length; process++) {
       const key = random.chance(HOT_KEY_PER_MILLION) ? keys[0]! : random.pick(keys);
       const kind = random.pick(kinds);

@@ -15,7 +15,7 @@ import { DEFAULT_TUNING } from "../../systems/etcd/open/settings.ts";
 import { Store } from "../../systems/etcd/store.ts";
 import { Chunks } from "../../systems/raft/chunks.ts";
 import { encodeSnapshot } from "../../systems/raft/snapshot-file.ts";
-import { GrpcClient } from "../etcd/grpc-client.ts";
+import { GrpcClient } from "../../cli/targets/etcd/grpc-client.ts";
 import { ETCD, type Member, Servers } from "../etcd/servers.ts";
 import { repository, stage } from "../package/pack.ts";
 import { medianOf, row, secondsOf } from "./measure.ts";

@@ -12,7 +12,7 @@ import { sealChecksum } from "../../systems/kit/checksum.ts";
 import { make } from "../../systems/etcd/messages.ts";
 import { WATCH_PATH } from "../../systems/etcd/node/paths.ts";
 import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
-import { grpcFrame, replyOf } from "./grpc-client.ts";
+import { grpcFrame, replyOf } from "../../cli/targets/etcd/grpc-client.ts";
 import { CALM, clientOf, etcdctl, serversOf } from "./served.ts";
 import { type Flags, lastingPort, listOf, type Member, until } from "./servers.ts";
 

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import type { SecureClientSessionOptions } from "node:http2";
 import { onTestFinished } from "vitest";
 import { main } from "../cli/seedbed.ts";
-import { GrpcClient } from "./grpc-client.ts";
+import { GrpcClient } from "../../cli/targets/etcd/grpc-client.ts";
 import { Servers } from "./servers.ts";
 
 /** A loaded machine must not cause elections. */

@@ -1,12 +1,12 @@
-/** A minimal gRPC client on node:http2. It repeats nothing, and costs less than the servers that it measures. */
+/** A minimal gRPC client on node:http2. It retries nothing, and costs less than the servers that it measures. */
 import * as http2 from "node:http2";
-import { METHODS, type Method, type RequestOf, type ResponseOf } from "../../systems/etcd/handler.ts";
-import { make } from "../../systems/etcd/messages.ts";
-import { UNARY_PATHS } from "../../systems/etcd/node/paths.ts";
-import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
+import { METHODS, type Method, type RequestOf, type ResponseOf } from "../../../systems/etcd/handler.ts";
+import { make } from "../../../systems/etcd/messages.ts";
+import { UNARY_PATHS } from "../../../systems/etcd/node/paths.ts";
+import { decodeBytes, encodeBytes } from "../../../systems/etcd/protobuf.ts";
 
-const PATHS = new Map(Object.entries(UNARY_PATHS).map(([path, method]) => [method, path]));
-const FRAME_HEADER_BYTES = 5;
+export const PATHS: ReadonlyMap<string, string> = new Map(Object.entries(UNARY_PATHS).map(([path, method]) => [method, path]));
+export const FRAME_HEADER_BYTES = 5;
 
 /** `code` is the gRPC status, or -1 if none came. */
 export type Reply = { readonly code: number; readonly message: string; readonly body: Buffer };

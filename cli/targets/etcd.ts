@@ -1,0 +1,33 @@
+/** The targets `etcd` and `serve-etcd`: etcd itself and Seedbed's implementation, under the same workloads. */
+import { type LiveTarget, target } from "../../run/live/index.ts";
+import { ownProgram } from "../../runtime/spawn.ts";
+import { isHealthy, leader, memberFlags } from "./etcd/cluster.ts";
+import { etcdWorkloads } from "./etcd/workloads.ts";
+
+const CLUSTER = {
+  isHealthy,
+  roles: { leader },
+  faults: ["partition", "kill", "pause"],
+  // An election starts after 1 to 2 s.
+  faultUs: { min: 2_000_000, max: 7_000_000 },
+  // An operation may take several requests.
+  operationUsMax: 40_000_000,
+  healthyUsMax: 90_000_000,
+} as const;
+
+export const etcd: LiveTarget = target({
+  name: "etcd",
+  title: "a cluster of the installed etcd",
+  requires: { etcd: "apt-get install etcd-server" },
+  start: (node, context) => ["etcd", "--logger=zap", ...memberFlags(node, context)],
+  workloads: etcdWorkloads({ dropsWaiters: true, avoidsKnownBugs: true }),
+  ...CLUSTER,
+});
+
+export const serveEtcd: LiveTarget = target({
+  name: "serve-etcd",
+  title: "a cluster of `seedbed serve etcd`",
+  start: (node, context) => [process.execPath, ...ownProgram("../main", import.meta.url), "serve", "etcd", ...memberFlags(node, context)],
+  workloads: etcdWorkloads({ dropsWaiters: false, avoidsKnownBugs: false }),
+  ...CLUSTER,
+});
