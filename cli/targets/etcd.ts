@@ -27,7 +27,13 @@ export const etcd: LiveTarget = target({
 export const serveEtcd: LiveTarget = target({
   name: "serve-etcd",
   title: "a cluster of `seedbed serve etcd`",
-  start: (node, context) => [process.execPath, ...ownProgram("../main", import.meta.url), "serve", "etcd", ...memberFlags(node, context)],
+  start: (node, context) => [
+    process.execPath,
+    ...ownProgram("../main", import.meta.url),
+    "serve",
+    "etcd",
+    ...memberFlags(node, context),
+  ],
   workloads: etcdWorkloads({ dropsWaiters: false, avoidsKnownBugs: false }),
   ...CLUSTER,
 });

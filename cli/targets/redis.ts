@@ -12,7 +12,8 @@ const set: LiveWorkload = {
       const server = await primaryBy(context, sentinel).catch(() => null);
       if (server === null) return { type: "fail", error: `${sentinel} named no primary` };
       try {
-        if (f === "read") return { type: "ok", value: ((await ask(context, server, "SMEMBERS", "set")) as string[]).map(Number) };
+        if (f === "read")
+          return { type: "ok", value: ((await ask(context, server, "SMEMBERS", "set")) as string[]).map(Number) };
         await ask(context, server, "SADD", "set", String(value));
         return { type: "ok" };
       } catch (error) {

@@ -108,7 +108,10 @@ export function etcdLeases(dropsWaiters: boolean = false): Check {
 }
 
 /** Clients that want to end a lease, or delete keys, and have no answer: it may have happened. */
-function pendingEnds({ history, clients }: RunData, dropsWaiters: boolean): Pick<LeaseOptions, "revoked" | "mayBeDeleted"> {
+function pendingEnds(
+  { history, clients }: RunData,
+  dropsWaiters: boolean,
+): Pick<LeaseOptions, "revoked" | "mayBeDeleted"> {
   const deletions = history.flatMap(({ f, type, value }) => {
     if (type !== "info") return [];
     return f === "kv/deleterange" ? [value as Fields] : partsOf("request_delete_range", value);
@@ -122,7 +125,10 @@ function pendingEnds({ history, clients }: RunData, dropsWaiters: boolean): Pick
 /**
  * An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before.
  */
-function givenUp(history: readonly HistoryEvent[], clients: number): { readonly leases: ReadonlySet<string>; readonly waiters: ReadonlySet<string> } {
+function givenUp(
+  history: readonly HistoryEvent[],
+  clients: number,
+): { readonly leases: ReadonlySet<string>; readonly waiters: ReadonlySet<string> } {
   const leases = new Set<string>();
   const waiters = new Set<string>();
   const own = Array.from({ length: clients }, () => ({ granted: "", held: new Set<string>() }));

@@ -47,7 +47,11 @@ export const kvLease: Scenario = etcdScenario({
   checks: [etcdLocks()],
 });
 
-export function lockOperations(random: Random, context: EtcdContext, rounds: number = ROUNDS_PER_PROCESS): PlannedOperation[] {
+export function lockOperations(
+  random: Random,
+  context: EtcdContext,
+  rounds: number = ROUNDS_PER_PROCESS,
+): PlannedOperation[] {
   const { settings, clients } = context;
   const operations: PlannedOperation[] = [];
   const everywhere = random.fork("ask-all");

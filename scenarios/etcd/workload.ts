@@ -41,7 +41,11 @@ type Kind = keyof typeof WEIGHTS;
 const KINDS = Object.keys(WEIGHTS) as readonly Kind[];
 const LEASE_KINDS: readonly Kind[] = ["grant", "put with lease", "renew", "revoke"];
 
-export function etcdOperations(random: Random, context: EtcdContext, turns: number = OPERATIONS_PER_PROCESS): PlannedOperation[] {
+export function etcdOperations(
+  random: Random,
+  context: EtcdContext,
+  turns: number = OPERATIONS_PER_PROCESS,
+): PlannedOperation[] {
   const { settings, clients } = context;
   const kinds = drawKinds(random.fork("weights"), context);
   const keys = etcdKeys(context);

@@ -20,7 +20,11 @@ export function kvKeys({ settings }: KvContext): string[] {
   return Array.from({ length: settings.keys }, (_, i) => `k${i}`);
 }
 
-export function kvOperations(random: Random, context: KvContext, turns: number = OPERATIONS_PER_PROCESS): PlannedOperation[] {
+export function kvOperations(
+  random: Random,
+  context: KvContext,
+  turns: number = OPERATIONS_PER_PROCESS,
+): PlannedOperation[] {
   const keys = kvKeys(context);
   const kinds = drawKinds(random.fork("weights"));
   const thinkUsMax = context.settings.thinkUsMax;

@@ -73,7 +73,11 @@ export async function keepAlive(
 export type Backup = { readonly revision: number; readonly blobs: readonly Uint8Array[] };
 
 /** The whole store, for `backup` of a new cluster. Null: the stream broke, or has not ended in time. */
-export async function fetchBackup(host: Host, client: Pick<EtcdClient, "stream">, timeoutUs: number): Promise<Backup | null> {
+export async function fetchBackup(
+  host: Host,
+  client: Pick<EtcdClient, "stream">,
+  timeoutUs: number,
+): Promise<Backup | null> {
   const blobs: Uint8Array[] = [];
   let end: (backup: Backup | null) => void = () => undefined;
   const ended = new Promise<Backup | null>((resolve) => {

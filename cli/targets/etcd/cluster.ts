@@ -34,7 +34,9 @@ export function stubOf(host: Host, context: LiveContext, requestsProgress: boole
 
 /** True if the member can serve a linearizable read. */
 export async function isHealthy({ name }: LiveNode, context: LiveContext): Promise<boolean> {
-  const { kind } = await probe(context, (stub) => stub.call("kv/range", { key: "health" }, context.nodes.indexOf(name)));
+  const { kind } = await probe(context, (stub) =>
+    stub.call("kv/range", { key: "health" }, context.nodes.indexOf(name)),
+  );
   return kind === "answered";
 }
 

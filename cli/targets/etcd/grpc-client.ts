@@ -5,7 +5,9 @@ import { make } from "../../../systems/etcd/messages.ts";
 import { UNARY_PATHS } from "../../../systems/etcd/node/paths.ts";
 import { decodeBytes, encodeBytes } from "../../../systems/etcd/protobuf.ts";
 
-export const PATHS: ReadonlyMap<string, string> = new Map(Object.entries(UNARY_PATHS).map(([path, method]) => [method, path]));
+export const PATHS: ReadonlyMap<string, string> = new Map(
+  Object.entries(UNARY_PATHS).map(([path, method]) => [method, path]),
+);
 export const FRAME_HEADER_BYTES = 5;
 
 /** `code` is the gRPC status, or -1 if none came. */

@@ -26,7 +26,12 @@ export function guardedSetWorkload(title: string, isFenced: boolean): LiveWorklo
     title,
     settings: {
       ...CLIENT_SETTINGS,
-      stallUs: { kind: "integer", min: 5_000_000, max: 5_000_000, about: `length of a holder's stall; the TTL is ${TTL} s` },
+      stallUs: {
+        kind: "integer",
+        min: 5_000_000,
+        max: 5_000_000,
+        about: `length of a holder's stall; the TTL is ${TTL} s`,
+      },
     },
     client: (host, context) => {
       const stub = stubOf(host, context);
@@ -34,14 +39,20 @@ export function guardedSetWorkload(title: string, isFenced: boolean): LiveWorklo
       let additions = 0;
       return {
         invoke: async ({ f, value }) => {
-          if (f === "read") return await read(new Requests(stub)).then((set): Outcome => ({ type: "ok", value: set }), outcomeOf);
+          if (f === "read")
+            return await read(new Requests(stub)).then((set): Outcome => ({ type: "ok", value: set }), outcomeOf);
           const stallUs = isStalling && additions++ % STALL_EVERY === 1 ? Number(context.settings["stallUs"]) : 0;
           return await add(host, stub, { element: Number(value), stallUs, isFenced });
         },
       };
     },
     operations: (_, { clients, operationsMax }) =>
-      Array.from({ length: operationsMax }, (_, i) => ({ process: i % clients.length, afterUs: 0, f: "add", value: i })),
+      Array.from({ length: operationsMax }, (_, i) => ({
+        process: i % clients.length,
+        afterUs: 0,
+        f: "add",
+        value: i,
+      })),
     finalOperations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
     checks: [satisfies("final-set")],
     floors: { operationsMin: 10 },

@@ -24,7 +24,11 @@ export function registerWorkload(title: string, serializable: boolean): LiveWork
     },
     operations: (random, context) => {
       const { clients, operationsMax } = context;
-      const operations = kvOperations(random, context as unknown as KvContext, Math.ceil(operationsMax / clients.length));
+      const operations = kvOperations(
+        random,
+        context as unknown as KvContext,
+        Math.ceil(operationsMax / clients.length),
+      );
       // Half of the clients only read, so that a member that is cut off is still read while its writers wait.
       return operations.map((each) => (each.process < clients.length / 2 ? each : { ...each, f: "get", value: null }));
     },
@@ -43,7 +47,11 @@ export function outcomeOf(error: unknown): Outcome {
   throw error;
 }
 
-async function invoke(requests: Requests, { f, key = "", value }: PlannedOperation, serializable: boolean): Promise<Outcome> {
+async function invoke(
+  requests: Requests,
+  { f, key = "", value }: PlannedOperation,
+  serializable: boolean,
+): Promise<Outcome> {
   if (f === "get") {
     const [found] = listOf((await requests.ask("kv/range", { key, serializable }))["kvs"]);
     return { type: "ok", value: found === undefined ? null : textOf(found["value"]) };
@@ -51,7 +59,10 @@ async function invoke(requests: Requests, { f, key = "", value }: PlannedOperati
   if (f === "cas") {
     const [from, to] = value as readonly [string | null, string];
     const compare = from === null ? { key, target: "VERSION", version: 0 } : { key, target: "VALUE", value: from };
-    const answered = await requests.ask("kv/txn", { compare: [compare], success: [{ request_put: { key, value: to } }] });
+    const answered = await requests.ask("kv/txn", {
+      compare: [compare],
+      success: [{ request_put: { key, value: to } }],
+    });
     return { type: "ok", result: answered["succeeded"] === true };
   }
   await (f === "put" ? requests.ask("kv/put", { key, value }) : requests.ask("kv/deleterange", { key }));

@@ -103,7 +103,11 @@ export class GrpcStub implements StreamingStub {
     for (const member of this.#members) member.close();
   }
 
-  async #subscribe(path: string, take: (bytes: string) => void, onClose: () => void): Promise<ClientHttp2Stream | null> {
+  async #subscribe(
+    path: string,
+    take: (bytes: string) => void,
+    onClose: () => void,
+  ): Promise<ClientHttp2Stream | null> {
     const stream = await this.#open(this.#streams++ % this.#members.length, path);
     let rest = Buffer.alloc(0);
     stream?.on("close", onClose).on("data", (chunk: Buffer) => {

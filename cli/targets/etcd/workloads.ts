@@ -3,7 +3,13 @@ import { type Fields, listOf, plain, textOf } from "../../../checkers/etcd/reque
 import type { LiveContext, LiveTarget, LiveWorkload } from "../../../run/live/index.ts";
 import type { Check, PlannedOperation } from "../../../run/scenario.ts";
 import { livenessOf } from "../../../scenarios/etcd/base.ts";
-import { etcdLeases, etcdLinearizable, etcdLocks, etcdMembersAgree, etcdWatches } from "../../../scenarios/etcd/checks.ts";
+import {
+  etcdLeases,
+  etcdLinearizable,
+  etcdLocks,
+  etcdMembersAgree,
+  etcdWatches,
+} from "../../../scenarios/etcd/checks.ts";
 import { type Direct, EtcdProcess } from "../../../scenarios/etcd/client.ts";
 import { ALL_KEYS } from "../../../scenarios/etcd/keys.ts";
 import type { Knowledge } from "../../../scenarios/etcd/knowledge.ts";
@@ -45,7 +51,12 @@ export function etcdWorkloads(server: Server): LiveTarget["workloads"] {
     register: registerWorkload("get, put, delete and compare-and-set are linearizable", false),
     watch: of({ title: "watches are ordered, complete and resumable", operations: watchOperations }),
     lease: of({ title: "no lease expires early", operations: etcdOperations, hasLeases: true }),
-    lock: of({ title: "locks and elections have one holder", operations: lockOperations, hasLeases: true, checks: [etcdLocks()] }),
+    lock: of({
+      title: "locks and elections have one holder",
+      operations: lockOperations,
+      hasLeases: true,
+      checks: [etcdLocks()],
+    }),
     "fenced-lock": guardedSetWorkload("writes that check their lock lose no update", true),
     "unfenced-lock": guardedSetWorkload("writes that trust their lock lose updates (expected to fail)", false),
     "serializable-reads": registerWorkload("serializable reads, checked as linearizable (expected to fail)", true),
