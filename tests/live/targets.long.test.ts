@@ -5,6 +5,8 @@ import { describe, type TestContext, test } from "vitest";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 
 const ISOLATION = { kind: "partition", shape: "isolate", atUs: 1_000_000, forUs: 8_000_000 };
+/** Leaves time for a failover and for writes after it, even on a loaded machine. */
+const LONG_ISOLATION = { ...ISOLATION, forUs: 10_500_000 };
 const ETCD_FAULTS = [
   { ...ISOLATION, hosts: ["leader"] },
   { kind: "kill", hosts: ["n1"], atUs: 10_000_000, forUs: 500_000 },
@@ -48,7 +50,7 @@ describe.concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
   });
 
   test.for(["etcd", "serve-etcd"])("an isolated member of %s serves stale serializable reads", async (target, context) => {
-    const { unmet, output } = await live(context, target, "serializable-reads", [{ ...ISOLATION, hosts: ["n1"] }]);
+    const { unmet, output } = await live(context, target, "serializable-reads", [{ ...LONG_ISOLATION, hosts: ["n1"] }]);
     context.expect(unmet, output).toEqual(["linearizable"]);
     context.expect(output).toMatch(/get\(/);
   });
@@ -66,7 +68,7 @@ describe.concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
   });
 
   test("Redis loses the writes that an isolated primary acknowledged", async (context) => {
-    const { unmet, output, read } = await live(context, "redis", "set", [{ ...ISOLATION, hosts: ["primary"] }]);
+    const { unmet, output, read } = await live(context, "redis", "set", [{ ...LONG_ISOLATION, hosts: ["primary"] }]);
     context.expect(unmet, output).toEqual(["final-set"]);
     context.expect(output).toContain("and is lost");
     context.expect(read("logs/s1.log")).toContain("+switch-master");
