@@ -84,7 +84,7 @@ async function add(host: Host, stub: EtcdStub, { element, stallUs, isFenced }: A
     return succeeded === true ? { type: "ok" } : { type: "fail", error: "the lock was lost" };
   } catch (error) {
     const outcome = outcomeOf(error);
-    return isWriting ? outcome : { type: "fail", error: "the write was not sent" };
+    return isWriting ? outcome : { type: "fail", error: `before the write: ${(error as Error).message}` };
   } finally {
     clearInterval(renewals);
     if (ID !== "") await stub.call("lease/revoke", { ID });
