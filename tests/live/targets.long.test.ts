@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { describe, type TestContext, test } from "vitest";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
+import { canIsolate } from "./live.fixture.ts";
 
 const ISOLATION = { kind: "partition", shape: "isolate", atUs: 1_000_000, forUs: 8_000_000 };
 /** Leaves time for a failover and for writes after it, even on a loaded machine. */
@@ -21,7 +22,12 @@ type Result = {
 };
 
 /** Runs a workload for 12 s, and requires that every fault had an effect. */
-async function live({ expect, onTestFinished }: TestContext, target: string, workload: string, faults: readonly object[]) {
+async function live(
+  { expect, onTestFinished }: TestContext,
+  target: string,
+  workload: string,
+  faults: readonly object[],
+) {
   const cwd = temporaryFolder();
   onTestFinished(() => fs.rmSync(cwd, { recursive: true, force: true }));
   fs.writeFileSync(path.join(cwd, "plan.json"), JSON.stringify({ format: 1, faults }));
@@ -31,12 +37,15 @@ async function live({ expect, onTestFinished }: TestContext, target: string, wor
   expect([0, 1], output).toContain(code);
   const read = (name: string): string => fs.readFileSync(path.join(cwd, "run", name), "utf8");
   const { verdict, properties, injected } = JSON.parse(read("result.json")) as Result;
-  expect(injected.filter(({ effects }) => effects > 0), output).toHaveLength(faults.length);
+  expect(
+    injected.filter(({ effects }) => effects > 0),
+    output,
+  ).toHaveLength(faults.length);
   const unmet = properties.filter((property) => property.verdict !== "valid").map(({ name }) => name);
   return { verdict, unmet, output, read };
 }
 
-describe.concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
+describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
   test.for([
     ["etcd", "txn"],
     ["etcd", "register"],
@@ -49,17 +58,25 @@ describe.concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
     context.expect(verdict, output).toBe("held");
   });
 
-  test.for(["etcd", "serve-etcd"])("an isolated member of %s serves stale serializable reads", async (target, context) => {
-    const { unmet, output } = await live(context, target, "serializable-reads", [{ ...LONG_ISOLATION, hosts: ["n1"] }]);
-    context.expect(unmet, output).toEqual(["linearizable"]);
-    context.expect(output).toMatch(/get\(/);
-  });
+  test.for(["etcd", "serve-etcd"])(
+    "an isolated member of %s serves stale serializable reads",
+    async (target, context) => {
+      const { unmet, output } = await live(context, target, "serializable-reads", [
+        { ...LONG_ISOLATION, hosts: ["n1"] },
+      ]);
+      context.expect(unmet, output).toEqual(["linearizable"]);
+      context.expect(output).toMatch(/get\(/);
+    },
+  );
 
-  test.for(["etcd", "serve-etcd"])("a stalled holder of a lock of %s overwrites later updates", async (target, context) => {
-    const { unmet, output } = await live(context, target, "unfenced-lock", []);
-    context.expect(unmet, output).toEqual(["final-set"]);
-    context.expect(output).toContain("and is lost");
-  });
+  test.for(["etcd", "serve-etcd"])(
+    "a stalled holder of a lock of %s overwrites later updates",
+    async (target, context) => {
+      const { unmet, output } = await live(context, target, "unfenced-lock", []);
+      context.expect(unmet, output).toEqual(["final-set"]);
+      context.expect(output).toContain("and is lost");
+    },
+  );
 
   test("fencing rejects the write of a stalled holder", async (context) => {
     const { verdict, output, read } = await live(context, "etcd", "fenced-lock", []);

@@ -55,13 +55,19 @@ test("a call that could not be sent is refused", async () => {
 });
 
 test("watch responses are reassembled across chunks", async () => {
-  const frames = [1, 2, 3].map((watch_id) => grpcFrame(encodeBytes("WatchResponse", make("WatchResponse", { watch_id }))));
+  const frames = [1, 2, 3].map((watch_id) =>
+    grpcFrame(encodeBytes("WatchResponse", make("WatchResponse", { watch_id }))),
+  );
   const bytes = Buffer.concat(frames);
   const { stub } = await serve((stream) => {
     stream.respond();
     stream.write(bytes.subarray(0, 3), () => stream.write(bytes.subarray(3, -1), () => stream.end(bytes.subarray(-1))));
   });
   const seen: number[] = [];
-  await stub.watch({ key: "k" }, ({ watch_id }) => seen.push(watch_id), () => undefined);
+  await stub.watch(
+    { key: "k" },
+    ({ watch_id }) => seen.push(watch_id),
+    () => undefined,
+  );
   await expect.poll(() => seen, { timeout: 20_000 }).toEqual([1, 2, 3]);
 });

@@ -8,7 +8,9 @@ async function replied(text: string): Promise<unknown> {
   const server = net.createServer((socket) => socket.on("error", () => undefined).once("data", () => socket.end(text)));
   onTestFinished(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
-  return await command("127.0.0.1", (server.address() as net.AddressInfo).port, ["ROLE"], 20_000_000).catch((error) => error);
+  return await command("127.0.0.1", (server.address() as net.AddressInfo).port, ["ROLE"], 20_000_000).catch(
+    (error) => error,
+  );
 }
 
 const NESTED = "*4\r\n$4\r\na\r\nb\r\n:7\r\n*1\r\n+OK\r\n$-1\r\n";
