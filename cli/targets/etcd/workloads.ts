@@ -1,6 +1,6 @@
 /** The workloads of the etcd targets. Most are those of the simulated store, with its checks. */
-import { type Fields, listOf, plain, textOf } from "../../../checkers/etcd/requests.ts";
-import type { LiveContext, LiveTarget, LiveWorkload } from "../../../run/live/index.ts";
+import { type Fields, plain, textOf } from "../../../checkers/etcd/requests.ts";
+import type { LiveTarget, LiveWorkload } from "../../../run/live/index.ts";
 import type { Check, PlannedOperation } from "../../../run/scenario.ts";
 import { livenessOf } from "../../../scenarios/etcd/base.ts";
 import {
@@ -22,12 +22,11 @@ import { watchOperations } from "../../../scenarios/etcd/watch-parts.ts";
 import { etcdOperations, WATCHERS } from "../../../scenarios/etcd/workload.ts";
 import type { Random } from "../../../sim/random.ts";
 import { METHODS, type Method } from "../../../systems/etcd/handler.ts";
+import { adapted } from "./adapted.ts";
 import { CLIENT_SETTINGS, stubOf } from "./cluster.ts";
 import { guardedSetWorkload } from "./guarded-set.ts";
 import { registerWorkload } from "./register.ts";
 
-/** The others administer the cluster, or record nothing that a check of the history could use. */
-const PERFORMED = /^(kv|lease|lock|election)\/|^(watch|ask-all)$/;
 const WATCH_TO_END_US = 20_000_000;
 
 export type Server = {
@@ -78,7 +77,7 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
         kind: "choice",
         of: [server.avoidsKnownBugs],
         others: [!server.avoidsKnownBugs],
-        about: "send no progress requests and no transactions that only compare, which etcd 3.4.23 answers wrongly",
+        about: "leave out the progress requests and transactions that trigger bugs of etcd 3.4.23",
       },
     },
     client: (host, context) => {
@@ -89,7 +88,7 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
     operations: (random, context) => {
       // Twice the operations that can be invoked, since some are left out.
       const turns = Math.ceil((2 * context.operationsMax) / context.clients.length);
-      return operations(random, asEtcd(context), turns).flatMap((operation) => adapted(operation, context));
+      return operations(random, asEtcd(context), turns).flatMap((operation) => adapted(operation, context.settings));
     },
     livenessOperations: (process, context) => livenessOf(process, asEtcd(context)),
     finalOperations: ({ clients }) =>
@@ -107,16 +106,6 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
 /** The generators read only the settings that `storeWorkload` declares. */
 function asEtcd(context: object): EtcdContext {
   return context as EtcdContext;
-}
-
-function adapted(operation: PlannedOperation, { settings }: LiveContext): PlannedOperation[] {
-  const { f } = operation;
-  const value = operation.value as Fields;
-  // The simulated client's renewal loop retries.
-  if (f === "keep-alive") return [{ ...operation, f: "lease/keepalive", value: {} }];
-  if (!PERFORMED.test(f) || (f === "kv/compaction" && settings["compactions"] === "none")) return [];
-  const onlyCompares = f === "kv/txn" && listOf(value["success"]).length + listOf(value["failure"]).length === 0;
-  return onlyCompares && settings["avoidsKnownBugs"] === true ? [] : [operation];
 }
 
 /** Sends one read or renewal to every member, so that a deposed leader is asked too. */
