@@ -41,7 +41,11 @@ function replacement(fleet: Fleet, endUs: number): Monitor<MysqlRecords> {
       },
     },
     finish: (timeUs) =>
-      void (isReplaced || violations.push({ message: "db1 was not replaced during its outage.", timeUs })),
+      void (
+        isReplaced ||
+        timeUs < endUs ||
+        violations.push({ message: "db1 was not replaced during its outage.", timeUs })
+      ),
   };
 }
 

@@ -33,6 +33,7 @@ function witnessOf({ orders = [], faults = [], settings = {} }: Script): Witness
 }
 
 const CRASH = { kind: "kill", hosts: ["db1"], atUs: 1_100_000, forUs: 1_400_000 };
+const ONE_MANAGER = { kind: "kill", hosts: ["m2"], atUs: 900_000, forUs: 2_000_000 };
 const SPLIT = ["split", "split", "split"];
 
 function cut(...links: string[]): object {
@@ -41,8 +42,32 @@ function cut(...links: string[]): object {
 
 export const CASES: { readonly [id: string]: Case } = {
   "PUB-41": { witness: witnessOf({ faults: [CRASH], settings: { stallUs: 1_000_000 } }), breaks: ["mysql.durable"] },
-  "PUB-42": { witness: witnessOf({ faults: [cut("db1>db2", "db1>db3"), CRASH] }), breaks: ["mysql.replicas"] },
-  "PUB-43": { witness: witnessOf({ orders: ["promote"], settings: { lagUsMax: 200_000 } }), breaks: ["mysql.durable"] },
+  "PUB-42": {
+    witness: witnessOf({ faults: [ONE_MANAGER, cut("db1>db2", "db1>db3"), CRASH] }),
+    breaks: ["mysql.replicas"],
+  },
+  // The manager's calls are slow, and the successor receives nothing once the primary is told to stop writes.
+  "PUB-43": {
+    witness: witnessOf({
+      orders: ["promote"],
+      faults: [
+        {
+          kind: "delay",
+          hosts: ["m1"],
+          direction: "out",
+          shape: "constant",
+          meanUs: 20_000,
+          atUs: 600_000,
+          forUs: 900_000,
+        },
+        {
+          ...{ kind: "partition", shape: "link", links: ["db1>db2"], forUs: 200_000 },
+          when: { on: "message", name: "close", afterUs: 620_000, count: 1 },
+        },
+      ],
+    }),
+    breaks: ["mysql.replicas"],
+  },
   "PUB-44": { witness: witnessOf({ orders: SPLIT, settings: { lagUsMax: 80_000 } }), breaks: ["mysql.durable"] },
   "MYSQL-1": { witness: witnessOf({ orders: SPLIT }), breaks: ["mysql.one-primary"] },
   "MYSQL-2": { witness: witnessOf({ orders: ["cutover"] }), breaks: ["mysql.durable"] },
