@@ -25,6 +25,15 @@ test("a removed subscription may be called within the bound, and a killed instan
   expect(s.violated()).toEqual([]);
 });
 
+test("an idle connection that a function has ended explains one failed call that was never written", () => {
+  const called = (): Script => new Script(false).emit("e1").respond(202, 3).call("e1", "s1", 200);
+  const counts = { total: 3, delivered: 1, failed: 1, dropped: 1 };
+  expect(called().hangUp().status(counts).violated()).toEqual([]);
+  expect(called().abandon().hangUp().status(counts).violated()).toEqual(["accounted"]);
+  const twice = { ...counts, failed: 2, dropped: 0 };
+  expect(called().hangUp().hangUp().status(twice).violated()).toEqual(["accounted"]);
+});
+
 const REJECTED: readonly [property: string, what: string, play: (s: Script) => unknown][] = [
   ["no-dangling-reference", "a subscribed function is deleted", (s) => s.write("DELETE", "in/a/functions/f", null)],
   ["no-dangling-reference", "a space with records is deleted", (s) => s.write("DELETE", "spaces/a", null)],

@@ -103,6 +103,11 @@ export class Script {
     return this.#tell("gateway.closed", { connection: this.#connection, isByGateway: true });
   }
 
+  /** The function ends the connection of the last call. */
+  hangUp(): this {
+    return this.#tell("gateway.closed", { connection: this.#connection, isByGateway: false });
+  }
+
   status(counts: Partial<DeliveryCounts>, revision?: number): this {
     return this.ask("GET", "/v1/status").answer(200, this.#statusOf(counts, revision));
   }

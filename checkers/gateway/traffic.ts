@@ -48,7 +48,9 @@ export class Boot {
   readonly exchanges: Map<number, Exchange | Event> = new Map();
   readonly connecting: Map<number, Beginning> = new Map();
   readonly running: Map<number, Call> = new Map();
-  /** Connections to functions that ended before they carried a call. */
+  /** Connections to functions that are kept for the next call. */
+  readonly idle: Set<number> = new Set();
+  /** Connections on which a call may have failed unseen: attempts that ended, and idle ones that a function ended. */
   unconnected = 0;
   /** It has shown that its cache has this revision. */
   knownRevision = 1;
@@ -145,18 +147,24 @@ export class Traffic {
       const boot = this.#bootAt(moment);
       const call = this.#callOf(boot, request, boot.connecting.get(connection) ?? this.#beginning(boot));
       boot.connecting.delete(connection);
+      boot.idle.delete(connection);
       boot.running.set(connection, call);
       boot.calls.push(call);
       this.events.get(call.id)?.calls.push(call);
       this.tell((hooks) => hooks.called?.(call));
     },
     "gateway.answer": ({ connection, response }, moment) => {
-      const call = this.#end(this.#bootAt(moment), connection);
-      if (call !== undefined) call.answer = response;
+      const boot = this.#bootAt(moment);
+      const call = this.#end(boot, connection);
+      if (call === undefined) return;
+      call.answer = response;
+      boot.idle.add(connection);
     },
     "gateway.closed": ({ connection, isByGateway }, moment) => {
       const boot = this.#bootAt(moment);
-      if (boot.connecting.delete(connection)) boot.unconnected++;
+      // Node can give a call a connection whose end it has already read. The call then fails without a write.
+      const wasLost = boot.idle.delete(connection) && !isByGateway;
+      if (boot.connecting.delete(connection) || wasLost) boot.unconnected++;
       const call = this.#end(boot, connection);
       if (call !== undefined && isByGateway) this.tell((hooks) => hooks.abandoned?.(call));
     },
