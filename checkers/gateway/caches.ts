@@ -9,6 +9,7 @@ type Contents = {
   readonly revision: number;
   readonly records: { readonly [key: string]: number };
   readonly values: { readonly [key: string]: PlainJson };
+  readonly malformed: readonly string[];
 };
 
 export class Caches implements Hooks {
@@ -24,14 +25,18 @@ export class Caches implements Hooks {
 
   readonly answered: NonNullable<Hooks["answered"]> = ({ boot, request }, { body }) => {
     if (request.path !== "/v1/cache") return;
-    const { revision, records, values } = JSON.parse(body) as Contents;
+    const { revision, records, values, malformed } = JSON.parse(body) as Contents;
     // Before its first list, a cache is empty and has revision 0.
-    const stored = this.#traffic.store.at(Math.max(1, revision))?.records;
-    const isEqual = (key: string): boolean =>
-      records[key] === stored?.get(key)?.revision && isSameValue(values[key] ?? null, stored?.get(key)?.fields ?? null);
-    const wrong = [...(stored?.keys() ?? ["its revision"]), ...Object.keys(records)].find(
-      (key) => !(stored && isEqual(key)),
-    );
+    const stored = this.#traffic.store.at(Math.max(1, revision))?.stored;
+    const isEqual = (key: string): boolean => {
+      const record = stored?.get(key);
+      if (record === undefined || records[key] !== record.revision) return false;
+      const isMalformed = record.isMalformed === true;
+      return (
+        malformed.includes(key) === isMalformed && isSameValue(values[key] ?? null, isMalformed ? null : record.fields)
+      );
+    };
+    const wrong = [...(stored?.keys() ?? ["its revision"]), ...Object.keys(records)].find((key) => !isEqual(key));
     const differs = `At revision ${revision}, the cache of ${boot.name} differs from the store in`;
     this.#demand("caches", wrong === undefined, () => `${differs} ${wrong}.`);
     this.#demandAtLeast(boot, revision, boot.knownRevision);

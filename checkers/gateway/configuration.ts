@@ -22,7 +22,7 @@ const CACHE_WAIT_US = 990_000;
 
 export function checkReferences(_: Traffic, demand: Demand): Hooks {
   return {
-    changed: ({ records, revision }) => {
+    changed: ({ stored: records, revision }) => {
       for (const [key, record] of records) {
         const missing = referencesOf(record).find((needed) => !records.has(needed));
         const rival = [...records.values()].find((other) => compete(record, other));
@@ -62,10 +62,13 @@ function shown({ id, fields, revision }: Stored): PlainJson {
 /** The status and the body that a GET must have. */
 function readOf(records: Records, entry: Entry): readonly [status: number, body?: PlainJson] {
   const { space, kind, id } = entry;
-  if (id !== "") return records.has(keyOf(entry)) ? [200, shown(records.get(keyOf(entry))!)] : [404];
+  const record = records.get(keyOf(entry));
+  if (id !== "") return record === undefined ? [404] : record.isMalformed === true ? [500] : [200, shown(record)];
   if (kind !== "spaces" && !records.has(`spaces/${space}`)) return [404];
   const listed = ofKind(records, space, kind).sort((a, b) => (a.id < b.id ? -1 : 1));
-  return [200, { [kind]: listed.map(shown) }];
+  const malformed = listed.filter(({ isMalformed }) => isMalformed).map((each) => each.id);
+  const sound = listed.filter(({ isMalformed }) => !isMalformed).map(shown);
+  return [200, { [kind]: sound, ...(malformed.length > 0 ? { malformed } : {}) }];
 }
 
 export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
@@ -78,8 +81,8 @@ export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
 
   const explains = (exchange: Exchange, entry: Entry, key: string, after: Version): boolean => {
     const { request, response } = exchange;
-    const written = after.records.get(key);
-    if ((response !== null && response.status !== 504) || keyOf(placed(entry, after.records)) !== key) return false;
+    const written = after.stored.get(key);
+    if ((response !== null && response.status !== 504) || keyOf(placed(entry, after.stored)) !== key) return false;
     if (written === undefined || request.method === "DELETE")
       return written === undefined && request.method === "DELETE";
     const isWritten = ([name, value]: [string, PlainJson]): boolean =>
@@ -95,19 +98,19 @@ export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
     const since = store.from(exchange.revision);
     const given = JSON.parse(body) as { readonly revision: number };
     if (request.method === "GET")
-      return since.some(({ records }) => {
+      return since.some(({ stored: records }) => {
         const [expected, value = given] = readOf(records, entry);
         return expected === status && isSameValue(value, given);
       });
     if (status !== 200) {
-      const objects = ({ records }: Version): boolean =>
+      const objects = ({ stored: records }: Version): boolean =>
         objections(records, request.method, placed(entry, records)).includes(status);
       return !hasEffect && since.some(objects);
     }
     const { revision } = given;
     if (effects.get(exchange)?.includes(revision) !== true || claimed.has(revision)) return false;
     claimed.add(revision);
-    const { records, changed, timeUs } = store.at(revision)!;
+    const { stored: records, changed, timeUs } = store.at(revision)!;
     if (traffic.nowUs - timeUs < CACHE_WAIT_US) boot.knownRevision = Math.max(boot.knownRevision, revision);
     const written = records.get(changed[0]!);
     return isSameValue(given, written === undefined ? { id: entry.id, revision } : shown(written));
@@ -125,7 +128,7 @@ export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
         if (!demand("configuration", causes.length > 0, () => `${at}, which no open request asks for.`)) continue;
         for (const [exchange] of causes) effects.set(exchange, [...(effects.get(exchange) ?? []), after.revision]);
         const [exchange, entry] = causes[0]!;
-        const [status] = objections(before.records, exchange.request.method, placed(entry, after.records));
+        const [status] = objections(before.stored, exchange.request.method, placed(entry, after.stored));
         demand(
           "configuration",
           status === undefined,

@@ -1,7 +1,7 @@
 /** Without faults, every accepted event reaches each subscription that was there all the while. */
 import { isAtRest } from "./accounting.ts";
 import { carriedBy, deliveryName, HTTP_REQUEST } from "./events.ts";
-import { matching, type Route, SYSTEM_PREFIX } from "./model.ts";
+import { find, matching, type Route, SYSTEM_PREFIX } from "./model.ts";
 import type { Demand } from "./properties.ts";
 import { type Boot, type Event, type Hooks, isDelivered, promisedBy, type Traffic } from "./traffic.ts";
 
@@ -13,7 +13,13 @@ export function checkExactlyOnce(traffic: Traffic, demand: Demand): Hooks {
 
   /** The deliveries to lasting subscriptions that have not been sent. */
   const unsent = (event: Event, route: Route, subscriptionId?: string): string[] => {
-    const possible = traffic.store.from(event.oldest).map(({ records }) => matching(records, "subscriptions", route));
+    const possible = traffic.store
+      .from(event.oldest)
+      .map(({ records }) =>
+        matching(records, "subscriptions", route).filter(({ space, fields }) =>
+          find(records, space, "functions", fields.functionId!),
+        ),
+      );
     const report = route === event ? null : { event, ...(subscriptionId === undefined ? {} : { subscriptionId }) };
     return possible[0]!
       .filter(({ id }) => possible.every((subscribers) => subscribers.some((other) => other.id === id)))

@@ -16,7 +16,8 @@ export type Fields = {
 
 /** The `space` of a space is its own name. */
 export type Place = { readonly space: string; readonly kind: string; readonly id: string };
-export type Entry = Place & { readonly fields: Fields };
+/** The gateway cannot read the fields of a malformed record. */
+export type Entry = Place & { readonly fields: Fields; readonly isMalformed?: boolean };
 export type Stored = Entry & { readonly revision: number };
 
 /** By key. */
@@ -68,7 +69,8 @@ export function paramsOf(pattern: string, path: string): string | null {
 
 /** Whether one request can match both: two synchronous subscriptions, or two CORS rules. */
 export function compete(a: Entry, b: Entry): boolean {
-  const isExclusive = ({ kind, fields }: Entry): boolean => kind === "cors" || fields.type === "sync";
+  const isExclusive = ({ kind, fields, isMalformed }: Entry): boolean =>
+    isMalformed !== true && (kind === "cors" || fields.type === "sync");
   if (!isExclusive(a) || !isExclusive(b) || a.space !== b.space || keyOf(a) === keyOf(b)) return false;
   if (a.fields.eventType !== b.fields.eventType || a.fields.method !== b.fields.method) return false;
   // If any path matches both, so does a prefix of the one that takes each fixed segment from either.
@@ -89,13 +91,21 @@ export function matching(records: Records, kind: "subscriptions" | "cors", route
   );
 }
 
+/** Whether `user` keeps the record from being deleted. A malformed one keeps all that its kind can refer to. */
+function holds(user: Entry, held: Entry): boolean {
+  if (referencesOf(user).includes(keyOf(held))) return true;
+  const kinds = { subscriptions: ["functions", "eventtypes"], eventtypes: ["functions"] }[user.kind] ?? [];
+  return user.isMalformed === true && user.space === held.space && kinds.includes(held.kind);
+}
+
 /** The statuses with which this POST, PUT or DELETE may be refused. With none, it must succeed. */
 export function objections(records: Records, method: string, entry: Entry): number[] {
   const key = keyOf(entry);
   const others = [...records.values()];
   const found = records.has(key) === (method === "POST") ? [method === "POST" ? 409 : 404] : [];
-  if (method === "DELETE") return others.some((other) => referencesOf(other).includes(key)) ? [409] : found;
+  if (method === "DELETE") return records.has(key) && others.some((other) => holds(other, entry)) ? [409] : found;
   for (const needed of referencesOf(entry))
     if (!records.has(needed)) found.push(needed.startsWith("spaces/") ? 404 : 400);
+    else if (records.get(needed)!.isMalformed === true) found.push(409);
   return others.some((other) => compete(entry, other)) ? [...found, 409] : found;
 }

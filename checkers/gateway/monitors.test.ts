@@ -7,6 +7,10 @@ import { FUNCTION, ORDERS, Script } from "./script.fixture.ts";
 const SYNC = { ...ORDERS, type: "sync", path: "/users/:id" };
 const OK = { total: 1, delivered: 1 };
 
+function spoiled(s: Script): Script {
+  return s.ask("PUT", "/v1/spaces/a/subscriptions/s1", ORDERS, "g2").commit("in/a/subscriptions/s1", ORDERS, 2);
+}
+
 function guarded(s: Script): Script {
   return s.write("PUT", "in/a/eventtypes/order", { name: "order", authorizerId: "f" });
 }
@@ -53,6 +57,12 @@ const REJECTED: readonly [property: string, what: string, play: (s: Script) => u
     (s) => s.ask("POST", "/v1/spaces", { name: "b" }).answer(503, {}).commit("spaces/b", { name: "b" }),
   ],
   ["configuration", "a stale read", (s) => s.ask("GET", "/v1/spaces").answer(200, { spaces: [] })],
+  [
+    "configuration",
+    "a malformed subscription may need a deleted function",
+    (s) => spoiled(s.write("POST", "in/a/functions/g", { functionId: "g" })).write("DELETE", "in/a/functions/g", null),
+  ],
+  ["subscribed", "a call for a malformed subscription", (s) => spoiled(s).wait(1_100).emit("e1").call("e1", "s1", 200)],
   ["at-most-once", "a repeated call", (s) => s.emit("e1").respond(202, 1).call("e1", "s1", 500).call("e1", "s1", 200)],
   ["within-space", "a call in another space", (s) => s.emit("e1").call("e1", "s1", 200, { path: "/b/f" })],
   ["authorized", "a call after a refusal", (s) => guarded(s).emit("e1").call("e1", null, 403).call("e1", "s1", 200)],

@@ -1,6 +1,6 @@
 /** Every response to an event follows from a revision that the instance was allowed to have, and from its calls. */
 import { authorizerOf, isAuthorized } from "./deliveries.ts";
-import { matching, type Records } from "./model.ts";
+import { find, matching, type Records } from "./model.ts";
 import type { Demand } from "./properties.ts";
 import type { HttpResponse } from "./record.ts";
 import { type Call, type Event, type Hooks, hasError, promisedBy, type Traffic } from "./traffic.ts";
@@ -12,6 +12,12 @@ function refusalBy(records: Records, event: Event): number | null {
   const [rule] = matching(records, "cors", event);
   if (origin !== undefined && rule?.fields.allowedOrigins?.includes(origin) !== true) return 403;
   return authorizerOf(records, event) === undefined ? 400 : null;
+}
+
+/** Whether the record of the event's authorizer is malformed. */
+function lacksAuthorizer(records: Records, event: Event): boolean {
+  const id = authorizerOf(records, event);
+  return typeof id === "string" && find(records, event.space, "functions", id) === undefined;
 }
 
 export function checkResponses(traffic: Traffic, demand: Demand): Hooks {
@@ -36,9 +42,11 @@ export function checkResponses(traffic: Traffic, demand: Demand): Hooks {
       const subscribers = matching(records, "subscriptions", event);
       if (authorizerOf(records, event) === undefined || subscribers.length !== promisedBy(response)) return false;
       if (!(isAuthorized(event) ?? authorizerOf(records, event) === null)) return false;
-      return subscribers.some(({ fields }) => fields.type === "sync")
-        ? isRelayed(event, response)
-        : response.status === 202;
+      const awaited = subscribers.find(({ fields }) => fields.type === "sync")?.fields.functionId;
+      if (awaited === undefined) return response.status === 202;
+      // The record of the function is malformed, so the delivery is dropped.
+      if (find(records, event.space, "functions", awaited) === undefined) return response.status === 503;
+      return isRelayed(event, response);
     }) && possible.some((records) => refusalBy(records, event) === null);
 
   const isRightlyRefused = (event: Event, { status }: HttpResponse, possible: readonly Records[]): boolean => {
@@ -46,6 +54,8 @@ export function checkResponses(traffic: Traffic, demand: Demand): Hooks {
     if (calls.some(({ subscriptionId }) => subscriptionId !== undefined)) return false;
     const authorizers = new Set(possible.map((records) => authorizerOf(records, event)));
     if (possible.some((records) => refusalBy(records, event) === status)) return true;
+    if (status === 502 && calls.length === 0 && possible.some((records) => lacksAuthorizer(records, event)))
+      return true;
     if (status === 503) return !limits.isCalm || !boot.hasServed || boot.signalledUs !== null || authorizers.size > 1;
     if (status === 429) return boot.running.size + boot.connecting.size > 0;
     const verdict = calls[0]?.answer?.status;

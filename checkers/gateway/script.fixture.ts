@@ -50,8 +50,8 @@ export class Script {
     return this.#tell("gateway.response", { connection: CONFIG, response }, host);
   }
 
-  commit(key: string, fields: object | null): this {
-    const write = { key: `/gateway/${key}`, value: `1 00000000 ${JSON.stringify(fields)}` };
+  commit(key: string, fields: object | null, version = 1): this {
+    const write = { key: `/gateway/${key}`, value: `${version} 00000000 ${JSON.stringify(fields)}` };
     const success = [fields === null ? { request_delete_range: { key: write.key } } : { request_put: write }];
     const revision = this.traffic.store.latest.revision + 1;
     return this.#tell(
@@ -118,7 +118,12 @@ export class Script {
     spoil(records);
     const of = (part: "revision" | "fields"): object =>
       Object.fromEntries([...records].map(([key, each]) => [key, each[part]]));
-    return this.ask("GET", "/v1/cache").answer(200, { revision, records: of("revision"), values: of("fields") });
+    return this.ask("GET", "/v1/cache").answer(200, {
+      revision,
+      records: of("revision"),
+      values: of("fields"),
+      malformed: [],
+    });
   }
 
   signal(): this {

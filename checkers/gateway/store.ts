@@ -6,6 +6,8 @@ export type Version = {
   readonly revision: number;
   /** When the first member applied it. */
   readonly timeUs: number;
+  readonly stored: Records;
+  /** Without the malformed ones, which count as absent when an event is routed. */
   readonly records: Records;
   /** The records that it wrote or deleted. */
   readonly changed: readonly string[];
@@ -19,7 +21,7 @@ const KEY = /^\/gateway\/(spaces\/([^/]+)|in\/([^/]+)\/([^/]+)\/([^/]+))$/;
 
 export class Store {
   /** A new etcd is at revision 1. */
-  readonly versions: Version[] = [{ revision: 1, timeUs: 0, records: new Map(), changed: [] }];
+  readonly versions: Version[] = [{ revision: 1, timeUs: 0, stored: new Map(), records: new Map(), changed: [] }];
 
   get latest(): Version {
     return this.versions.at(-1)!;
@@ -31,19 +33,20 @@ export class Store {
     const branch = (answer as { readonly succeeded?: boolean }).succeeded === true ? "success" : "failure";
     const operations: readonly Operation[] =
       kind === "txn" ? (request as Record<typeof branch, Operation[]>)[branch] : [{ [`request_${kind}`]: request }];
-    const records = new Map<string, Stored>(this.latest.records);
+    const stored = new Map<string, Stored>(this.latest.stored);
     const changed: string[] = [];
     for (const { request_put: put, request_delete_range: deletion } of operations) {
       const [, key, name, space = name, kind = "spaces", id = name] = KEY.exec((put ?? deletion)?.key ?? "") ?? [];
       if (key === undefined) continue;
       changed.push(key);
-      if (put?.value === undefined) records.delete(key);
+      if (put?.value === undefined) stored.delete(key);
       else {
         const fields = JSON.parse(put.value.slice(put.value.indexOf("{"))) as Fields;
-        records.set(key, { space: space!, kind, id: id!, fields, revision });
+        stored.set(key, { space: space!, kind, id: id!, fields, revision, isMalformed: !put.value.startsWith("1 ") });
       }
     }
-    this.versions.push({ revision, timeUs, records, changed });
+    const records = new Map([...stored].filter(([, { isMalformed }]) => isMalformed !== true));
+    this.versions.push({ revision, timeUs, stored, records, changed });
     return true;
   }
 

@@ -7,6 +7,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Behaviour } from "./functions.ts";
 import { HttpClient } from "./http.ts";
 import { FUNCTIONS_ADDRESS, PORTS } from "./layout.ts";
+import { NEWER } from "./newer-format.ts";
 
 /** The argument of "emit". */
 export type Emit = Readonly<Record<"space" | "method" | "path" | "type", string>> & {
@@ -16,7 +17,12 @@ export type Emit = Readonly<Record<"space" | "method" | "path" | "type", string>
 };
 
 /** The argument of "create", "ensure" (create unless it exists), "update", "delete", "get" and "list". */
-export type Change = { readonly space: string; readonly kind: string; readonly fields: Fields };
+export type Change = {
+  readonly space: string;
+  readonly kind: string;
+  readonly fields: Fields;
+  readonly isMalformed?: boolean;
+};
 
 /** The instance to ask, and the time until which the client waits first, so that requests race. */
 export type Timed = { readonly at: number; readonly untilUs: number };
@@ -99,7 +105,11 @@ export class GatewayClient implements Client {
     const id = f === "create" || f === "list" ? "" : await this.#idOf(change, folder, config);
     if (id === undefined) return null;
     const url = `http://${FUNCTIONS_ADDRESS}:${PORTS.functions}/${space}/${fields.functionId}/${tag}`;
-    const record = { ...fields, ...(kind === "functions" ? { url } : {}), metadata: { tag } };
+    const record = {
+      ...fields,
+      ...(kind === "functions" ? { url } : {}),
+      metadata: { tag: change.isMalformed === true ? tag + NEWER : tag },
+    };
     const hasBody = f === "create" || f === "update";
     return {
       method: METHODS[f] ?? "GET",

@@ -12,6 +12,7 @@ import { GatewayClient } from "./client.ts";
 import { runFunctions } from "./functions.ts";
 import { listed } from "./index.ts";
 import { FUNCTIONS_HOST, instancesOf, membersOf, PORTS } from "./layout.ts";
+import { withNewerFormat } from "./newer-format.ts";
 import { tapped } from "./tap.ts";
 import { watchGateway } from "./watch.ts";
 import { drawOperations, livenessOperations, ROUND_US, START_US } from "./workload.ts";
@@ -19,7 +20,7 @@ import { drawOperations, livenessOperations, ROUND_US, START_US } from "./worklo
 const ENTRY = "../../systems/gateway/node/guest.ts";
 
 const SETTINGS = {
-  clients: { kind: "choice", of: [3], about: "client processes" },
+  clients: { kind: "choice", of: [5], about: "client processes; those after the third are operators" },
   chaosUs: { kind: "integer", min: 2_500_000, max: 3_500_000, about: "length of the chaos phase" },
   latencyUs: { kind: "integer", min: 200, max: 2_000, isLogarithmic: true, about: "mean one-way latency" },
   healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
@@ -36,6 +37,7 @@ const SETTINGS = {
 /** Longer than the slowest packets and syncs, so that nothing times out without a fault. */
 const CALM_SETTINGS = {
   ...SETTINGS,
+  clients: { ...SETTINGS.clients, of: [3] },
   maxStaleMs: { ...SETTINGS.maxStaleMs, of: [1_200] },
   etcdTimeoutMs: { ...SETTINGS.etcdTimeoutMs, of: [1_000] },
   functionTimeoutMs: { ...SETTINGS.functionTimeoutMs, of: [500] },
@@ -74,7 +76,7 @@ function programOf(name: string, { nodes, settings }: Context, entry: string): P
   };
   const argv = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
   const instance = guest(entry, { argv, mustRun: true });
-  return (host) => instance(tapped(host));
+  return (host) => instance(tapped(withNewerFormat(host)));
 }
 
 function limitsOf({ settings }: Context, isCalm: boolean): Limits {

@@ -15,7 +15,7 @@ function loggedStatus(control: Control, host: string): Status | null {
   return line.includes('"stopped"') ? (JSON.parse(line) as { readonly details: Status }).details : null;
 }
 
-function reached({ boots }: Traffic, statuses: ReadonlySet<number>): { readonly [name: string]: boolean } {
+function reached({ boots, store }: Traffic, statuses: ReadonlySet<number>): { readonly [name: string]: boolean } {
   const shows = (test: (status: Status) => boolean): boolean =>
     boots.some(({ status }) => status !== null && test(status));
   const events = boots.flatMap((boot) => boot.events);
@@ -27,6 +27,7 @@ function reached({ boots }: Traffic, statuses: ReadonlySet<number>): { readonly 
     "gateway.authorizer-refused": calls.some(({ answer }) => answer?.status === 403),
     "gateway.authorizer-failed": isRefused(502) || isRefused(504),
     "gateway.change-conflicted": statuses.has(409),
+    "gateway.record-malformed": store.versions.some(({ stored, records }) => stored.size > records.size),
     "gateway.sync-call-failed": calls.some(
       ({ isSync, endedUs, answer }) => isSync && endedUs !== null && answer === null,
     ),

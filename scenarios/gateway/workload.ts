@@ -11,6 +11,9 @@ export type Step = readonly [f: string, value: Change | Emit];
 /** The first configuration is complete by then. */
 export const START_US = 1_100_000;
 export const ROUND_US = 110_000;
+/** The clients that act in rounds. All further ones are operators. */
+const RACERS = 3;
+const ROTATION_US = 330_000;
 const ORIGIN = "https://shop.example";
 
 export const space = (name: string): Change => ({ space: name, kind: "spaces", fields: { name } });
@@ -61,7 +64,21 @@ function drawRace(random: Random): Race {
     [space("c"), fn("f", "c")],
   ] as const);
   const guard = (authorizerId: string): Change => eventType("refund", { authorizerId });
+  const spoiled = random.pick([ORDERS, GUARDED, guard("g"), eventType("order"), F, G]);
+  const unused = random.pick([SPARE, eventType("spare")]);
   return random.pick<Race>([
+    {
+      before: [
+        ["create", unused],
+        ["update", { ...spoiled, isMalformed: true }],
+      ],
+      racing: [
+        ["delete", unused],
+        [random.pick(["get", "list"]), spoiled],
+        ["update", GUARDED],
+      ],
+      after: [["update", spoiled]],
+    },
     {
       before: [["create", parent]],
       racing: [
@@ -141,6 +158,19 @@ function firstConfiguration(random: Random): Change[] {
   return [space("a"), F, G, ...types, ...subscriptions, ...EXTRAS.filter(() => random.chance(400_000)).flat()];
 }
 
+/**
+ * An operator replaces functions through one instance. The racers soon all wait for an instance that has a fault, so
+ * without operators the configuration would stand still just when a cache can miss a change.
+ */
+function rotation(random: Random, process: number, endUs: number): PlannedOperation[] {
+  const operations: PlannedOperation[] = [];
+  const own = (n: number): Change => fn(`own-${process}-${n}`);
+  let untilUs = START_US - random.between(1, ROTATION_US);
+  for (let i = 0; untilUs < endUs; i++, untilUs += ROTATION_US)
+    operations.push(operationOf(process, [i % 2 === 0 ? "create" : "delete", own(i >> 1)], process, untilUs));
+  return operations;
+}
+
 export function drawOperations(random: Random, clients: number, endUs: number, isVaried: boolean): PlannedOperation[] {
   const steps: (readonly [string, object])[] = firstConfiguration(random).map((change) => ["create", change]);
   const operations = [operationOf(0, ["await", {}], 0), ...steps.map((step) => operationOf(0, step, 0))];
@@ -151,9 +181,9 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
     const pace = stretches.find(({ fromUs, toUs }) => sinceUs >= fromUs && sinceUs < toUs)?.kind;
     if (pace === "sparse" && random.chance(800_000)) continue;
     // Neighbours ask different instances, because the changes of one instance take turns.
-    const [first, at] = [random.below(clients), random.below(6)];
+    const [first, at] = [random.below(RACERS), random.below(6)];
     const add = (step: Step, i: number, timeUs: number): void =>
-      void operations.push(operationOf((first + i) % clients, step, at + i, timeUs));
+      void operations.push(operationOf((first + i) % RACERS, step, at + i, timeUs));
     if (pace === undefined) {
       for (const [i, step] of left.entries()) add(step, i, untilUs - ROUND_US / 2);
       const { before = [], racing = [], after = [] } = random.chance(300_000) ? drawRace(random) : {};
@@ -162,9 +192,10 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
       left = after;
     }
     // Now and then a burst, which fills a backlog.
-    const count = random.chance(100_000) ? 3 * clients : random.between(1, clients);
+    const count = random.chance(100_000) ? 3 * RACERS : random.between(1, RACERS);
     for (let i = 0; i < count; i++) add(drawEmit(random), i, untilUs);
   }
+  for (let process = RACERS; process < clients; process++) operations.push(...rotation(random, process, endUs));
   return operations;
 }
 

@@ -11,6 +11,7 @@ import { eventType, fn, operationOf, type Step, space, subscription } from "../w
 type Line = readonly [timeMs: number, client: number, ...step: Step];
 
 const SETTINGS = {
+  clients: 3,
   ...{ chaosUs: 2_500_000, latencyUs: 2_000, isSteady: true, isFifo: true, retentionMs: 200, maxStaleMs: 400 },
   ...{ etcdTimeoutMs: 200, functionTimeoutMs: 250, drainTimeoutMs: 2_000, backlog: 4, concurrency: 1 },
 };
