@@ -30,7 +30,8 @@ test("a removed subscription may be called within the bound, and a killed instan
 });
 
 test("an idle connection that a function has ended explains one failed call that was never written", () => {
-  const called = (): Script => new Script(false).emit("e1").respond(202, 3).call("e1", "s1", 200);
+  const called = (): Script =>
+    ["e1", "e2", "e3"].reduce((s, id) => s.emit(id).respond(202, 1), new Script(false)).call("e1", "s1", 200);
   const counts = { total: 3, delivered: 1, failed: 1, dropped: 1 };
   expect(called().hangUp().status(counts).violated()).toEqual([]);
   expect(called().abandon().hangUp().status(counts).violated()).toEqual(["accounted"]);
