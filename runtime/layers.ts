@@ -62,6 +62,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("gateway", "systems/kit/node", "runtime/duration.ts", "runtime/packages.ts"),
   nodeLayerOf("ranges", "systems/kit/node"),
   nodeLayerOf("supervisor", "systems/kit/node", "systems/etcd/node"),
+  nodeLayerOf("mysql", "runtime/packages.ts"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),

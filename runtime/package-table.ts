@@ -35,6 +35,7 @@ export type PackageName =
   | "cloudevents"
   | "etcd3"
   | "ioredis"
+  | "mysql2"
   | "ink"
   | "react"
   | "vitest"
@@ -76,6 +77,7 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
   cloudevents: { from: "10.0.0", below: "11.0.0", install: "10" },
   etcd3: { from: "1.1.2", below: "2.0.0", install: "1.1.2" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
+  mysql2: { from: "3.27.0", below: "4.0.0", install: "3" },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },
   react: { from: "18.0.0", below: "20.0.0", install: "19", isPeer: true },
   vitest: {

@@ -1,0 +1,167 @@
+/** `seedbed mysql`: runs the manager, and turns its results and errors into output and exit codes. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { StartError } from "../../runtime/real/errors.ts";
+import { type Driver, ServerError } from "../../systems/mysql/driver.ts";
+import { ManagerError } from "../../systems/mysql/errors.ts";
+import { type Layout, topologyOf } from "../../systems/mysql/layout.ts";
+import { Ledger } from "../../systems/mysql/ledger.ts";
+import type { Report } from "../../systems/mysql/manager.ts";
+import { fileStore, routingFile, versionIn } from "../../systems/mysql/node/file-store.ts";
+import { type OpenManager, openManager } from "../../systems/mysql/node/open.ts";
+import { formatPosition } from "../../systems/mysql/position.ts";
+import { checkEmpty } from "../../systems/mysql/requests.ts";
+import { shardsOf } from "../../systems/mysql/routing.ts";
+import { type Request, serversOf } from "../../systems/mysql/topology.ts";
+import { makeTerminal, printData } from "../terminal.ts";
+import { type Config, passwordIn, readConfig, readLayout, serversOfLayout } from "./files.ts";
+import { type Probe, problemsOf, reportLines, topologyLines } from "./print.ts";
+import { type RequestArguments, requestOf } from "./requests.ts";
+
+type Common = { readonly config: string | undefined; readonly json: boolean };
+export type OperationArguments = Common & RequestArguments & { readonly dryRun: boolean };
+
+type Output = { readonly document: object; readonly lines: readonly string[]; readonly exitCode?: number };
+
+const EVERY_ID = { min: 0, max: null };
+
+export function initCommand(args: Common & { readonly layout: string; readonly dryRun: boolean }): Promise<number> {
+  const layout = readLayout(args.layout);
+  return withManager(args, "init", async (manager) => {
+    await checkLayout(manager.driver, layout);
+    if (!args.dryRun) return outputOf(await manager.init(layout));
+    const steps = layout.pools.map(({ name, primary }) => `point the replicas of ${name} at ${primary}, and open it for writes`);
+    return planOf(["store the topology", ...steps]);
+  });
+}
+
+export function operationCommand(kind: Request["kind"], args: OperationArguments): Promise<number> {
+  const request = requestOf(kind, args);
+  return withManager(args, "change", async (manager) =>
+    args.dryRun ? planOf(await manager.plan(request)) : outputOf([await manager.run(request)]),
+  );
+}
+
+export function resumeCommand(args: Common & { readonly pool: string | undefined }): Promise<number> {
+  return withManager(args, "change", async (manager) => outputOf(await manager.resume(args.pool)));
+}
+
+export function showCommand(args: Common): Promise<number> {
+  return withManager(args, "read", async ({ driver, topology: read }) => {
+    const topology = await read();
+    const names = [...topology.pools.flatMap(serversOf), ...topology.spares];
+    const servers = Object.fromEntries(await Promise.all(names.map(async (name) => [name, await probe(driver, name)])));
+    const problems = problemsOf(topology, servers);
+    return {
+      document: { topology, servers, problems },
+      lines: [...topologyLines(topology, servers), ...problems],
+      exitCode: problems.length === 0 ? EXIT.held : EXIT.failed,
+    };
+  });
+}
+
+/** It needs no server and no password. */
+export async function routingCommand(args: Pick<Common, "config">): Promise<number> {
+  const config = readConfig(args.config);
+  await checkFiles(config, "change");
+  const { version, topology } = await new Ledger(fileStore(config.store)).read().catch(rethrow);
+  const routing = { version, shards: shardsOf(topology) };
+  await routingFile(config.routing, config.store)(routing);
+  printData(`${JSON.stringify(routing, null, 2)}\n`);
+  return EXIT.held;
+}
+
+async function probe(driver: Driver, server: string): Promise<Probe> {
+  try {
+    return { status: await driver.status(server), error: null };
+  } catch (error) {
+    if (error instanceof ServerError) return { status: null, error: error.message };
+    throw error;
+  }
+}
+
+/** A mistake in the layout is easier to correct before it is stored. */
+async function checkLayout(driver: Driver, layout: Layout): Promise<void> {
+  const { pools, spares } = topologyOf(layout);
+  for (const server of serversOfLayout(layout)) await driver.status(server);
+  for (const server of spares) await checkEmpty(driver, server);
+  for (const pool of pools) {
+    const counts = new Map<string, number>();
+    for (const server of serversOf(pool)) {
+      const positionOf = async (): Promise<string> => formatPosition((await driver.status(server)).applied);
+      const [before, count, after] = [await positionOf(), await driver.countRows(server, EVERY_ID), await positionOf()];
+      if (before !== after) continue;
+      if ((counts.get(after) ?? count) !== count)
+        throw new UsageError(`${server} has ${count} rows, and another server of ${pool.name} has ${counts.get(after)}. List it as a spare once it is empty, and use clone.`);
+      counts.set(after, count);
+    }
+  }
+}
+
+function outputOf(reports: readonly Report[]): Output {
+  return { document: { reports }, lines: reports.length === 0 ? ["No operation is unfinished."] : reports.flatMap(reportLines) };
+}
+
+function planOf(steps: readonly string[]): Output {
+  return { document: { steps }, lines: [...steps.map((text, i) => `${i + 1}. ${text}`), "Nothing was changed."] };
+}
+
+type Use = "init" | "change" | "read";
+
+async function checkFiles({ store, routing }: Config, use: Use): Promise<void> {
+  // In this order, a manager that runs meanwhile cannot make the routing file look newer than the store.
+  const published = use === "read" ? 0 : versionIn(routing);
+  const version = (await fileStore(store).read())?.version ?? 0;
+  if (use === "init" && version > 0) throw new UsageError(`${store} already holds a topology.`);
+  if (use !== "init" && version === 0) throw new UsageError(`${store} holds no topology. Run seedbed mysql init first.`);
+  if (published > version)
+    throw new StartError("foreign", `${routing} is newer than the topology in ${store}. Remove it if it belongs to another one.`);
+  if (use !== "read" && !fs.existsSync(path.dirname(routing)))
+    throw new UsageError(`The directory of ${routing} does not exist.`);
+}
+
+async function withManager(args: Common, use: Use, work: (manager: OpenManager) => Promise<Output>): Promise<number> {
+  const { out, err } = makeTerminal({});
+  const { user, replicationUser, ...config } = readConfig(args.config);
+  await checkFiles({ user, replicationUser, ...config }, use);
+  let hasBegun = false;
+  const manager = await openManager({
+    ...config,
+    account: { user, password: passwordIn("SEEDBED_MYSQL_PASSWORD", user) },
+    replicationAccount: {
+      user: replicationUser,
+      password: use === "read" ? "" : passwordIn("SEEDBED_MYSQL_REPLICATION_PASSWORD", replicationUser),
+    },
+    onStep: (text, index, count) => {
+      hasBegun = true;
+      err(`[${index + 1}/${count}] ${text}\n`);
+    },
+  }).catch((error) => Promise.reject(error instanceof RangeError ? new UsageError(error.message) : error));
+  const versionOf = async (): Promise<number | undefined> => (await fileStore(config.store).read())?.version;
+  const before = await versionOf();
+  try {
+    const { document, lines, exitCode = EXIT.held } = await work(manager);
+    if (args.json) printData(`${JSON.stringify(document)}\n`);
+    else out(`${lines.join("\n")}\n`);
+    return exitCode;
+  } catch (error) {
+    if (!(error instanceof ManagerError || error instanceof ServerError || error instanceof StartError)) throw error;
+    // The store may have changed before the first step, if the routing file could not be written.
+    hasBegun ||= error instanceof StartError && (await versionOf()) !== before;
+    if (!hasBegun) return rethrow(error);
+    const isTaken = error.code === "superseded" || error.code === "fenced";
+    const advice = isTaken ? "See seedbed mysql show." : "Remove the cause, and run seedbed mysql resume.";
+    err(`seedbed: ${error.message}\nThe operation is unfinished. ${advice}\n`);
+    return EXIT.failed;
+  } finally {
+    await manager.close();
+  }
+}
+
+/** For an error before any change. */
+function rethrow(error: unknown): never {
+  if (error instanceof ManagerError && error.code === "refused") throw new UsageError(error.message);
+  if (error instanceof ManagerError) throw new StartError("damaged", error.message);
+  throw error instanceof ServerError ? new StartError("port", error.message) : error;
+}

@@ -1,0 +1,154 @@
+/** One connection to MariaDB. Every statement has a time limit, and every failure is a ServerError. */
+import type * as mysql2 from "mysql2";
+import { ServerError } from "../driver.ts";
+
+export type Account = { readonly user: string; readonly password: string };
+
+export type SessionOptions = {
+  readonly client: Pick<typeof mysql2, "createConnection">;
+  readonly account: Account;
+  readonly timeoutMs: number;
+};
+
+/** All values are text, or null. */
+export type Row = { readonly [column: string]: string };
+
+const CONNECT_MS_MAX = 5_000;
+/** The server shuts down, has killed the session, or has no room for it. */
+const LOST = new Set([1040, 1053, 1317, 1927]);
+
+/** The mode fixes how literals are read, and lets every stored value be inserted again. */
+const SETTINGS = `SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION', time_zone = '+00:00',
+  autocommit = 1, sql_log_bin = 0, foreign_key_checks = 0, sql_quote_show_create = 1, sql_safe_updates = 0,
+  max_statement_time = 0, sql_select_limit = 18446744073709551615, net_write_timeout = 3600,
+  tx_isolation = 'REPEATABLE-READ'`;
+
+/** Reads "host:port" or "[IPv6]:port". Null for other text. */
+export function parseServer(server: string): { readonly host: string; readonly port: number } | null {
+  const [, bracketed, plain, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]{1,255})):([1-9]\d{0,4})$/i.exec(server) ?? [];
+  const host = bracketed ?? plain;
+  return host === undefined || Number(digits) > 65_535 ? null : { host, port: Number(digits) };
+}
+
+export function quoteName(name: string): string {
+  return `\`${name.replaceAll("`", "``")}\``;
+}
+
+/** For a session with the SQL mode above. */
+export function quoteText(text: string): string {
+  return `'${text.replace(/['\\]/g, "$&$&").replaceAll("\0", "\\0")}'`;
+}
+
+export function integer(value: number): string {
+  if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not an integer.`);
+  return `${value}`;
+}
+
+export class Session {
+  readonly server: string;
+  readonly connection: mysql2.Connection;
+  readonly #timeoutMs: number;
+  readonly #waiting = new Set<(error: ServerError) => void>();
+  #end: ServerError | null = null;
+  hasTimedOut = false;
+
+  private constructor(server: string, connection: mysql2.Connection, timeoutMs: number) {
+    this.server = server;
+    this.connection = connection;
+    this.#timeoutMs = timeoutMs;
+    connection.on("error", (error) => this.close(this.errorOf(error)));
+    connection.on("end", () => this.close());
+  }
+
+  static async open(server: string, { client, account, timeoutMs }: SessionOptions): Promise<Session> {
+    const address = parseServer(server);
+    if (address === null) throw new ServerError("failed", server, "a server is written as host:port");
+    const connection = client.createConnection({
+      ...address,
+      user: account.user,
+      password: account.password,
+      charset: "utf8mb4",
+      connectTimeout: 0,
+      flags: ["-LOCAL_FILES"],
+      typeCast: (field) => field.string("utf8"),
+    });
+    const session = new Session(server, connection, timeoutMs);
+    try {
+      await session.within((done, fail) => {
+        connection.connect((error) => (error ? fail(error) : done(null)));
+      }, Math.min(timeoutMs, CONNECT_MS_MAX));
+      await session.rows(SETTINGS);
+    } catch (error) {
+      session.close();
+      throw error;
+    }
+    return session;
+  }
+
+  get isOpen(): boolean {
+    return this.#end === null;
+  }
+
+  rows(sql: string): Promise<Row[]> {
+    return this.#query(sql);
+  }
+
+  /** The first value of the first row; null if there is none. */
+  async value(sql: string): Promise<string | null> {
+    return Object.values((await this.rows(sql))[0] ?? {})[0] ?? null;
+  }
+
+  /** Returns the number of changed rows. */
+  async change(sql: string): Promise<number> {
+    return (await this.#query<mysql2.ResultSetHeader>(sql)).affectedRows;
+  }
+
+  async run(...statements: readonly string[]): Promise<void> {
+    for (const sql of statements) await this.#query(sql);
+  }
+
+  /** Waits for `start` to report a result. At the time limit, the session is closed. */
+  within<T>(
+    start: (done: (result: T) => void, fail: (error: unknown) => void) => void,
+    limitMs: number = this.#timeoutMs,
+  ): Promise<T> {
+    if (this.#end !== null) return Promise.reject(this.#end);
+    const timer = setTimeout(() => {
+      this.hasTimedOut = true;
+      this.close(new ServerError("unreachable", this.server, `no answer within ${limitMs} ms`));
+    }, limitMs);
+    let abort: (error: ServerError) => void;
+    return new Promise<T>((resolve, reject) => {
+      abort = reject;
+      this.#waiting.add(reject);
+      start(resolve, (error) => reject(this.errorOf(error)));
+    }).finally(() => {
+      clearTimeout(timer);
+      this.#waiting.delete(abort);
+    });
+  }
+
+  close(reason: ServerError = new ServerError("unreachable", this.server, "the connection was closed")): void {
+    if (this.#end !== null) return;
+    this.#end = reason;
+    for (const abort of this.#waiting) abort(reason);
+    this.connection.destroy();
+    // mysql2 only ends its own half, which keeps the process alive while a server is frozen.
+    (this.connection as unknown as { stream: { destroy(): void } }).stream.destroy();
+  }
+
+  /** It has no cause: the errors of mysql2 hold the statement, which may hold a password. */
+  errorOf(error: unknown): ServerError {
+    const { errno = 0, sqlMessage, message, code } = error as mysql2.QueryError & { sqlMessage?: string };
+    const isLost = !sqlMessage || LOST.has(errno);
+    const failure = new ServerError(isLost ? "unreachable" : "failed", this.server, message || code);
+    if (isLost) this.close(failure);
+    return failure;
+  }
+
+  #query<T>(sql: string): Promise<T> {
+    return this.within((done, fail) => {
+      this.connection.query(sql, (error, result) => (error ? fail(error) : done(result as T)));
+    });
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * Copies tables. The source formats each row as a tuple of SQL literals, so no value passes through a JavaScript number,
+ * date or character set.
+ */
+import { type Chunk, ServerError, type Snapshot } from "../driver.ts";
+import { parsePosition } from "../position.ts";
+import { integer, quoteName, quoteText, type Session } from "./session.ts";
+import { type Column, readTables, type Sharding, type Table } from "./tables.ts";
+
+/** A chunk ends before this size, unless it has one row. The reader stops receiving at twice this size. */
+const CHUNK_BYTES = 1 << 20;
+
+/** `table` is the quoted table with its list of columns, and each row is a tuple. */
+export async function load(session: Session, { table, rows }: Chunk): Promise<void> {
+  await session.run(`REPLACE INTO ${table} VALUES ${rows.join()}`);
+}
+
+export async function reset(session: Session, { database }: Sharding, schema: readonly string[]): Promise<void> {
+  const name = quoteName(database);
+  await session.run(`DROP DATABASE IF EXISTS ${name}`, `CREATE DATABASE ${name}`, `USE ${name}`, ...schema);
+  await session.run("RESET MASTER", "SET GLOBAL gtid_slave_pos = ''");
+}
+
+/** The snapshot owns the session. */
+export async function openSnapshot(session: Session, sharding: Sharding): Promise<Snapshot> {
+  const { database } = sharding;
+  await session.run(`USE ${quoteName(database)}`, "START TRANSACTION WITH CONSISTENT SNAPSHOT");
+  const status = await session.rows("SHOW STATUS LIKE 'binlog_snapshot_%'");
+  const [file, offset] = ["file", "position"].map(
+    (part) => status.find((row) => row["Variable_name"]!.endsWith(part))!["Value"]!,
+  );
+  const position = await session.value(`SELECT BINLOG_GTID_POS(${quoteText(file!)}, ${integer(Number(offset))})`);
+  if (position === null) throw new ServerError("failed", session.server, `the binary log ${file} cannot be read`);
+  const tables = await readTables(session, sharding);
+  const schema = [`ALTER DATABASE COLLATE ${quoteText((await session.value("SELECT @@collation_database"))!)}`];
+  for (const { path } of tables) {
+    // The read keeps the table's definition as it is until the snapshot ends.
+    await session.run(`SELECT 1 FROM ${path} LIMIT 1`);
+    schema.push((await session.rows(`SHOW CREATE TABLE ${path}`))[0]!["Create Table"]!);
+  }
+  let reader: TableReader | null = null;
+  return {
+    position: parsePosition(position),
+    schema,
+    next: async (rowsMax) => {
+      for (; tables[0] !== undefined; tables.shift(), reader = null) {
+        reader ??= new TableReader(session, tables[0]);
+        const rows = await reader.take(rowsMax);
+        const columns = tables[0].columns.map(({ name }) => quoteName(name));
+        if (rows.length > 0) return { table: `${tables[0].path} (${columns.join()})`, rows };
+      }
+      return null;
+    },
+    close: async () => session.close(),
+  };
+}
+
+function literalOf({ name, type }: Column): string {
+  const column = quoteName(name);
+  if (/^((tiny|small|medium|big)?int|decimal|year)$/.test(type)) return `IFNULL(CONCAT(${column}), 'NULL')`;
+  // A FLOAT prints with six digits, which is fewer than it has.
+  if (/^(float|double)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS DOUBLE)), 'NULL')`;
+  if (/^(bit|enum|set)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS UNSIGNED)), 'NULL')`;
+  if (/^(date|time|datetime|timestamp|inet4|inet6|uuid)$/.test(type)) return `QUOTE(CAST(${column} AS CHAR))`;
+  // A result above max_allowed_packet is NULL, and must not pass for a stored NULL.
+  return `IF(${column} IS NULL, 'NULL', CONCAT('x''', HEX(${column}), ''''))`;
+}
+
+/** Streams one table, and pauses the connection while enough rows wait. */
+class TableReader {
+  readonly #session: Session;
+  readonly #rows: string[] = [];
+  #bytes = 0;
+  #isDone = false;
+  #error: ServerError | null = null;
+  #onChange = (): void => {};
+
+  constructor(session: Session, { name, path, columns }: Table) {
+    this.#session = session;
+    const sql = `SELECT CONCAT('(', ${columns.map(literalOf).join(", ',', ")}, ')') FROM ${path}`;
+    const query = session.connection.query({ sql, rowsAsArray: true, typeCast: true });
+    query.on("result", (result) => {
+      const [row] = result as unknown as [string | Buffer | null];
+      if (row === null) {
+        const detail = `a row of ${name} is larger than half of max_allowed_packet. Raise it on all servers`;
+        session.close(new ServerError("failed", session.server, detail));
+        return;
+      }
+      this.#rows.push(row.toString());
+      this.#bytes += row.length;
+      if (this.#bytes >= 2 * CHUNK_BYTES) session.connection.pause();
+      this.#onChange();
+    });
+    query.on("error", (error) => {
+      this.#error = session.errorOf(error);
+      this.#onChange();
+    });
+    query.on("end", () => {
+      this.#isDone = true;
+      this.#onChange();
+    });
+  }
+
+  /** No rows at the end. */
+  async take(rowsMax: number): Promise<string[]> {
+    await this.#session.within((done) => {
+      this.#onChange = () => {
+        if (this.#isDone || this.#error !== null || this.#rows.length >= rowsMax || this.#bytes >= CHUNK_BYTES) done(null);
+      };
+      this.#onChange();
+    });
+    this.#onChange = () => {};
+    if (this.#error !== null) throw this.#error;
+    let [count, bytes] = [0, 0];
+    for (const row of this.#rows) {
+      if (count === rowsMax || (count > 0 && bytes + row.length > CHUNK_BYTES)) break;
+      count++;
+      bytes += row.length;
+    }
+    const rows = this.#rows.splice(0, count);
+    this.#bytes -= bytes;
+    if (this.#bytes < CHUNK_BYTES) this.#session.connection.resume();
+    return rows;
+  }
+}

@@ -1,0 +1,94 @@
+/** The sharded tables of a server: all tables of one database. */
+import { type IdRange, ServerError } from "../driver.ts";
+import { integer, quoteName, quoteText, type Session } from "./session.ts";
+
+export type Sharding = {
+  /** The database whose tables are sharded. */
+  readonly database: string;
+  /** The integer column that holds the id by which a row is routed. */
+  readonly shardKey: string;
+  /** For tables in which that column has another name: the column, by table. */
+  readonly shardKeys?: { readonly [table: string]: string } | undefined;
+};
+
+export type Column = { readonly name: string; readonly type: string };
+
+export type Table = {
+  readonly name: string;
+  /** Quoted, with the database. */
+  readonly path: string;
+  /** Quoted. */
+  readonly key: string;
+  /** Without generated columns. */
+  readonly columns: readonly Column[];
+};
+
+/** Fails if the database holds anything that a copy would lose, or a table that cannot be split. */
+export async function readTables(session: Session, { database, shardKey, shardKeys = {} }: Sharding): Promise<Table[]> {
+  const refuse = (detail: string): ServerError => new ServerError("failed", session.server, detail);
+  const from = (view: string, column: string = "TABLE_SCHEMA"): string =>
+    `FROM information_schema.${view} WHERE ${column} = ${quoteText(database)}`;
+  const other = await session.value(
+    `SELECT CONCAT('trigger ', TRIGGER_NAME) ${from("TRIGGERS", "EVENT_OBJECT_SCHEMA")}
+     UNION ALL SELECT CONCAT('routine ', ROUTINE_NAME) ${from("ROUTINES", "ROUTINE_SCHEMA")}
+     UNION ALL SELECT CONCAT('event ', EVENT_NAME) ${from("EVENTS", "EVENT_SCHEMA")}`,
+  );
+  if (other !== null) throw refuse(`the database ${database} may hold only tables, and has the ${other}`);
+  const tables = await session.rows(`SELECT TABLE_NAME, TABLE_TYPE, ENGINE ${from("TABLES")} ORDER BY 1`);
+  const columns = await session.rows(
+    `SELECT TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_KEY, IS_GENERATED ${from("COLUMNS")} ORDER BY ORDINAL_POSITION`,
+  );
+  return tables.map((table) => {
+    const name = table["TABLE_NAME"]!;
+    if (table["TABLE_TYPE"] !== "BASE TABLE" || table["ENGINE"] !== "InnoDB")
+      throw refuse(`${database}.${name} is not a plain InnoDB table`);
+    const own = columns.filter((column) => column["TABLE_NAME"] === name);
+    const key = Object.hasOwn(shardKeys, name) ? shardKeys[name]! : shardKey;
+    const keyType = own.find((column) => column["COLUMN_NAME"]!.toLowerCase() === key.toLowerCase())?.["DATA_TYPE"];
+    if (!/^(tiny|small|medium|big)?int$/.test(keyType ?? ""))
+      throw refuse(`${database}.${name} has no integer column ${key}. Name its sharding key in shardKeys`);
+    if (!own.some((column) => column["COLUMN_KEY"] === "PRI")) throw refuse(`${database}.${name} has no primary key`);
+    return {
+      name,
+      path: `${quoteName(database)}.${quoteName(name)}`,
+      key: quoteName(key),
+      columns: own
+        .filter((column) => column["IS_GENERATED"] === "NEVER")
+        .map((column) => ({ name: column["COLUMN_NAME"]!, type: column["DATA_TYPE"]! })),
+    };
+  });
+}
+
+/** The range that starts at 0 also has the rows with a negative or no id, so that a split loses none. */
+function conditionsOf({ key }: Table, { min, max }: IdRange): { readonly inside: string; readonly outside: string[] } {
+  const outside = [
+    ...(min === 0 ? [] : [`${key} IS NULL`, `${key} < ${integer(min)}`]),
+    ...(max === null ? [] : [`${key} > ${integer(max)}`]),
+  ];
+  const upper = max === null ? "TRUE" : `${key} <= ${integer(max)}`;
+  return { inside: min === 0 ? `${upper} OR ${key} IS NULL` : `${key} >= ${integer(min)} AND ${upper}`, outside };
+}
+
+export async function countRows(session: Session, tables: readonly Table[], range: IdRange): Promise<number> {
+  let count = 0;
+  for (const table of tables)
+    count += Number(await session.value(`SELECT COUNT(*) FROM ${table.path} WHERE ${conditionsOf(table, range).inside}`));
+  return count;
+}
+
+export async function prune(session: Session, tables: readonly Table[], keep: IdRange, rowsMax: number): Promise<number> {
+  let count = 0;
+  // Without gap locks, the application's inserts next to the boundary do not wait.
+  await session.run("SET sql_log_bin = 1, tx_isolation = 'READ-COMMITTED'");
+  try {
+    for (const table of tables) {
+      for (const condition of conditionsOf(table, keep).outside) {
+        if (count === rowsMax) return count;
+        count += await session.change(`DELETE FROM ${table.path} WHERE ${condition} LIMIT ${integer(rowsMax - count)}`);
+      }
+    }
+    return count;
+  } finally {
+    await session.run("SET sql_log_bin = 0").catch(() => session.close());
+  }
+}
