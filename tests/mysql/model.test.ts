@@ -1,0 +1,20 @@
+import { test } from "vitest";
+import { modelClient, modelDriver } from "../../systems/mysql/index.ts";
+import { type Bench, CASES } from "./cases.ts";
+import { simulate } from "./simulated.ts";
+
+test.each(CASES.map((one) => [one.name, one] as const))("%s", (_, { servers: count, run }) => {
+  const servers = ["a", "b", "c"].slice(0, count);
+  return simulate(servers, ({ host, crash, restart }) => {
+    const reader = modelClient(host);
+    const bench: Bench = {
+      driver: modelDriver(host),
+      write: (server, id, value) => modelClient(host).write(server, id, `${value}`),
+      read: (server, id) => reader.read(server, id).then((value) => (value === null ? null : Number(value))),
+      crash,
+      restart,
+      sleep: (ms) => host.timers.sleep(ms * 1_000),
+    };
+    return run(bench, ...servers);
+  });
+});
