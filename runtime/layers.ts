@@ -108,6 +108,8 @@ export const LAYERS: readonly Layer[] = [
       "run/live",
       "systems/etcd/node/flags.ts",
       "systems/gateway/node/flags.ts",
+      "systems/mysql/node",
+      "runtime/real/errors.ts",
       "run/services/look/looked.ts",
       "cli/crash/messages.ts",
     ],

@@ -1,6 +1,7 @@
 /** The commands that run a system as a real server. */
 import { type CommandGroup, command } from "./command.ts";
 import { list, text } from "./flags.ts";
+import { MYSQL } from "./mysql.ts";
 import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
 import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
 import { SERVE_SUPERVISOR } from "./serve-supervisor.ts";
@@ -60,5 +61,6 @@ export const SERVING: CommandGroup = {
       ],
     },
     BACKUP,
+    MYSQL,
   ],
 };

@@ -13,6 +13,7 @@ import { lastingPort, until } from "../etcd/servers.ts";
 import { canIsolate } from "../live/live.fixture.ts";
 import { freePort } from "../ports.ts";
 import { gatewayExample } from "./gateway.ts";
+import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
 import { libraryExamples, serveExample, serveRangesExample, supervisorExample } from "./servers.ts";
 
@@ -78,6 +79,7 @@ export type FeatureName =
   | "serveRanges"
   | "serveSupervisor"
   | "gateway"
+  | "mysql"
   | "gatewayScenarios"
   | "live"
   | "lua"
@@ -189,6 +191,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   serveRanges: serveRangesExample,
   serveSupervisor: supervisorExample,
   gateway: gatewayExample,
+  mysql: mysqlExample,
   gatewayScenarios: async (project) => {
     const [command] = /seedbed campaign .*/.exec(readPage("docs/gateway.md"))!;
     expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");

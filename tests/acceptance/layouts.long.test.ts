@@ -79,7 +79,7 @@ const LAYOUTS: readonly Layout[] = [
         "packages/app/package.json": '{ "name": "app" }',
       });
       await root.expect(`${NPM_INSTALL} ${tarball()}`);
-      const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 abstract-level@3.1.0 @grpc/grpc-js@1.14.0 cloudevents@10.0.0 etcd3@1.1.2 ${PGLITE}@0.5.17 pg@8.23.1`;
+      const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 abstract-level@3.1.0 @grpc/grpc-js@1.14.0 cloudevents@10.0.0 etcd3@1.1.2 mysql2@3.27.0 ${PGLITE}@0.5.17 pg@8.23.1`;
       await root.expect(`${NPM_INSTALL} --workspace app --install-strategy shallow ${packages}`);
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);
       return root.at("packages/app");
@@ -89,6 +89,7 @@ const LAYOUTS: readonly Layout[] = [
       "postgresFromWorkspaceRoot",
       "gateway",
       "gatewayScenarios",
+      "mysql",
       "serveEtcd",
       "serveSupervisor",
     ],

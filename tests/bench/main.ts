@@ -13,6 +13,7 @@ import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchMysql } from "./mysql.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
@@ -40,6 +41,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["serve", benchServe],
   ["ranges", benchRanges],
   ["gateway", benchGateway],
+  ["mysql", benchMysql],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));

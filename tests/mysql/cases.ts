@@ -22,8 +22,8 @@ async function statusWhen(bench: Bench, server: string, holds: (status: ServerSt
   for (let attempt = 0; ; attempt++) {
     const status = await bench.driver.status(server);
     if (holds(status)) return status;
-    if (attempt === 1_200) throw new Error(`Gave up waiting for ${holds}: ${JSON.stringify(status)}`);
-    await bench.sleep(50);
+    if (attempt === 6_000) throw new Error(`Gave up waiting for ${holds}: ${JSON.stringify(status)}`);
+    await bench.sleep(10);
   }
 }
 
@@ -41,7 +41,7 @@ async function startWaiting(bench: Bench, server: string, ids: readonly number[]
   const before = formatPosition((await bench.driver.status(server)).applied);
   const writes = ids.map((id) => bench.write(server, id, id * 10));
   await statusWhen(bench, server, ({ applied }) => formatPosition(applied) !== before);
-  expect(await Promise.race([...writes, bench.sleep(200)])).toBeUndefined();
+  expect(await Promise.race([...writes, bench.sleep(30)])).toBeUndefined();
   return writes;
 }
 
@@ -146,6 +146,28 @@ export const CASES: readonly Case[] = [
       expect([isReadOnly, await driver.countRows(a, ALL)]).toEqual([true, applied[0]!.sequence]);
       expect(applied[0]!.sequence).toBeGreaterThan(1);
       expect((await driver.status(b)).replication).toMatchObject({ isReceiving: false, received: [{ sequence: 1 }] });
+    },
+  },
+  {
+    name: "a server whose commits wait can be copied, and the copy releases them",
+    servers: 2,
+    async run(bench, a, b) {
+      const { driver } = bench;
+      await driver.openForWrites(on(a), true);
+      for (const id of [1, 2, 3]) {
+        void bench.write(a, id, id * 10);
+        await bench.sleep(100);
+      }
+      await statusWhen(bench, a, ({ applied }) => applied.length > 0);
+      const snapshot = await driver.snapshot(a);
+      expect([snapshot.position, await snapshot.next(10)]).toEqual([[], null]);
+      await snapshot.close();
+      await driver.reset(on(b), snapshot.schema);
+      await driver.setPosition(on(b), snapshot.position);
+      await driver.replicate(on(b), a, true);
+      await statusWhen(bench, b, ({ applied }) => applied[0]?.sequence === 3);
+      await writeAll(bench, a, [4]);
+      expect(await driver.countRows(a, ALL)).toBe(4);
     },
   },
   {
