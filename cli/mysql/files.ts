@@ -2,8 +2,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
-import { demandDocument, readJson } from "../../campaign/document.ts";
+import { demandDocument, demandUniqueKeys, parseJson } from "../../campaign/document.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
+import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Layout } from "../../systems/mysql/layout.ts";
 import type { OpenManagerOptions } from "../../systems/mysql/node/index.ts";
 import { parseServer } from "../../systems/mysql/node/session.ts";
@@ -44,6 +45,13 @@ export type Config = Omit<OpenManagerOptions, "account" | "replicationAccount"> 
   readonly user: string;
   readonly replicationUser: string;
 };
+
+function readJson(file: string): unknown {
+  const text = readTextFile(file, { bytesMax: MIB });
+  const value = parseJson(text, file);
+  demandUniqueKeys(text, file);
+  return value;
+}
 
 export function readConfig(file: string = "mysql.json"): Config {
   if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist. Write it, or name another with --config. ${SEE}`);
