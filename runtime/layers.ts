@@ -161,6 +161,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/transactions": "systems/transactions",
   "seedbed/supervisor": "systems/supervisor",
   "seedbed/mysql": "systems/mysql",
+  "seedbed/mysql/node": "systems/mysql/node",
   "seedbed/gateway": "systems/gateway/node",
   "seedbed/level": "systems/storage/level",
   "seedbed/tla": "tla",

@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { createManager, type Layout, modelDriver, modelStore, type Request } from "../../systems/mysql/index.ts";
+import { withServers } from "../../scenarios/mysql/bench.fixture.ts";
+import { createManager, type Layout, type Request } from "../../systems/mysql/index.ts";
 import { until } from "../etcd/servers.ts";
 import { Application, Operator } from "../mysql/application.ts";
 import { type Server, Servers } from "../mysql/servers.ts";
-import { simulate } from "../mysql/simulated.ts";
 import { repository, stage } from "../package/pack.ts";
 import { median, row, short } from "./measure.ts";
 
@@ -95,8 +95,8 @@ async function benchPlans(): Promise<void> {
     { kind: "split", pool, children: [{ name: "low", min }, { name: "high", min: min + 500 }], replicas: 3 },
   ];
   const times: { readonly kind: string; readonly ms: number }[] = [];
-  await simulate(names, async ({ host }) => {
-    const manager = createManager(host, { driver: modelDriver(host), store: modelStore(host, "store") });
+  await withServers(names, async ({ host, driver, store }) => {
+    const manager = createManager(host, { driver, store });
     await manager.init({ isSemiSync: true, pools, spares: names.slice(192) });
     for (const request of pools.flatMap(requestsOf)) {
       const before = process.cpuUsage();

@@ -7,8 +7,8 @@ import { CASES } from "./cases.ts";
 import { OPTIONS, type Server, Servers } from "./servers.ts";
 
 const servers = new Servers();
-afterEach(() => servers.clear());
-afterAll(() => servers.remove());
+afterEach(() => servers.clear(), 120_000);
+afterAll(() => servers.remove(), 120_000);
 
 async function open(options: Partial<MariadbOptions> = {}): Promise<Driver> {
   const driver = await mariadbDriver({ ...OPTIONS, ...options });

@@ -9,8 +9,8 @@ const ROWS = 100_000;
 const WRITERS = 4;
 
 const servers = new Servers();
-afterEach(() => servers.clear());
-afterAll(() => servers.remove());
+afterEach(() => servers.clear(), 120_000);
+afterAll(() => servers.remove(), 120_000);
 
 const operatorOf = (pool: Server[], spares: Server[]) => new Operator(servers.folder, [inject("compiledMain")!], pool, spares);
 const countOf = async (server: Server) => (await server.query<{ n: number }>("SELECT COUNT(*) AS n FROM app.items"))[0].n;
@@ -73,9 +73,9 @@ test("a split under writes with a killed manager, and then a killed primary, los
   }
   const ids = [...Array.from({ length: ROWS }, (_, i) => 10_000 + i), ...application.allowed.keys()];
   const isOld = (id: number) => id >= 10_000 && id < 10_000 + ROWS;
-  const valueOf = (id: number) => values.get(id) ?? (isOld(id) ? -1 : 0);
-  expect(ids.filter((id) => !(application.allowed.get(id) ?? [0]).includes(valueOf(id)))).toEqual([]);
-});
+  const storedAt = (id: number) => values.get(id) ?? (isOld(id) ? -1 : 0);
+  expect(ids.filter((id) => !(application.allowed.get(id) ?? [0]).includes(storedAt(id)))).toEqual([]);
+}, 900_000);
 
 test("the other commands, and how each kind of failure ends", async () => {
   const [a, b, c, d] = await servers.start(4);

@@ -132,6 +132,8 @@ export class Session {
     if (this.#end !== null) return;
     this.#end = reason;
     for (const abort of this.#waiting) abort(reason);
+    // Without a goodbye, the server logs a warning.
+    if (this.#waiting.size === 0) this.connection.end(() => {});
     this.connection.destroy();
     // mysql2 only ends its own half, which keeps the process alive while a server is frozen.
     (this.connection as unknown as { stream: { destroy(): void } }).stream.destroy();
