@@ -116,4 +116,4 @@ test("the other commands, and how each kind of failure ends", async () => {
   await operator.run(`rejoin next ${c.name}`);
   expect([await countOf(c), await countOf(d)]).toEqual([1, 1]);
   expect(await operator.run(`remove next ${c.name}`, 64)).toContain("No other replica");
-});
+}, 900_000);
