@@ -47,21 +47,40 @@ export const MYSQL: Command = {
       run: async (args) => (await load()).routingCommand(args),
     }),
     operation("add-spare", "add an empty or retired server as a spare", SERVER),
-    operation("clone", "copy a pool to a spare, as a new replica", POOL, { role: text("active, standby (default) or backup") }),
-    operation("promote", "replace a live primary with a replica", POOL, { to: text("the replica (default: a standby)") }),
+    operation("clone", "copy a pool to a spare, as a new replica", POOL, {
+      role: text("active, standby (default) or backup"),
+    }),
+    operation("promote", "replace a live primary with a replica", POOL, {
+      to: text("the replica (default: a standby)"),
+    }),
     operation("failover", "replace a dead primary", POOL, {
       "accept-loss": toggle("proceed even if acknowledged writes may be lost"),
     }),
     operation("rejoin", "attach an old primary or a stopped replica", { ...POOL, ...SERVER }),
-    operation("remove", "retire a replica", { ...POOL, ...SERVER }, {
-      gone: toggle("the server will never run again; do not contact it"),
-    }),
+    operation(
+      "remove",
+      "retire a replica",
+      { ...POOL, ...SERVER },
+      {
+        gone: toggle("the server will never run again; do not contact it"),
+      },
+    ),
     operation("reopen", "open the primary again, and abandon what is unfinished"),
-    operation("split", "step 1 of a split: copy a shard to its children", { ...POOL, children: oneOrMore("the new shards, as name=first id") }, REPLICAS),
+    operation(
+      "split",
+      "step 1 of a split: copy a shard to its children",
+      { ...POOL, children: oneOrMore("the new shards, as name=first id") },
+      REPLICAS,
+    ),
     operation("split-reads", "step 2: route reads to the children"),
     operation("split-writes", "step 3: route writes to the children"),
     operation("split-cleanup", "step 4: delete foreign rows, and retire the parent"),
-    operation("cutover", "end the last shard, and start a new one", { ...POOL, shard: required("the new shard, as name=first id") }, REPLICAS),
+    operation(
+      "cutover",
+      "end the last shard, and start a new one",
+      { ...POOL, shard: required("the new shard, as name=first id") },
+      REPLICAS,
+    ),
     command({
       name: "resume",
       summary: "finish operations that were interrupted",

@@ -16,7 +16,11 @@ afterEach(() => {
 
 const CONFIG = { database: "app", shardKey: "id", user: "manager", replicationUser: "replicator" };
 const replicas = ["127.0.0.1:2", "127.0.0.1:3"].map((server) => ({ server, role: "standby" as const }));
-const LAYOUT = { isSemiSync: true, pools: [{ name: "all", range: { min: 0, max: null }, primary: "127.0.0.1:1", replicas }], spares: [] };
+const LAYOUT = {
+  isSemiSync: true,
+  pools: [{ name: "all", range: { min: 0, max: null }, primary: "127.0.0.1:1", replicas }],
+  spares: [],
+};
 
 /** No command of this file contacts a server. */
 async function project(config: object | Uint8Array = CONFIG): Promise<(line: string) => Promise<number>> {
@@ -39,7 +43,10 @@ test.each([
   ["split all low=0 high=1e3", "the first id of high: expected an integer"],
   ["cutover all next=5 --replicas x", "--replicas: expected an integer"],
 ])("%s is a usage error", async (line, message) => {
-  await expect((await project())(line)).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(message) });
+  await expect((await project())(line)).rejects.toMatchObject({
+    name: "UsageError",
+    message: expect.stringContaining(message),
+  });
 });
 
 test.each([
@@ -60,12 +67,18 @@ test("routing needs no password, and reads a configuration in UTF-16", async () 
   await expect(run("resume")).rejects.toThrow("Set SEEDBED_MYSQL_PASSWORD");
   const write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   expect(await run("routing")).toBe(0);
-  expect(JSON.parse(write.mock.calls.join(""))).toMatchObject({ version: 1, shards: [{ pool: "all", writer: "127.0.0.1:1" }] });
+  expect(JSON.parse(write.mock.calls.join(""))).toMatchObject({
+    version: 1,
+    shards: [{ pool: "all", writer: "127.0.0.1:1" }],
+  });
 });
 
 test("remove --gone plans no call to the server", async () => {
   const run = await project();
   const write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   for (const flag of ["", " --gone"]) expect(await run(`remove all 127.0.0.1:2 --dry-run --json${flag}`)).toBe(0);
-  expect(write.mock.calls.map(([text]) => JSON.parse(`${text}`).steps[0].includes("stop its replication"))).toEqual([true, false]);
+  expect(write.mock.calls.map(([text]) => JSON.parse(`${text}`).steps[0].includes("stop its replication"))).toEqual([
+    true,
+    false,
+  ]);
 });

@@ -31,7 +31,9 @@ export function initCommand(args: Common & { readonly layout: string; readonly d
   return withManager(args, "init", async (manager) => {
     await checkLayout(manager.driver, layout);
     if (!args.dryRun) return outputOf(await manager.init(layout));
-    const steps = layout.pools.map(({ name, primary }) => `point the replicas of ${name} at ${primary}, and open it for writes`);
+    const steps = layout.pools.map(
+      ({ name, primary }) => `point the replicas of ${name} at ${primary}, and open it for writes`,
+    );
     return planOf(["store the topology", ...steps]);
   });
 }
@@ -93,14 +95,19 @@ async function checkLayout(driver: Driver, layout: Layout): Promise<void> {
       const [before, count, after] = [await positionOf(), await driver.countRows(server, EVERY_ID), await positionOf()];
       if (before !== after) continue;
       if ((counts.get(after) ?? count) !== count)
-        throw new UsageError(`${server} has ${count} rows, and another server of ${pool.name} has ${counts.get(after)}. List it as a spare once it is empty, and use clone.`);
+        throw new UsageError(
+          `${server} has ${count} rows, and another server of ${pool.name} has ${counts.get(after)}. List it as a spare once it is empty, and use clone.`,
+        );
       counts.set(after, count);
     }
   }
 }
 
 function outputOf(reports: readonly Report[]): Output {
-  return { document: { reports }, lines: reports.length === 0 ? ["No operation is unfinished."] : reports.flatMap(reportLines) };
+  return {
+    document: { reports },
+    lines: reports.length === 0 ? ["No operation is unfinished."] : reports.flatMap(reportLines),
+  };
 }
 
 function planOf(steps: readonly string[]): Output {
@@ -114,9 +121,13 @@ async function checkFiles({ store, routing }: Config, use: Use): Promise<void> {
   const published = use === "read" ? 0 : versionIn(routing);
   const version = (await fileStore(store).read())?.version ?? 0;
   if (use === "init" && version > 0) throw new UsageError(`${store} already holds a topology.`);
-  if (use !== "init" && version === 0) throw new UsageError(`${store} holds no topology. Run seedbed mysql init first.`);
+  if (use !== "init" && version === 0)
+    throw new UsageError(`${store} holds no topology. Run seedbed mysql init first.`);
   if (published > version)
-    throw new StartError("foreign", `${routing} is newer than the topology in ${store}. Remove it if it belongs to another one.`);
+    throw new StartError(
+      "foreign",
+      `${routing} is newer than the topology in ${store}. Remove it if it belongs to another one.`,
+    );
   if (use !== "read" && !fs.existsSync(path.dirname(routing)))
     throw new UsageError(`The directory of ${routing} does not exist.`);
 }

@@ -54,12 +54,19 @@ function readJson(file: string): unknown {
 }
 
 export function readConfig(file: string = "mysql.json"): Config {
-  if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist. Write it, or name another with --config. ${SEE}`);
+  if (!fs.existsSync(file))
+    throw new UsageError(`${file} does not exist. Write it, or name another with --config. ${SEE}`);
   const value = readJson(file);
   if (Object.keys(value ?? {}).some((key) => /password/i.test(key)))
     throw new UsageError(`${file}: passwords are read from the environment only. ${SEE}`);
   demandDocument(CONFIG, value, file, SEE);
-  const { store = "mysql-topology", routing = "routing.json", timeout = "60s", catchUp = "60s", ...rest } = CONFIG.parse(value);
+  const {
+    store = "mysql-topology",
+    routing = "routing.json",
+    timeout = "60s",
+    catchUp = "60s",
+    ...rest
+  } = CONFIG.parse(value);
   return {
     ...rest,
     store: path.resolve(path.dirname(file), store),

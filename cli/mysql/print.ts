@@ -27,18 +27,26 @@ export function problemsOf({ pools, operations, isSemiSync }: Topology, probes: 
     const { status } = probes[primary]!;
     return [
       status?.isReadOnly === true && `The primary of ${name} is read-only. Use reopen or failover.`,
-      status?.isReadOnly === false && isSemiSync && !status.isSemiSync && `The primary of ${name} does not wait for replicas. Use reopen.`,
+      status?.isReadOnly === false &&
+        isSemiSync &&
+        !status.isSemiSync &&
+        `The primary of ${name} does not wait for replicas. Use reopen.`,
       ...replicas.map((replica) => {
         const own = probes[replica.server]!.status;
         if (own === null) return false;
         const { source, isReceiving, error } = own.replication ?? {};
         const follows = source === primary && isReceiving && error === null && own.isReadOnly;
-        return !(follows && replica.state === "attached") && `${replica.server} does not follow the primary of ${name}. Use rejoin.`;
+        return (
+          !(follows && replica.state === "attached") &&
+          `${replica.server} does not follow the primary of ${name}. Use rejoin.`
+        );
       }),
     ].map((problem) => state === "serving" && problem);
   };
   return [
-    ...operations.map(({ request, pools: names }) => `${[request.kind, ...names].join(" ")} is unfinished. Use resume.`),
+    ...operations.map(
+      ({ request, pools: names }) => `${[request.kind, ...names].join(" ")} is unfinished. Use resume.`,
+    ),
     ...Object.values(probes).map(({ error }) => error ?? false),
     ...pools.flatMap(ofPool),
   ].filter((problem) => problem !== false);
@@ -47,7 +55,8 @@ export function problemsOf({ pools, operations, isSemiSync }: Topology, probes: 
 function stateText({ status }: Probe): string {
   if (status === null) return "no answer";
   const { isReadOnly, applied, replication } = status;
-  const source = replication === null ? "" : `, ${replication.isReceiving ? "follows" : "stopped following"} ${replication.source}`;
+  const source =
+    replication === null ? "" : `, ${replication.isReceiving ? "follows" : "stopped following"} ${replication.source}`;
   const error = replication?.error ? `: ${replication.error}` : "";
   return `${isReadOnly ? "read-only" : "writable"}, at "${formatPosition(applied)}"${source}${error}`;
 }

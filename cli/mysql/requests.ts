@@ -33,7 +33,8 @@ export function requestOf(kind: Request["kind"], args: RequestArguments): Reques
       return { kind, pool, acceptsLoss: acceptLoss };
     case "clone": {
       const role = ROLES.find((one) => one === (args.role ?? "standby"));
-      if (role === undefined) throw new UsageError(`--role: expected active, standby or backup, found ${quoted(args.role)}.`);
+      if (role === undefined)
+        throw new UsageError(`--role: expected active, standby or backup, found ${quoted(args.role)}.`);
       return { kind, pool, role };
     }
     case "rejoin":

@@ -48,7 +48,11 @@ async function benchCopy(servers: Servers, main: string): Promise<void> {
   const rate = (times: number[]): string => `${short((1_000 * ROWS) / median(times))} rows/s`;
   row(`copy of ${ROWS} rows`, rate(rounds.map(({ ms }) => ms)));
   row("mariadb-dump | mariadb", rate(rounds.map(({ dumpMs }) => dumpMs)));
-  row("ratio of the rates", median(ratios).toFixed(2), `rounds ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`);
+  row(
+    "ratio of the rates",
+    median(ratios).toFixed(2),
+    `rounds ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
+  );
   row(`peak resident memory, ${ROWS} rows`, `${median(rounds.map(({ peakMib }) => peakMib)).toFixed(0)} MiB`);
   await source.fill(ROWS + 1, 8 * ROWS);
   row(`peak resident memory, ${8 * ROWS} rows`, `${(await clone(operator, spare)).peakMib.toFixed(0)} MiB`);
@@ -92,7 +96,15 @@ async function benchPlans(): Promise<void> {
   const requestsOf = ({ name: pool, range: { min } }: Layout["pools"][number]): Request[] => [
     { kind: "promote", pool, to: null },
     { kind: "failover", pool, acceptsLoss: false },
-    { kind: "split", pool, children: [{ name: "low", min }, { name: "high", min: min + 500 }], replicas: 3 },
+    {
+      kind: "split",
+      pool,
+      children: [
+        { name: "low", min },
+        { name: "high", min: min + 500 },
+      ],
+      replicas: 3,
+    },
   ];
   const times: { readonly kind: string; readonly ms: number }[] = [];
   await withServers(names, async ({ host, driver, store }) => {
@@ -107,7 +119,11 @@ async function benchPlans(): Promise<void> {
   });
   for (const kind of new Set(times.map((one) => one.kind))) {
     const own = times.filter((one) => one.kind === kind).map(({ ms }) => ms);
-    row(`plan of ${kind}, 200 simulated servers`, `${median(own).toFixed(1)} ms`, `processor time; most ${Math.max(...own).toFixed(1)}`);
+    row(
+      `plan of ${kind}, 200 simulated servers`,
+      `${median(own).toFixed(1)} ms`,
+      `processor time; most ${Math.max(...own).toFixed(1)}`,
+    );
   }
 }
 

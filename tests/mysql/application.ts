@@ -24,7 +24,8 @@ export class Operator {
     const pools = [{ name: "all", range: { min: 0, max: null }, primary, replicas }];
     const layout = { isSemiSync: others.length > 0, pools, spares: spares.map(({ name }) => name) };
     fs.writeFileSync(path.join(this.folder, "layout.json"), JSON.stringify(layout));
-    fs.writeFileSync(path.join(this.folder, "mysql.json"), blockOf("json mysql.json"));
+    const config = { ...JSON.parse(blockOf("json mysql.json")), catchUp: "10m" };
+    fs.writeFileSync(path.join(this.folder, "mysql.json"), JSON.stringify(config));
   }
 
   start(line: string, variables: NodeJS.ProcessEnv = {}): Started {
@@ -61,8 +62,15 @@ export class Application {
   readonly #writers: Promise<void>[];
 
   /** `idOf` gives each writer's next id. A row that was never written has the value 0, if it exists. */
-  constructor(operator: Operator, servers: readonly Server[], writers: number, idOf: (writer: number, turn: number) => number) {
-    this.#writers = Array.from({ length: writers }, (_, writer) => this.#write(operator, servers, (turn) => idOf(writer, turn)));
+  constructor(
+    operator: Operator,
+    servers: readonly Server[],
+    writers: number,
+    idOf: (writer: number, turn: number) => number,
+  ) {
+    this.#writers = Array.from({ length: writers }, (_, writer) =>
+      this.#write(operator, servers, (turn) => idOf(writer, turn)),
+    );
   }
 
   async stop(): Promise<void> {

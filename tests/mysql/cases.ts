@@ -13,12 +13,20 @@ export type Bench = {
   sleep(ms: number): Promise<void>;
 };
 
-export type Case = { readonly name: string; readonly servers: number; run(bench: Bench, ...servers: string[]): Promise<void> };
+export type Case = {
+  readonly name: string;
+  readonly servers: number;
+  run(bench: Bench, ...servers: string[]): Promise<void>;
+};
 
 const ALL = { min: 0, max: null };
 const on = (server: string, epoch: number = 1): Target => ({ server, epoch });
 
-async function statusWhen(bench: Bench, server: string, holds: (status: ServerStatus) => unknown): Promise<ServerStatus> {
+async function statusWhen(
+  bench: Bench,
+  server: string,
+  holds: (status: ServerStatus) => unknown,
+): Promise<ServerStatus> {
   for (let attempt = 0; ; attempt++) {
     const status = await bench.driver.status(server);
     if (holds(status)) return status;
@@ -193,7 +201,12 @@ export const CASES: readonly Case[] = [
       const { applied } = await driver.status(a);
       await bench.crash(a);
       await bench.sleep(200);
-      expect((await driver.status(b)).replication).toEqual({ source: a, isReceiving: true, received: applied, error: null });
+      expect((await driver.status(b)).replication).toEqual({
+        source: a,
+        isReceiving: true,
+        received: applied,
+        error: null,
+      });
       await driver.stopReceiving(on(b));
       const { replication } = await statusWhen(bench, b, (status) => hasReached(status.applied, applied));
       expect(replication).toEqual({ source: a, isReceiving: false, received: applied, error: null });

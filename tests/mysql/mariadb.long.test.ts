@@ -31,7 +31,8 @@ test.each(CASES.map((one) => [one.name, one] as const))("%s", async (_, { server
     driver: await open(),
     write: (name: string, id: number, value: number) => write(started.get(name)!, id, value),
     read: async (name: string, id: number) =>
-      (await started.get(name)!.query<{ value: number }>(`SELECT value FROM app.items WHERE id = ${id}`))[0]?.value ?? null,
+      (await started.get(name)!.query<{ value: number }>(`SELECT value FROM app.items WHERE id = ${id}`))[0]?.value ??
+      null,
     crash: (name: string) => started.get(name)!.kill(),
     restart: (name: string) => started.get(name)!.start(),
     sleep: (ms: number) => sleep(ms),

@@ -81,7 +81,10 @@ export class Server {
   }
 
   /** On a connection of its own. */
-  async query<Row = { [column: string]: unknown }>(sql: string, user: "application" | "tester" = "tester"): Promise<Row[]> {
+  async query<Row = { [column: string]: unknown }>(
+    sql: string,
+    user: "application" | "tester" = "tester",
+  ): Promise<Row[]> {
     const connection = await this.connect(user);
     try {
       return (await connection.query(sql))[0] as Row[];

@@ -12,8 +12,10 @@ const servers = new Servers();
 afterEach(() => servers.clear(), 120_000);
 afterAll(() => servers.remove(), 120_000);
 
-const operatorOf = (pool: Server[], spares: Server[]) => new Operator(servers.folder, [inject("compiledMain")!], pool, spares);
-const countOf = async (server: Server) => (await server.query<{ n: number }>("SELECT COUNT(*) AS n FROM app.items"))[0].n;
+const operatorOf = (pool: Server[], spares: Server[]) =>
+  new Operator(servers.folder, [inject("compiledMain")!], pool, spares);
+const countOf = async (server: Server) =>
+  (await server.query<{ n: number }>("SELECT COUNT(*) AS n FROM app.items"))[0].n;
 
 /** In turn: an old row, a new row below all old ones, one above them, and one of a few rows that change all the time. */
 function idOf(writer: number, turn: number): number {
@@ -49,7 +51,9 @@ test("a split under writes with a killed manager, and then a killed primary, los
   const dead = named(operator.routing().shards[1].writer);
   await dead.kill();
   const { reports } = JSON.parse(await operator.run("failover high --json"));
-  expect(reports).toMatchObject([{ primary: operator.routing().shards[1].writer, loss: null, notAttached: [dead.name] }]);
+  expect(reports).toMatchObject([
+    { primary: operator.routing().shards[1].writer, loss: null, notAttached: [dead.name] },
+  ]);
   await operator.run("clone high");
   await writesGoOn();
   await dead.start();
@@ -69,7 +73,8 @@ test("a split under writes with a killed manager, and then a killed primary, los
     for (const { id, value } of rows) values.set(id, value);
     const checksumOf = async (name: string) => JSON.stringify(await named(name).query("CHECKSUM TABLE app.items"));
     const checksum = await checksumOf(primary);
-    for (const { server } of replicas) await until(`${server} equals ${primary}`, async () => (await checksumOf(server)) === checksum);
+    for (const { server } of replicas)
+      await until(`${server} equals ${primary}`, async () => (await checksumOf(server)) === checksum);
   }
   const ids = [...Array.from({ length: ROWS }, (_, i) => 10_000 + i), ...application.allowed.keys()];
   const isOld = (id: number) => id >= 10_000 && id < 10_000 + ROWS;
@@ -82,7 +87,9 @@ test("the other commands, and how each kind of failure ends", async () => {
   await a.fill(1, 10);
   const operator = operatorOf([a, b], [c]);
   const stored = () => fs.readFileSync(path.join(operator.folder, "mysql-topology/topology"), "latin1");
-  expect(await operator.run("init layout.json", 64)).toContain(`${b.name} has 0 rows, and another server of all has 10`);
+  expect(await operator.run("init layout.json", 64)).toContain(
+    `${b.name} has 0 rows, and another server of all has 10`,
+  );
   await b.fill(1, 10);
   const denied = await operator.run("init layout.json", 69, { SEEDBED_MYSQL_PASSWORD: "hunter2" });
   expect([denied.includes("Access denied"), denied.includes("hunter2")]).toEqual([true, false]);

@@ -82,10 +82,18 @@ export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDri
     load: (target, chunk) => sessions.change(target, (session) => load(session, chunk)),
     setPosition: (target, position) => {
       const text = quoteText(formatPosition(position));
-      return run(target, "RESET MASTER", `SET GLOBAL gtid_binlog_state = ${text}`, `SET GLOBAL gtid_slave_pos = ${text}`);
+      return run(
+        target,
+        "RESET MASTER",
+        `SET GLOBAL gtid_binlog_state = ${text}`,
+        `SET GLOBAL gtid_slave_pos = ${text}`,
+      );
     },
     prune: (target, keep, rowsMax) =>
-      sessions.change(target, async (session) => await prune(session, await readTables(session, options), keep, rowsMax)),
+      sessions.change(
+        target,
+        async (session) => await prune(session, await readTables(session, options), keep, rowsMax),
+      ),
     close: () => sessions.close(),
   };
 }
@@ -119,7 +127,11 @@ async function replicate(
   await session.run(change).catch((error: ServerError) => {
     if (error.code !== "failed") throw error;
     // The server's message may quote the password.
-    throw new ServerError("failed", session.server, "CHANGE MASTER was refused. Check the accounts and their privileges");
+    throw new ServerError(
+      "failed",
+      session.server,
+      "CHANGE MASTER was refused. Check the accounts and their privileges",
+    );
   });
   await session.run("START SLAVE");
 }

@@ -21,8 +21,13 @@ export async function takeOver(session: Session, { server, epoch }: Target): Pro
     const seen = Number(await session.value(`SELECT epoch FROM ${table}`));
     if (seen > epoch) throw new ServerError("fenced", server, `it has seen epoch ${seen}, which is after ${epoch}`);
   };
-  for (let attempt = 0; (await session.value(`SELECT GET_LOCK(${LOCK}, ${attempt === 0 ? 0 : 1})`)) !== "1"; attempt++) {
-    if (attempt === ATTEMPTS_MAX) throw new ServerError("unreachable", server, "another manager's session does not end");
+  for (
+    let attempt = 0;
+    (await session.value(`SELECT GET_LOCK(${LOCK}, ${attempt === 0 ? 0 : 1})`)) !== "1";
+    attempt++
+  ) {
+    if (attempt === ATTEMPTS_MAX)
+      throw new ServerError("unreachable", server, "another manager's session does not end");
     await check();
     const holder = await session.value(`SELECT IS_USED_LOCK(${LOCK})`);
     if (holder === null) continue;

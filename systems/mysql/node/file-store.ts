@@ -73,7 +73,8 @@ function readStored(file: string): Stored {
   const header = content.toString("latin1", 0, content.length - bytes.length);
   const [, format = 0, version = 0] = header.split(" ").map(Number);
   if (format > FORMAT) throw new StartError("newer", `${file} was written by a newer version of Seedbed.`);
-  if (header !== headerOf(version, bytes)) throw new StartError("damaged", `${file} is damaged: its checksum is wrong.`);
+  if (header !== headerOf(version, bytes))
+    throw new StartError("damaged", `${file} is damaged: its checksum is wrong.`);
   return { version, bytes };
 }
 

@@ -74,9 +74,12 @@ export class Session {
     });
     const session = new Session(server, connection, timeoutMs);
     try {
-      await session.within((done, fail) => {
-        connection.connect((error) => (error ? fail(error) : done(null)));
-      }, Math.min(timeoutMs, CONNECT_MS_MAX));
+      await session.within(
+        (done, fail) => {
+          connection.connect((error) => (error ? fail(error) : done(null)));
+        },
+        Math.min(timeoutMs, CONNECT_MS_MAX),
+      );
       await session.rows(SETTINGS);
     } catch (error) {
       session.close();

@@ -105,7 +105,8 @@ class TableReader {
   async take(rowsMax: number): Promise<string[]> {
     await this.#session.within((done) => {
       this.#onChange = () => {
-        if (this.#isDone || this.#error !== null || this.#rows.length >= rowsMax || this.#bytes >= CHUNK_BYTES) done(null);
+        if (this.#isDone || this.#error !== null || this.#rows.length >= rowsMax || this.#bytes >= CHUNK_BYTES)
+          done(null);
       };
       this.#onChange();
     });

@@ -72,11 +72,18 @@ function conditionsOf({ key }: Table, { min, max }: IdRange): { readonly inside:
 export async function countRows(session: Session, tables: readonly Table[], range: IdRange): Promise<number> {
   let count = 0;
   for (const table of tables)
-    count += Number(await session.value(`SELECT COUNT(*) FROM ${table.path} WHERE ${conditionsOf(table, range).inside}`));
+    count += Number(
+      await session.value(`SELECT COUNT(*) FROM ${table.path} WHERE ${conditionsOf(table, range).inside}`),
+    );
   return count;
 }
 
-export async function prune(session: Session, tables: readonly Table[], keep: IdRange, rowsMax: number): Promise<number> {
+export async function prune(
+  session: Session,
+  tables: readonly Table[],
+  keep: IdRange,
+  rowsMax: number,
+): Promise<number> {
   let count = 0;
   // Without gap locks, the application's inserts next to the boundary do not wait.
   await session.run("SET sql_log_bin = 1, tx_isolation = 'READ-COMMITTED'");
