@@ -64,6 +64,7 @@ async function benchPauses(servers: Servers, main: string): Promise<void> {
   const operator = new Operator(servers.folder, [main], all.slice(0, 2), all.slice(2));
   await operator.run("init layout.json");
   const application = new Application(operator, all, 4, (writer, turn) => writer * 25_000 + (turn % 25_000));
+  application.thinkMs = 20;
   const pauseOf = async (line?: string): Promise<number> => {
     application.pauseMs = 0;
     if (line !== undefined) await operator.run(line);

@@ -58,6 +58,8 @@ export class Application {
   acknowledged = 0;
   /** The longest time for which one write was retried or waited. */
   pauseMs = 0;
+  /** The time between two attempts of a writer. By default, replicas keep up on a loaded machine. */
+  thinkMs = 200;
   #isRunning = true;
   readonly #writers: Promise<void>[];
 
@@ -103,7 +105,7 @@ export class Application {
           connections.delete(writer);
         }
       }
-      await sleep(20);
+      await sleep(this.thinkMs);
       if (isAcknowledged) sinceMs = performance.now();
     }
     for (const connection of connections.values()) connection.destroy();

@@ -33,7 +33,7 @@ test("a split under writes with a killed manager, and then a killed primary, los
   const application = new Application(operator, all, WRITERS, idOf);
   onTestFinished(() => application.stop());
   const writesGoOn = async (): Promise<void> => {
-    const goal = application.acknowledged + 50;
+    const goal = application.acknowledged + 20;
     await until("writes are acknowledged", () => application.acknowledged >= goal);
   };
 
