@@ -79,7 +79,7 @@ export type FeatureName =
   | "serveRanges"
   | "serveSupervisor"
   | "gateway"
-  | "mysql"
+  | "mariadb"
   | "gatewayScenarios"
   | "live"
   | "lua"
@@ -191,7 +191,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   serveRanges: serveRangesExample,
   serveSupervisor: supervisorExample,
   gateway: gatewayExample,
-  mysql: mysqlExample,
+  mariadb: mysqlExample,
   gatewayScenarios: async (project) => {
     const [command] = /seedbed campaign .*/.exec(readPage("docs/gateway.md"))!;
     expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");

@@ -89,7 +89,7 @@ const LAYOUTS: readonly Layout[] = [
       "postgresFromWorkspaceRoot",
       "gateway",
       "gatewayScenarios",
-      "mysql",
+      "mariadb",
       "serveEtcd",
       "serveSupervisor",
     ],
