@@ -4,6 +4,7 @@ import { BLOB } from "../kit/shape.ts";
 import { type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
 import { CONTROL, METADATA } from "./protocols.ts";
 import { openRouter } from "./router.ts";
+import { startRangeNode } from "./start.ts";
 
 const KEYS = [..."abcdefgh"];
 const startsOf = ({ serving }: Cluster): string[] => serving().map(({ state }) => state!.descriptor.start);
@@ -132,4 +133,11 @@ test("a range does not split when no valid id is left for its right half", () =>
     const last = { ...serving()[1]!.state!.descriptor, id: 0xffff_ffff, start: "\x09", revision: 2 };
     await ask(({ router }) => router.send(METADATA, "", { kind: "publish", descriptors: [last] }));
     expect(await ask(async ({ admin, add }) => [await admin.split("\x01m"), await add("m", 1)])).toEqual([false, 1]);
+  }));
+
+test("an initial split inside a service's group of rows is refused", () =>
+  withCluster({}, async ({ ask }) => {
+    const services = [{ ...COUNTERS, boundaryOf: (key) => key.slice(0, 1) }];
+    const error = await ask(({ host }) => startRangeNode(host, { nodes: ["n1"], services, initialSplits: ["\x01ab"] }));
+    expect(String(error)).toContain("would divide rows that must stay in one range");
   }));

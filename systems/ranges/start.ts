@@ -36,6 +36,9 @@ export async function startRangeNode(host: Host, options: RangeNodeOptions): Pro
   for (const key of initialSplits) {
     WHOLE_KEY.size(key);
     if (key < DATA_START) throw new RangeError(`The initial split ${JSON.stringify(key)} is in the metadata range.`);
+    const own = key.slice(1);
+    if ((options.services.find(({ prefix }) => prefix === key.charCodeAt(0))?.boundaryOf?.(own) ?? own) !== own)
+      throw new RangeError(`The initial split ${JSON.stringify(key)} would divide rows that must stay in one range.`);
   }
   const limits = limitsOf(options);
   const raft = raftOptionsOf(options);
