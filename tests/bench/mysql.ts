@@ -9,7 +9,7 @@ import { until } from "../etcd/servers.ts";
 import { Application, Operator } from "../mysql/application.ts";
 import { type Server, Servers } from "../mysql/servers.ts";
 import { repository, stage } from "../package/pack.ts";
-import { median, row, short } from "./measure.ts";
+import { median, row, secondsOf, short } from "./measure.ts";
 
 const ROWS = Number(process.env["MYSQL_ROWS"] ?? 250_000);
 const ROUNDS = 5;
@@ -107,25 +107,18 @@ async function benchPlans(): Promise<void> {
       replicas: 3,
     },
   ];
-  const times: { readonly kind: string; readonly ms: number }[] = [];
-  await withServers(names, async ({ host, driver, store }) => {
-    const manager = createManager(host, { driver, store });
-    await manager.init({ isSemiSync: true, pools, spares: names.slice(192) });
-    for (const request of pools.flatMap(requestsOf)) {
-      const before = process.cpuUsage();
-      await manager.plan(request);
-      const { user, system } = process.cpuUsage(before);
-      times.push({ kind: request.kind, ms: (user + system) / 1_000 });
-    }
-  });
-  for (const kind of new Set(times.map((one) => one.kind))) {
-    const own = times.filter((one) => one.kind === kind).map(({ ms }) => ms);
-    row(
-      `plan of ${kind}, 200 simulated servers`,
-      `${median(own).toFixed(1)} ms`,
-      `processor time; most ${Math.max(...own).toFixed(1)}`,
+  const secondsFor = (requests: readonly Request[]): Promise<number> =>
+    secondsOf(() =>
+      withServers(names, async ({ host, driver, store }) => {
+        const manager = createManager(host, { driver, store });
+        await manager.init({ isSemiSync: true, pools, spares: names.slice(192) });
+        for (const request of requests) await manager.plan(request);
+      }),
     );
-  }
+  const requests = pools.flatMap(requestsOf);
+  const ms = 1_000 * (await secondsFor(requests));
+  const note = `processor time; the mean of ${requests.length}, with the set-up of the servers`;
+  row("one plan, 200 simulated servers", `${(ms / requests.length).toFixed(1)} ms`, note);
 }
 
 export async function benchMysql(): Promise<void> {
