@@ -1,5 +1,6 @@
 /** The client of the key-value collection. */
 import { arrayOfBytes, type Bytes, textOfBytes } from "../../kit/byte-string.ts";
+import { RangesError } from "../errors.ts";
 import { KEY_BYTES_MAX } from "../keys.ts";
 import type { Router } from "../service.ts";
 import { bytesOfData, bytesOfName, type Data, expectKind, requireInteger, withoutEffect } from "./data.ts";
@@ -26,6 +27,7 @@ export type KvCollection = {
 };
 
 const SCAN_LIMIT = 1_000;
+const SCAN_OPTIONS: readonly string[] = ["start", "end", "limit"];
 
 export function kvCollection(router: Router): KvCollection {
   const keyOf = (key: string): Bytes => bytesOfName(key, KEY_BYTES_MAX);
@@ -44,6 +46,7 @@ export function kvCollection(router: Router): KvCollection {
       return expectKind(await send(keyOf(key), request), "changed").isChanged;
     },
     scan: async (scan = {}) => {
+      requireScan(scan);
       const limit = requireInteger("limit", scan.limit ?? SCAN_LIMIT, 0);
       const end = scan.end === undefined ? null : keyOf(scan.end);
       const entries: KvEntry[] = [];
@@ -58,4 +61,14 @@ export function kvCollection(router: Router): KvCollection {
       return entries;
     },
   };
+}
+
+/** An ignored option, such as the `prefix` of a transaction's scan, would return keys that the caller did not ask for. */
+function requireScan(scan: KvScan): void {
+  const options = SCAN_OPTIONS.join(", ");
+  if (typeof scan !== "object" || scan === null)
+    throw new RangesError("invalid", `A scan takes an object with the options ${options}.`);
+  const unknown = Object.keys(scan).find((name) => !SCAN_OPTIONS.includes(name));
+  if (unknown !== undefined)
+    throw new RangesError("invalid", `A scan has no option ${unknown}. Options are ${options}.`);
 }
