@@ -7,6 +7,9 @@
  */
 export type RangesErrorCode = "invalid" | "unavailable" | "ambiguous";
 
+/** Ends the message of a request without a response. */
+export const MAY_TAKE_EFFECT = " The request may still take effect.";
+
 export class RangesError extends Error {
   readonly code: RangesErrorCode;
   constructor(code: RangesErrorCode, message: string) {

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { BLOB } from "../kit/shape.ts";
 import { type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
+import { withoutEffect } from "./collections/data.ts";
 import { CONTROL, METADATA } from "./protocols.ts";
 import { openRouter } from "./router.ts";
 import { startRangeNode } from "./start.ts";
@@ -141,3 +142,19 @@ test("an initial split inside a service's group of rows is refused", () =>
     const error = await ask(({ host }) => startRangeNode(host, { nodes: ["n1"], services, initialSplits: ["\x01ab"] }));
     expect(String(error)).toContain("would divide rows that must stay in one range");
   }));
+
+test("a closed client says so, and only a request that can still take effect says that", () =>
+  withCluster({}, ({ ask }) =>
+    ask(async ({ router }) => {
+      const send = () => router.send(CONTROL, "\x01a", { kind: "describe" });
+      await send();
+      const calls = [send(), withoutEffect(send())];
+      router.close();
+      const errors = await Promise.all([...calls, send()].map((call) => call.catch((error) => error)));
+      expect(errors.map(({ code, message }) => `${code}: ${message}`)).toEqual([
+        "ambiguous: The client is closed. The request may still take effect.",
+        "unavailable: The client is closed.",
+        "unavailable: The client is closed.",
+      ]);
+    }),
+  ));

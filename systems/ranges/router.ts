@@ -5,7 +5,7 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { HybridClock } from "../kit/hybrid-clock.ts";
 import { decode, encode } from "../kit/shape.ts";
 import { DATA_START, type Descriptor } from "./descriptor.ts";
-import { ignoreExpected, RangesError } from "./errors.ts";
+import { ignoreExpected, MAY_TAKE_EFFECT, RangesError } from "./errors.ts";
 import { contains, KEY, type Span, serviceSpan, WHOLE_KEY, wholeKey } from "./keys.ts";
 import { checkInteger, NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
 import { CONTROL, CONTROL_BYTES_MAX, METADATA } from "./protocols.ts";
@@ -84,7 +84,7 @@ export class RangeRouter implements Router {
     this.#pending.set(id, pending);
     await this.#deliver(pending);
     this.#pending.delete(id);
-    return resultOf(protocol, pending);
+    return resultOf(protocol, pending, this.#isClosed);
   }
 
   async boundsOf(prefix: number, own: Bytes): Promise<Span> {
@@ -251,12 +251,14 @@ function bodyOf<Request>(
 function resultOf<Response>(
   protocol: Omit<Protocol<unknown, Response>, "request">,
   { reply, known, isSent }: Pending,
+  isClosed: boolean,
 ): Routed<Response> {
   if (reply?.kind === "refusal") throw new RangesError(reply.code, reply.reason);
   const descriptor = reply?.kind === "response" ? (reply.descriptor ?? known.get(reply.to)) : undefined;
   if (reply?.kind !== "response" || descriptor === undefined) {
-    if (!isSent) throw new RangesError("unavailable", "No node has answered in time.");
-    throw new RangesError("ambiguous", "The range has not answered in time. The request may still take effect.");
+    const silence = isSent ? "The range has not answered in time." : "No node has answered in time.";
+    const cause = isClosed ? "The client is closed." : silence;
+    throw isSent ? new RangesError("ambiguous", cause + MAY_TAKE_EFFECT) : new RangesError("unavailable", cause);
   }
   const bounds = protocol.prefix === CONTROL.prefix ? descriptor : serviceSpan(protocol.prefix, descriptor);
   try {

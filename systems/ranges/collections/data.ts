@@ -1,7 +1,7 @@
 /** The names and values that callers give to a collection, as byte strings. */
 import { type Bytes, bytesOfArray, bytesOfText } from "../../kit/byte-string.ts";
 import { bytesUpTo, type Shape } from "../../kit/shape.ts";
-import { RangesError } from "../errors.ts";
+import { MAY_TAKE_EFFECT, RangesError } from "../errors.ts";
 
 /** A string stands for its UTF-8 bytes. */
 export type Data = string | Uint8Array;
@@ -72,7 +72,7 @@ export async function withoutEffect<T>(step: Promise<T>): Promise<T> {
     return await step;
   } catch (error) {
     throw error instanceof RangesError && error.code === "ambiguous"
-      ? new RangesError("unavailable", error.message)
+      ? new RangesError("unavailable", error.message.replace(MAY_TAKE_EFFECT, ""))
       : error;
   }
 }
