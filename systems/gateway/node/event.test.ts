@@ -49,8 +49,10 @@ test("a malformed structured event is refused", () => {
   expect(() => structured({ own: {} })).toThrow("body.own: ");
   expect(() => structured({ data_base64: "#" })).toThrow("body.data_base64: ");
   expect(() => structured({ data_base64: "AA==", data: 1 })).toThrow("body.data_base64: ");
-  for (const text of ["", "[]", "null", "{", "\ufeff{}"])
+  for (const text of ["", "[]", "null", "{"])
     expect(() => format.read(STRUCTURED, Buffer.from(text))).toThrow("body: ");
+  const marked = Buffer.from(`\ufeff${JSON.stringify(VALID)}`);
+  expect(() => format.read(STRUCTURED, marked)).toThrow("body: starts with a byte order mark");
   expect(() => format.read({ "content-type": "application/cloudevents-batch+json" }, BYTES)).toThrow("content-type: ");
   expect(() => format.read({ ...STRUCTURED, "content-encoding": "gzip" }, BYTES)).toThrow("content-encoding: ");
 });

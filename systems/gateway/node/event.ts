@@ -113,6 +113,8 @@ export class EventFormat {
 }
 
 function objectOf(body: Buffer): Attributes {
+  // Functions get these bytes unchanged, and most parsers of JSON fail on the mark.
+  if (body.toString("utf8", 0, 3) === "\ufeff") refuse("body", "starts with a byte order mark, which must be removed");
   let value: unknown;
   try {
     value = isUtf8(body) ? JSON.parse(body.toString()) : null;
