@@ -14,6 +14,12 @@ export async function backupCommand({ directory, out, json }: BackupArguments): 
   if (out !== undefined && fs.existsSync(out)) throw new UsageError(`--out: ${out} exists. Choose a new file.`);
   if (out !== undefined && path.resolve(out).startsWith(path.resolve(directory) + path.sep))
     throw new UsageError(`--out: ${out} is inside the data directory. Choose a file outside it.`);
+  if (fs.existsSync(path.join(directory, "member", "wal")))
+    throw new StartError(
+      "foreign",
+      `${directory} holds data of etcd itself, and this command reads only that of seedbed serve etcd. ` +
+        "Run etcdctl snapshot save against a running member.",
+    );
   const saved = await readStoppedMember(directory, backUpMember);
   if (saved === null) throw new StartError("empty", `The data directory ${directory} holds no log.`);
   const { backup, ...found } = saved;
