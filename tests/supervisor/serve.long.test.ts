@@ -128,7 +128,12 @@ test("bad flags, taken ports and unusable directories are refused with one messa
   };
   await refused(64, "./absent was not found", "--etcd=./absent");
   await refused(64, "is not etcd", `--etcd=${process.execPath}`);
-  await refused(64, "not defined: -typo", "--etcd=etcd", "--member-flag=typo=1");
+  await refused(
+    64,
+    "--member-flag: etcd reports: flag provided but not defined: -typo",
+    "--etcd=etcd",
+    "--member-flag=typo=1",
+  );
   await refused(64, "typo is not a flag", "--member-flag=typo=1");
   await refused(64, "data-dir cannot be set", "--member-flag=data-dir=elsewhere");
   await refused(64, "from 1 to 7", "--size=8");

@@ -82,7 +82,10 @@ export async function etcdProgram(binary: string, flags: readonly string[]): Pro
   const { stdout } = await promisify(execFile)(binary, [...words, "--version"], { timeout: CHECK_MS_MAX }).catch(
     (error: { readonly stderr?: string }) => {
       if (codeOf(error) === "ENOENT") throw failure("was not found. Install etcd, or omit the flag.");
-      throw failure(`cannot be run: ${(error.stderr || messageOf(error)).split("\n")[0]}`);
+      const reason = (error.stderr || messageOf(error)).split("\n")[0]!;
+      if (/^(flag provided but not defined|invalid (boolean )?value)/.test(reason))
+        throw new StartError("options", `--member-flag: ${binary} reports: ${reason}`);
+      throw failure(`cannot be run: ${reason}`);
     },
   );
   const version = /^etcd Version: (\S+)/.exec(stdout)?.[1];
