@@ -34,7 +34,8 @@ export function describeHealed(fault: Fault, { hosts, links }: Where, effects: n
 
 export function printLive(terminal: Terminal, { input, outcome, folder, again, isInterrupted }: LiveSummary): void {
   const { result, verdicts, faultWindows, effects, idleUs } = outcome;
-  const warnings = warningsOf(result);
+  const unstruck = result.unstruck.filter(({ code }) => !(isInterrupted && code === "after-end"));
+  const warnings = warningsOf({ ...result, unstruck });
   for (const [node, times] of Object.entries(result.restarts ?? {}))
     warnings.push(`${node} exited by itself ${counted(times, "time")}, and was started again`);
   if (idleUs !== null && idleUs < input.durationUs * 0.9)

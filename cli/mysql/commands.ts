@@ -8,14 +8,16 @@ import { ManagerError } from "../../systems/mysql/errors.ts";
 import { type Layout, topologyOf } from "../../systems/mysql/layout.ts";
 import { Ledger } from "../../systems/mysql/ledger.ts";
 import type { Report } from "../../systems/mysql/manager.ts";
+import { type Access, accessOf } from "../../systems/mysql/node/access.ts";
 import { fileStore, routingFile, versionIn } from "../../systems/mysql/node/file-store.ts";
 import { type OpenManager, openManager } from "../../systems/mysql/node/open.ts";
 import { formatPosition } from "../../systems/mysql/position.ts";
 import { checkEmpty } from "../../systems/mysql/requests.ts";
 import { shardsOf } from "../../systems/mysql/routing.ts";
-import { type Request, serversOf } from "../../systems/mysql/topology.ts";
+import { type Request, serversOf, type Topology } from "../../systems/mysql/topology.ts";
 import { makeTerminal, printData } from "../terminal.ts";
 import { type Config, passwordIn, readConfig, readLayout, serversOfLayout } from "./files.ts";
+import { checkReplicationLogin, loginServersOf } from "./preflight.ts";
 import { type Probe, problemsOf, reportLines, topologyLines } from "./print.ts";
 import { type RequestArguments, requestOf } from "./requests.ts";
 
@@ -28,8 +30,8 @@ const EVERY_ID = { min: 0, max: null };
 
 export function initCommand(args: Common & { readonly layout: string; readonly dryRun: boolean }): Promise<number> {
   const layout = readLayout(args.layout);
-  return withManager(args, "init", async (manager) => {
-    await checkLayout(manager.driver, layout);
+  return withManager(args, "init", async (manager, access) => {
+    await checkLayout(manager.driver, access, layout);
     if (!args.dryRun) return outputOf(await manager.init(layout));
     const steps = layout.pools.map(
       ({ name, primary }) => `point the replicas of ${name} at ${primary}, and open it for writes`,
@@ -40,20 +42,35 @@ export function initCommand(args: Common & { readonly layout: string; readonly d
 
 export function operationCommand(kind: Request["kind"], args: OperationArguments): Promise<number> {
   const request = requestOf(kind, args);
-  return withManager(args, "change", async (manager) =>
-    args.dryRun ? planOf(await manager.plan(request)) : outputOf([await manager.run(request)]),
-  );
+  return withManager(args, "change", async (manager, access) => {
+    const topology = await manager.topology();
+    // The driver recognizes a second name of a server only if it has asked the server by the first.
+    if (kind === "add-spare")
+      await Promise.allSettled(allServersOf(topology).map((server) => manager.driver.status(server)));
+    // Planning a failover may wait for the dead primary, and run() plans again.
+    const steps = args.dryRun || kind !== "failover" ? await manager.plan(request) : [];
+    await checkReplicationLogin(access, loginServersOf(topology, request));
+    return args.dryRun ? planOf(steps) : outputOf([await manager.run(request)]);
+  });
 }
 
 export function resumeCommand(args: Common & { readonly pool: string | undefined }): Promise<number> {
-  return withManager(args, "change", async (manager) => outputOf(await manager.resume(args.pool)));
+  return withManager(args, "change", async (manager, access) => {
+    const { pools, operations } = await manager.topology();
+    const busy = pools.filter(({ name }) => operations.some((operation) => operation.pools.includes(name)));
+    // Replicas come first, because the primary may be dead.
+    await checkReplicationLogin(access, busy.flatMap(serversOf).reverse());
+    return outputOf(await manager.resume(args.pool));
+  });
 }
 
 export function showCommand(args: Common): Promise<number> {
-  return withManager(args, "read", async ({ driver, topology: read }) => {
+  return withManager(args, "read", async ({ driver, topology: read }, access) => {
     const topology = await read();
-    const names = [...topology.pools.flatMap(serversOf), ...topology.spares];
-    const servers = Object.fromEntries(await Promise.all(names.map(async (name) => [name, await probe(driver, name)])));
+    const names = allServersOf(topology);
+    const servers = Object.fromEntries(
+      await Promise.all(names.map(async (name) => [name, await probe(driver, access, name)])),
+    );
     const problems = problemsOf(topology, servers);
     return {
       document: { topology, servers, problems },
@@ -74,9 +91,15 @@ export async function routingCommand(args: Pick<Common, "config">): Promise<numb
   return EXIT.held;
 }
 
-async function probe(driver: Driver, server: string): Promise<Probe> {
+function allServersOf({ pools, spares }: Topology): string[] {
+  return [...pools.flatMap(serversOf), ...spares];
+}
+
+async function probe(driver: Driver, access: Access, server: string): Promise<Probe> {
   try {
-    return { status: await driver.status(server), error: null };
+    const status = await driver.status(server);
+    const cause = status.replication?.isReceiving ? await access.connectError(server) : null;
+    return { status, error: cause === null ? null : `${server} cannot connect to its source: ${cause}` };
   } catch (error) {
     if (error instanceof ServerError) return { status: null, error: error.message };
     throw error;
@@ -84,9 +107,16 @@ async function probe(driver: Driver, server: string): Promise<Probe> {
 }
 
 /** A mistake in the layout is easier to correct before it is stored. */
-async function checkLayout(driver: Driver, layout: Layout): Promise<void> {
+async function checkLayout(driver: Driver, access: Access, layout: Layout): Promise<void> {
   const { pools, spares } = topologyOf(layout);
   for (const server of serversOfLayout(layout)) await driver.status(server);
+  for (const server of serversOfLayout(layout)) await checkReplicationLogin(access, [server]);
+  // With a misspelt database, every spare would look empty.
+  for (const { primary } of pools)
+    if (!(await access.hasDatabase(primary)))
+      throw new UsageError(
+        `${primary} lacks the configured database, or the manager has no privilege on it. Check the field "database".`,
+      );
   for (const server of spares) await checkEmpty(driver, server);
   for (const pool of pools) {
     const counts = new Map<string, number>();
@@ -132,18 +162,25 @@ async function checkFiles({ store, routing }: Config, use: Use): Promise<void> {
     throw new UsageError(`The directory of ${routing} does not exist.`);
 }
 
-async function withManager(args: Common, use: Use, work: (manager: OpenManager) => Promise<Output>): Promise<number> {
+async function withManager(
+  args: Common,
+  use: Use,
+  work: (manager: OpenManager, access: Access) => Promise<Output>,
+): Promise<number> {
   const { out, err } = makeTerminal({});
   const { user, replicationUser, ...config } = readConfig(args.config);
   await checkFiles({ user, replicationUser, ...config }, use);
   let hasBegun = false;
-  const manager = await openManager({
+  const options = {
     ...config,
     account: { user, password: passwordIn("SEEDBED_MYSQL_PASSWORD", user) },
     replicationAccount: {
       user: replicationUser,
       password: use === "read" ? "" : passwordIn("SEEDBED_MYSQL_REPLICATION_PASSWORD", replicationUser),
     },
+  };
+  const manager = await openManager({
+    ...options,
     onStep: (text, index, count) => {
       hasBegun = true;
       err(`[${index + 1}/${count}] ${text}\n`);
@@ -152,7 +189,7 @@ async function withManager(args: Common, use: Use, work: (manager: OpenManager) 
   const versionOf = async (): Promise<number | undefined> => (await fileStore(config.store).read())?.version;
   const before = await versionOf();
   try {
-    const { document, lines, exitCode = EXIT.held } = await work(manager);
+    const { document, lines, exitCode = EXIT.held } = await work(manager, await accessOf(options));
     if (args.json) printData(`${JSON.stringify(document)}\n`);
     else out(`${lines.join("\n")}\n`);
     return exitCode;

@@ -4,7 +4,7 @@ import type { Report } from "../../systems/mysql/manager.ts";
 import { formatPosition } from "../../systems/mysql/position.ts";
 import { type Loss, type Pool, serversOf, type Topology } from "../../systems/mysql/topology.ts";
 
-/** A server's answer, or why there is none. */
+/** A server's answer. The error says why there is none, or why it cannot connect to its source. */
 export type Probe = { readonly status: ServerStatus | null; readonly error: string | null };
 export type Probes = { readonly [server: string]: Probe };
 

@@ -109,14 +109,16 @@ describe.runIf(canIsolate())("a live run", () => {
     const plan = bench.plan(
       { kind: "partition", shape: "isolate", atUs: 0, ...long },
       { kind: "pause", atUs: 1, ...long },
+      { kind: "kill", hosts: ["n1"], atUs: 190_000_000, forUs: 1_000_000 },
     );
     const { pid, ended } = bench.start(`${RUN} ${plan}`);
     await until("operations have completed", async () => bench.read("out/history.jsonl").includes('"ok"'));
     expect(bench.processes().length).toBeGreaterThan(9);
     expect(hostNetwork()).toBe(before);
     process.kill(pid, signal);
-    const { code, stdout } = await ended;
+    const { code, stdout, stderr } = await ended;
     if (signal === "SIGINT") {
+      expect(stderr).not.toContain("was not injected");
       expect([code, stdout]).toEqual([130, expect.stringContaining("Interrupted")]);
       expect(JSON.parse(bench.read("out/result.json"))).toMatchObject({ isInterrupted: true });
     } else {

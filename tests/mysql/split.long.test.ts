@@ -93,6 +93,11 @@ test("the other commands, and how each kind of failure ends", async () => {
   await b.fill(1, 10);
   const denied = await operator.run("init layout.json", 69, { SEEDBED_MYSQL_PASSWORD: "hunter2" });
   expect([denied.includes("Access denied"), denied.includes("hunter2")]).toEqual([true, false]);
+  const wrong = { SEEDBED_MYSQL_REPLICATION_PASSWORD: "hunter2" };
+  expect(await operator.run("init layout.json", 69, wrong)).toContain("access denied for the replication account");
+  await a.query("SET sql_log_bin = 0; REVOKE ALL ON app.* FROM manager");
+  expect(await operator.run("init layout.json", 64)).toContain("lacks the configured database");
+  await a.query("SET sql_log_bin = 0; GRANT ALL ON app.* TO manager");
   expect(await operator.run("init layout.json --dry-run")).toContain("Nothing was changed.");
   expect(fs.readdirSync(operator.folder).sort()).toEqual(["layout.json", "mysql.json"]);
   await operator.run("init layout.json");
@@ -100,6 +105,14 @@ test("the other commands, and how each kind of failure ends", async () => {
 
   const before = stored();
   expect(before).not.toContain("password");
+  for (const line of ["promote all", "failover all"])
+    expect(await operator.run(line, 69, wrong)).not.toContain("hunter2");
+  expect(await operator.run(`add-spare localhost:${c.port}`, 69)).toContain(`is also that of ${c.name}`);
+  await a.query("SET sql_log_bin = 0; ALTER USER replicator ACCOUNT LOCK");
+  await b.query("STOP SLAVE; START SLAVE");
+  await until("the login fails", async () => (await b.query("SHOW SLAVE STATUS"))[0]["Last_IO_Error"] !== "");
+  expect(await operator.run("show", 1)).toContain(`${b.name} cannot connect to its source`);
+  await a.query("SET sql_log_bin = 0; ALTER USER replicator ACCOUNT UNLOCK");
   expect(await operator.run("cutover all next=10", 64)).toContain("already has 1 rows");
   expect(JSON.parse(await operator.run("cutover all next=11 --dry-run --json")).steps[0]).toContain(`erase ${c.name}`);
   expect(stored()).toBe(before);

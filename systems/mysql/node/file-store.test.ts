@@ -40,6 +40,9 @@ test("the routing file never goes back, and replaces no other file", async () =>
   const publish = routingFile(file, root);
   for (const version of [1, 3, 2]) await publish({ version, shards: [] });
   expect(JSON.parse(fs.readFileSync(file, "utf8")).version).toBe(3);
+  fs.writeFileSync(file, '\uFEFF{ "version": 3, "shards": [] }\r\n');
+  await publish({ version: 4, shards: [] });
+  expect(JSON.parse(fs.readFileSync(file, "utf8")).version).toBe(4);
   fs.writeFileSync(file, "notes");
   await expect(publish({ version: 4, shards: [] })).rejects.toThrow("is not a routing configuration");
 });

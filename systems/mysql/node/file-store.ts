@@ -46,7 +46,7 @@ export function routingFile(file: string, directory: string): (routing: { readon
 export function versionIn(file: string): number {
   if (!fs.existsSync(file)) return 0;
   try {
-    const { version, shards } = JSON.parse(fs.readFileSync(file, "utf8"));
+    const { version, shards } = JSON.parse(fs.readFileSync(file, "utf8").replace(/^\uFEFF/, ""));
     if (Number.isSafeInteger(version) && Array.isArray(shards)) return version;
   } catch (error) {
     if (codeOf(error) !== undefined) throw new StartError("disk", `${file} cannot be used: ${messageOf(error)}`);

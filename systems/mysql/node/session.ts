@@ -13,7 +13,7 @@ export type SessionOptions = {
 /** All values are text, or null. */
 export type Row = { readonly [column: string]: string };
 
-const CONNECT_MS_MAX = 5_000;
+export const CONNECT_MS_MAX = 5_000;
 /** The server shuts down, has killed the session, or has no room for it. */
 const LOST = new Set([1040, 1053, 1317, 1927]);
 

@@ -1,0 +1,47 @@
+/** What the command asks real servers about its accounts and its database. Each question has its own connection. */
+import { importPackage, requirePackages } from "../../../runtime/packages.ts";
+import type { MariadbOptions } from "./driver.ts";
+import { CONNECT_MS_MAX, parseServer, quoteText, Session, type SessionOptions } from "./session.ts";
+
+/** A wrong password, an unknown account or a locked one. */
+const DENIED = new Set([1045, 1698, 4151]);
+
+export type Access = {
+  /** Logs in with the replication account. `unknown`: the server does not answer, or fails for another reason. */
+  replicationLogin(server: string): Promise<"accepted" | "denied" | "unknown">;
+  /** False also if the manager's account has no privilege on it. */
+  hasDatabase(server: string): Promise<boolean>;
+  /** Why a replica that tries to connect to its source has not succeeded. Otherwise null. */
+  connectError(server: string): Promise<string | null>;
+};
+
+export async function accessOf(options: MariadbOptions): Promise<Access> {
+  const { account, replicationAccount, database, timeoutMs = 60_000 } = options;
+  const [installed] = requirePackages("The MySQL manager", ["mysql2"]);
+  const client = (await importPackage<{ default: SessionOptions["client"] }>(installed!)).default;
+  const ask = async (server: string, sql: string) => {
+    const session = await Session.open(server, { client, account, timeoutMs });
+    return await session.rows(sql).finally(() => session.close());
+  };
+  return {
+    replicationLogin: (server) =>
+      new Promise((resolve) => {
+        const connectTimeout = Math.min(timeoutMs, CONNECT_MS_MAX);
+        const connection = client.createConnection({ ...parseServer(server)!, ...replicationAccount, connectTimeout });
+        connection.on("error", () => {});
+        connection.connect((error) => {
+          if (!error) connection.end(() => {});
+          connection.destroy();
+          (connection as unknown as { stream: { destroy(): void } }).stream.destroy();
+          resolve(!error ? "accepted" : DENIED.has(error.errno ?? 0) ? "denied" : "unknown");
+        });
+      }),
+    hasDatabase: async (server) =>
+      (await ask(server, `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteText(database)}`))
+        .length > 0,
+    connectError: async (server) => {
+      const [row] = await ask(server, "SHOW SLAVE STATUS");
+      return (row?.["Slave_IO_Running"] === "Connecting" && row["Last_IO_Error"]) || null;
+    },
+  };
+}
