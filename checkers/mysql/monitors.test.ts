@@ -64,4 +64,9 @@ test.each<[string, Step[], string[]]>([
   ["a wrong writer", [published(null, "r", "p")], ["mysql.routing"]],
   ["a standby as reader", [published(null, "p", "r")], ["mysql.routing"]],
   ["a report that was not stored", [["mysql.reported", "m", REPORT]], ["mysql.reports"]],
+  [
+    "a step of a split without effect",
+    [["mysql.reported", "m", { ...REPORT, request: { kind: "split-writes", pool: "a" } }]],
+    ["mysql.reports"],
+  ],
 ])("%s", (_, steps, names) => expect(violated([...START, ...steps])).toEqual(names));

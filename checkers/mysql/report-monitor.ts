@@ -1,12 +1,21 @@
-/** What a manager tells its operator at the end of a promotion or a failover is what it has stored. */
+/** What a manager reports at the end of a promotion, a failover or a step of a split is what it has stored. */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { MysqlRecords, TopologyRecord } from "./record.ts";
+
+/** The state in which each step of a split leaves the children. */
+const CHILD_STATES: ReadonlyMap<string, string> = new Map([
+  ["split", "copied"],
+  ["split-reads", "reads"],
+  ["split-writes", "serving"],
+]);
 
 export class ReportMonitor implements Monitor<MysqlRecords> {
   readonly name = "mysql.reports";
   readonly violations: Violation[] = [];
   /** The request, the primary and the loss of each operation that has chosen a primary, as JSON. */
   readonly #outcomes = new Set<string>();
+  /** Each parent with each state that its children have had. */
+  readonly #childStates = new Set<string>();
   #last: TopologyRecord | null = null;
 
   readonly listens: Monitor<MysqlRecords>["listens"] = {
@@ -18,9 +27,15 @@ export class ReportMonitor implements Monitor<MysqlRecords> {
           JSON.stringify([request.kind, pool.name, pool.primary, choice.doubts.length > 0 ? pool.loss : null]),
         );
       }
+      for (const { parent, state } of topology.pools) if (parent !== null) this.#childStates.add(`${parent} ${state}`);
       this.#last = topology;
     },
     "mysql.reported": ({ request, primary, loss }, { host, timeUs }) => {
+      const state = CHILD_STATES.get(request.kind);
+      if (state !== undefined && !this.#childStates.has(`${request.pool} ${state}`)) {
+        const message = `${request.kind} of ${request.pool} was reported, but no child has had the state "${state}".`;
+        this.violations.push({ message, host, timeUs });
+      }
       if (!["promote", "failover", "reopen"].includes(request.kind)) return;
       const isStored = this.#outcomes.has(JSON.stringify([request.kind, request.pool, primary, loss]));
       if (isStored && (request.to ?? primary) === primary) return;

@@ -12,8 +12,9 @@ function flawOf({ shards }: RoutingRecord, { pools }: TopologyRecord): string | 
     );
     if (!covering.some(({ state, primary }) => state === "serving" && primary === writer))
       return `sends writes from id ${min} to ${writer}, which is not their primary`;
+    const isSplit = pools.some(({ state, range }) => state === "reads" && range.min === min);
     const fit = covering
-      .filter(({ state }) => state === "serving" || state === "reads")
+      .filter(({ state }) => state === (isSplit ? "reads" : "serving"))
       .flatMap(({ primary, replicas }) => [
         primary,
         ...replicas.filter(({ role, state }) => role === "active" && state === "attached").map(({ server }) => server),
