@@ -69,7 +69,7 @@ export class Fleet implements Monitor<MysqlRecords> {
         if (state === "joining" || state === "copying") this.cutOff.delete(server);
       this.cutOff.delete(pool.primary);
       if (before?.state !== "serving" || before.primary === pool.primary) continue;
-      const request = topology.operations.find((one) => one.request.pool === pool.name)?.request;
+      const request = topology.operations.find(({ pools }) => pools.includes(pool.name))?.request;
       const isAccepted = request?.acceptsLoss === true && pool.loss?.server === before.primary;
       const isLeftOut = pool.replicas.some(({ server, state }) => server === before.primary && state === "detached");
       if (request?.kind === "failover" && isLeftOut) this.cutOff.set(before.primary, isAccepted);

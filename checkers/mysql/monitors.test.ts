@@ -31,7 +31,7 @@ function server(host: string, isReadOnly: boolean, value?: string): Step {
 function stored(primary: string, other: string, state: string, acceptsLoss = false, loss: unknown = null): Step {
   const replicas = [{ server: other, role: "standby", state }];
   const pool = { name: "a", range: { min: 0, max: null }, state: "serving", parent: null, primary, replicas, loss };
-  const operations = [{ request: { kind: "failover", pool: "a", acceptsLoss }, choice: { doubts: [] } }];
+  const operations = [{ request: { kind: "failover", pool: "a", acceptsLoss }, pools: ["a"], choice: { doubts: [] } }];
   return ["mysql.stored", "store", { version: 1, pools: [pool], operations }];
 }
 

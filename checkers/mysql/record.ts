@@ -41,6 +41,8 @@ export type TopologyRecord = {
   readonly pools: readonly PoolRecord[];
   readonly operations: readonly {
     readonly request: RequestRecord;
+    /** The pools that it holds. An unfinished cutover or split may have released the one that its request names. */
+    readonly pools: readonly string[];
     readonly choice: { readonly doubts: readonly string[] } | null;
   }[];
 };

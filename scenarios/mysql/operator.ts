@@ -53,6 +53,12 @@ function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
   });
 }
 
+/** A stalled operation is left to `repair`, which abandons it in the end. Resuming it for ever would prevent that. */
+function leaveStalled(error: unknown): readonly mysql.Report[] {
+  if (error instanceof mysql.ManagerError && error.code === "stalled") return [];
+  throw error;
+}
+
 async function run({ host, manager }: Desk, request: mysql.Request): Promise<mysql.Report | null> {
   host.log("request", () => request);
   const report = await tolerate(host, manager.run(request));
@@ -158,7 +164,7 @@ export function operatorOf(context: MysqlContext): Program {
       const topology = await tolerate(host, desk.manager.topology());
       if (topology === null) return host.name === MANAGERS[0] ? desk.manager.init(layoutOf(context)) : null;
       // After a restart, as an operator would.
-      if (!isResumed) isResumed = (await tolerate(host, desk.manager.resume())) !== null;
+      if (!isResumed) isResumed = (await tolerate(host, desk.manager.resume().catch(leaveStalled))) !== null;
       for (const pool of topology.pools.filter(({ state }) => state === "serving"))
         await tolerate(
           host,
