@@ -1,5 +1,6 @@
 /** The monitor of transactions. It follows each one from its coordinator to its rows; a violation names its rule. */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
+import { AppliedCommands } from "../ranges/applied-commands.ts";
 import { type Demand, type Known, newTransaction, quoted } from "./ledger.ts";
 import { checkMissing, checkRecord, checkRemoval } from "./record-rules.ts";
 import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnStep } from "./record.ts";
@@ -20,7 +21,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     if (!condition) this.violations.push({ property, message: message() });
   };
   readonly #transactions = new Map<string, Known>();
-  readonly #appliedIndex = new Map<number, number>();
+  readonly #commands = new AppliedCommands();
   readonly #versions = new VersionRules(this.#demand);
   readonly #rows: RowRules;
 
@@ -80,8 +81,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   }
 
   #applied({ range, index, at, steps }: AppliedRecord): void {
-    if (index <= (this.#appliedIndex.get(range) ?? 0)) return;
-    this.#appliedIndex.set(range, index);
+    if (!this.#commands.isNew(range, index)) return;
     for (const step of steps) {
       if (step.kind === "collected") this.#rows.collect(step, at);
       else this.#step(this.#known(step.txn), step, at);

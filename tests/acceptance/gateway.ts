@@ -33,7 +33,7 @@ export async function gatewayExample(project: Project): Promise<void> {
     await until("the function listens", () => accepts(ports[8000]));
     let output = "";
     for (const line of lines.filter((one) => one.startsWith("curl ")))
-      output = await project.expect(line.replace("curl ", "curl --fail-with-body --noproxy '*' "));
+      output = await project.expect(line.replace(/curl -sf? /, "curl -s --fail-with-body --noproxy '*' "));
     expect(`# ${output}`).toBe(`${lines.at(-1)}\n`);
   } finally {
     await project.run("kill $(cat gateway-0.pid gateway-1.pid)");
