@@ -25,7 +25,10 @@ const guests = runsGuests(process.versions.node)
  * the time of a short test.
  */
 const sharing = [
-  "{sim,checkers,systems,nemesis,scenarios,tla/!(runner)}/**/*.test.ts",
+  // machine.test.ts needs the real timers, and a campaign in an earlier file leaves the guards installed.
+  "sim/!(machine).test.ts",
+  "sim/*/**/*.test.ts",
+  "{checkers,systems,nemesis,scenarios,tla/!(runner)}/**/*.test.ts",
   "{run,tla}/*.test.ts",
   "{campaign/*,cli/report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
   "{campaign,cli/report}/!(catalog).test.ts",
