@@ -1,4 +1,4 @@
-/** What the nemesis needs of the system that it strikes. The simulator implements it here, live runs in run/live. */
+/** What the nemesis needs of the system under test. The simulator implements it here, live runs in run/live. */
 import type { Control } from "../sim/control.ts";
 import { scale } from "../sim/hash.ts";
 import type { PlainData } from "../sim/host.ts";

@@ -109,7 +109,7 @@ export class Cluster {
     const { input, clock } = this.#options;
     const { target, context } = input;
     while (!this.#isStopped) {
-      // During a fault the question can fail, and then nobody is known to hold the role.
+      // During a fault the query can fail, and then the role matches no node.
       const answer = await within(QUESTION_US_MAX, () => target.roles![role]!(context)).catch(() => []);
       const now = answer === TIMED_OUT ? [] : requireHosts(answer, `roles.${role}()`, new Set(context.nodes));
       const before = this.#roles.get(role) ?? [];

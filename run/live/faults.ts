@@ -24,7 +24,7 @@ export type FaultsOptions = {
 
 export class LiveFaults {
   readonly stage: FaultStage;
-  /** By index in the plan: packets dropped, or nodes struck. */
+  /** By index in the plan: packets dropped, or nodes affected. */
   readonly effects: Map<number, number> = new Map();
   readonly #options: FaultsOptions;
   #work: Promise<void> = Promise.resolve();

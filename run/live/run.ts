@@ -1,5 +1,5 @@
 /**
- * One live run: the nodes start; clients work while the plan strikes; the faults heal and the nodes must recover; then
+ * One live run: the nodes start; clients work under the plan; the faults heal and the nodes must recover; then
  * come the liveness operations, the final reads and the checks. It runs inside the namespaces of isolation.ts.
  */
 import * as path from "node:path";
@@ -38,7 +38,7 @@ export type LiveOptions = {
 };
 
 export type LiveOutcome = RunOutcome & {
-  /** For each fault of the plan, the packets that it dropped or the nodes that it struck; null if not injected. */
+  /** For each fault of the plan, the packets that it dropped or the nodes that it affected; null if not injected. */
   readonly effects: readonly (number | null)[];
   /** When the clients had no operation left, if that was before the end. */
   readonly idleUs: number | null;
