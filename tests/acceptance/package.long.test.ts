@@ -163,6 +163,8 @@ test("the target of live.md runs", () => FEATURES.live(project));
 
 test("the example of serve.md runs", () => FEATURES.serve(project));
 
+test("the example of ranges.md runs, and finds its data again", () => FEATURES.ranges(project));
+
 test("the example of serve-ranges.md runs", () => FEATURES.serveRanges(project));
 
 test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));
