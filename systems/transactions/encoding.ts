@@ -2,7 +2,7 @@
 import { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { intersection, type Span } from "../ranges/keys.ts";
-import { TransactionUsageError } from "./errors.ts";
+import { TransactionLimitError, TransactionUsageError } from "./errors.ts";
 import { TRANSACTION_LIMITS } from "./protocol.ts";
 
 /** With `latin1`, each character is one byte, as in `buffer.toString("latin1")`. */
@@ -38,7 +38,7 @@ function encode(text: string, encoding: Encoding, what: string, bytesMax: number
     throw new TransactionUsageError(`A ${what} in latin1 must have no character above U+00FF.`);
   const bytes = encoding === "utf8" ? bytesOfText(text) : text;
   if (bytes.length <= bytesMax) return bytes;
-  throw new TransactionUsageError(`A ${what} has ${bytes.length} bytes; the limit is ${bytesMax}.`);
+  throw new TransactionLimitError(`A ${what} has ${bytes.length} bytes; the limit is ${bytesMax}.`);
 }
 
 export function decodeText(bytes: Bytes, encoding: Encoding): string {

@@ -1,8 +1,12 @@
 /** `seedbed/transactions`: distributed transactions on the range store. See docs/transactions.md. */
+export { Cancellation } from "./cancellation.ts";
 export type { TransactionClient, TransactionClientOptions, TransactionOptions } from "./client.ts";
 export { transactionClient } from "./client.ts";
 export type { Encoding, ScanOptions } from "./encoding.ts";
 export { AmbiguousCommitError, type RetryReason, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+export { LockError, type LockFailure, TransactionLimitError } from "./errors.ts";
+export type { KeyValue, Locked, LockingTransaction, LockMode, Reader, Savepoint } from "./locking.ts";
+export type { Session, SessionOptions, Waiting } from "./locking.ts";
 export type { ClientLimits, ServiceLimits } from "./options.ts";
 export { TRANSACTION_LIMITS } from "./protocol.ts";
 export { transactionService } from "./service.ts";

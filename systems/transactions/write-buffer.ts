@@ -2,7 +2,7 @@
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span } from "../ranges/keys.ts";
-import { TransactionUsageError } from "./errors.ts";
+import { TransactionLimitError } from "./errors.ts";
 import { type Entry, type GuardedWrite, TRANSACTION_LIMITS, type Write } from "./protocol.ts";
 
 const BYTES_PER_WRITE = 16;
@@ -15,13 +15,13 @@ export class WriteBuffer {
     return this.#writes.get(key);
   }
 
-  /** The `since` of a key's first write stays. Throws TransactionUsageError if the transaction would be too large. */
+  /** The `since` of a key's first write stays. Throws TransactionLimitError if the transaction would be too large. */
   set(key: Bytes, value: Bytes | null, since: Timestamp | null): void {
     const before = this.#writes.get(key);
     const write = { key, value, since: before === undefined ? since : before.since };
     const bytes = this.#bytes + sizeOf(write) - (before === undefined ? 0 : sizeOf(before));
     if (bytes > TRANSACTION_LIMITS.writtenBytes)
-      throw new TransactionUsageError(`A transaction can write at most ${TRANSACTION_LIMITS.writtenBytes} bytes.`);
+      throw new TransactionLimitError(`A transaction can write at most ${TRANSACTION_LIMITS.writtenBytes} bytes.`);
     this.#writes.set(key, write);
     this.#bytes = bytes;
   }

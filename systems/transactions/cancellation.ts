@@ -1,0 +1,29 @@
+/** Ends waits from outside, as an AbortController does. */
+export class Cancellation {
+  #reason: Error | null = null;
+  #listeners: Set<() => void> | null = null;
+
+  /** Null until `cancel` is called. */
+  get reason(): Error | null {
+    return this.#reason;
+  }
+
+  /** Only the first call counts. */
+  cancel(reason: Error): void {
+    if (this.#reason !== null) return;
+    this.#reason = reason;
+    for (const listener of this.#listeners ?? []) listener();
+  }
+
+  /** Throws the reason, if there is one. */
+  check(): void {
+    if (this.#reason !== null) throw this.#reason;
+  }
+
+  /** Calls `listener` at a later `cancel`. Returns a function that removes it. */
+  onCancel(listener: () => void): () => void {
+    const listeners = (this.#listeners ??= new Set());
+    listeners.add(listener);
+    return () => void listeners.delete(listener);
+  }
+}
