@@ -5,19 +5,16 @@ import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { StartError } from "../../runtime/real/errors.ts";
 import { type Driver, ServerError } from "../../systems/mysql/driver.ts";
 import { ManagerError } from "../../systems/mysql/errors.ts";
-import { type Layout, topologyOf } from "../../systems/mysql/layout.ts";
 import { Ledger } from "../../systems/mysql/ledger.ts";
 import type { Report } from "../../systems/mysql/manager.ts";
 import { type Access, accessOf } from "../../systems/mysql/node/access.ts";
 import { fileStore, routingFile, versionIn } from "../../systems/mysql/node/file-store.ts";
 import { type OpenManager, openManager } from "../../systems/mysql/node/open.ts";
-import { formatPosition } from "../../systems/mysql/position.ts";
-import { checkEmpty } from "../../systems/mysql/requests.ts";
+import { checkLayout } from "../../systems/mysql/node/preflight.ts";
 import { shardsOf } from "../../systems/mysql/routing.ts";
-import { type Request, serversOf, type Topology } from "../../systems/mysql/topology.ts";
+import { allServersOf, type Request } from "../../systems/mysql/topology.ts";
 import { makeTerminal, printData } from "../terminal.ts";
-import { type Config, passwordIn, readConfig, readLayout, serversOfLayout } from "./files.ts";
-import { checkReplicationLogin, loginServersOf } from "./preflight.ts";
+import { type Config, passwordIn, readConfig, readLayout } from "./files.ts";
 import { type Probe, problemsOf, reportLines, topologyLines } from "./print.ts";
 import { type RequestArguments, requestOf } from "./requests.ts";
 
@@ -26,13 +23,11 @@ export type OperationArguments = Common & RequestArguments & { readonly dryRun: 
 
 type Output = { readonly document: object; readonly lines: readonly string[]; readonly exitCode?: number };
 
-const EVERY_ID = { min: 0, max: null };
-
 export function initCommand(args: Common & { readonly layout: string; readonly dryRun: boolean }): Promise<number> {
   const layout = readLayout(args.layout);
   return withManager(args, "init", async (manager, access) => {
-    await checkLayout(manager.driver, access, layout);
     if (!args.dryRun) return outputOf(await manager.init(layout));
+    await checkLayout(manager.driver, access, layout);
     const steps = layout.pools.map(
       ({ name, primary }) => `point the replicas of ${name} at ${primary}, and open it for writes`,
     );
@@ -42,26 +37,13 @@ export function initCommand(args: Common & { readonly layout: string; readonly d
 
 export function operationCommand(kind: Request["kind"], args: OperationArguments): Promise<number> {
   const request = requestOf(kind, args);
-  return withManager(args, "change", async (manager, access) => {
-    const topology = await manager.topology();
-    // The driver recognizes a second name of a server only if it has asked the server by the first.
-    if (kind === "add-spare")
-      await Promise.allSettled(allServersOf(topology).map((server) => manager.driver.status(server)));
-    // Planning a failover may wait for the dead primary, and run() plans again.
-    const steps = args.dryRun || kind !== "failover" ? await manager.plan(request) : [];
-    await checkReplicationLogin(access, loginServersOf(topology, request));
-    return args.dryRun ? planOf(steps) : outputOf([await manager.run(request)]);
-  });
+  return withManager(args, "change", async (manager) =>
+    args.dryRun ? planOf(await manager.plan(request)) : outputOf([await manager.run(request)]),
+  );
 }
 
 export function resumeCommand(args: Common & { readonly pool: string | undefined }): Promise<number> {
-  return withManager(args, "change", async (manager, access) => {
-    const { pools, operations } = await manager.topology();
-    const busy = pools.filter(({ name }) => operations.some((operation) => operation.pools.includes(name)));
-    // Replicas come first, because the primary may be dead.
-    await checkReplicationLogin(access, busy.flatMap(serversOf).reverse());
-    return outputOf(await manager.resume(args.pool));
-  });
+  return withManager(args, "change", async (manager) => outputOf(await manager.resume(args.pool)));
 }
 
 export function showCommand(args: Common): Promise<number> {
@@ -91,10 +73,6 @@ export async function routingCommand(args: Pick<Common, "config">): Promise<numb
   return EXIT.held;
 }
 
-function allServersOf({ pools, spares }: Topology): string[] {
-  return [...pools.flatMap(serversOf), ...spares];
-}
-
 async function probe(driver: Driver, access: Access, server: string): Promise<Probe> {
   try {
     const status = await driver.status(server);
@@ -103,33 +81,6 @@ async function probe(driver: Driver, access: Access, server: string): Promise<Pr
   } catch (error) {
     if (error instanceof ServerError) return { status: null, error: error.message };
     throw error;
-  }
-}
-
-/** A mistake in the layout is easier to correct before it is stored. */
-async function checkLayout(driver: Driver, access: Access, layout: Layout): Promise<void> {
-  const { pools, spares } = topologyOf(layout);
-  for (const server of serversOfLayout(layout)) await driver.status(server);
-  for (const server of serversOfLayout(layout)) await checkReplicationLogin(access, [server]);
-  // With a misspelt database, every spare would look empty.
-  for (const { primary } of pools)
-    if (!(await access.hasDatabase(primary)))
-      throw new UsageError(
-        `${primary} lacks the configured database, or the manager has no privilege on it. Check the field "database".`,
-      );
-  for (const server of spares) await checkEmpty(driver, server);
-  for (const pool of pools) {
-    const counts = new Map<string, number>();
-    for (const server of serversOf(pool)) {
-      const positionOf = async (): Promise<string> => formatPosition((await driver.status(server)).applied);
-      const [before, count, after] = [await positionOf(), await driver.countRows(server, EVERY_ID), await positionOf()];
-      if (before !== after) continue;
-      if ((counts.get(after) ?? count) !== count)
-        throw new UsageError(
-          `${server} has ${count} rows, and another server of ${pool.name} has ${counts.get(after)}. List it as a spare once it is empty, and use clone.`,
-        );
-      counts.set(after, count);
-    }
   }
 }
 

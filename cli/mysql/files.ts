@@ -5,7 +5,7 @@ import { z } from "zod";
 import { demandDocument, demandUniqueKeys, parseJson } from "../../campaign/document.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
-import type { Layout } from "../../systems/mysql/layout.ts";
+import { type Layout, serversOfLayout } from "../../systems/mysql/layout.ts";
 import type { OpenManagerOptions } from "../../systems/mysql/node/index.ts";
 import { parseServer } from "../../systems/mysql/node/session.ts";
 import { duration } from "../arguments.ts";
@@ -82,10 +82,6 @@ export function readLayout(file: string): Layout {
   const layout = LAYOUT.parse(value);
   for (const server of serversOfLayout(layout)) checkedServer(server, file);
   return layout;
-}
-
-export function serversOfLayout({ pools, spares }: Layout): string[] {
-  return [...pools.flatMap(({ primary, replicas }) => [primary, ...replicas.map(({ server }) => server)]), ...spares];
 }
 
 export function checkedServer(server: string, where: string): string {

@@ -53,3 +53,7 @@ export function topologyOf({ isSemiSync, pools, spares }: Layout): Topology {
   checkNames(topology);
   return topology;
 }
+
+export function serversOfLayout({ pools, spares }: Layout): string[] {
+  return [...pools.flatMap(({ primary, replicas }) => [primary, ...replicas.map(({ server }) => server)]), ...spares];
+}

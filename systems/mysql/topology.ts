@@ -129,3 +129,7 @@ export function claimSpares(topology: Topology, count: number): readonly string[
   topology.spares = spares.slice(count);
   return spares.slice(0, count);
 }
+
+export function allServersOf({ pools, spares }: Topology): string[] {
+  return [...pools.flatMap(serversOf), ...spares];
+}

@@ -101,6 +101,11 @@ test("the other commands, and how each kind of failure ends", async () => {
   expect(await operator.run("init layout.json --dry-run")).toContain("Nothing was changed.");
   expect(fs.readdirSync(operator.folder).sort()).toEqual(["layout.json", "mysql.json"]);
   await operator.run("init layout.json");
+  const file = path.join(operator.folder, "mysql.json");
+  const config = fs.readFileSync(file, "utf8");
+  fs.writeFileSync(file, JSON.stringify({ ...JSON.parse(config), database: "ap" }));
+  expect(await operator.run(`add-spare ${d.name}`, 64)).toContain("lacks the configured database");
+  fs.writeFileSync(file, config);
   await operator.run(`add-spare ${d.name}`);
 
   const before = stored();

@@ -1,4 +1,4 @@
-/** What the command asks real servers about its accounts and its database. Each question has its own connection. */
+/** What the manager asks real servers about its accounts and its database. Each question has its own connection. */
 import { importPackage, requirePackages } from "../../../runtime/packages.ts";
 import type { MariadbOptions } from "./driver.ts";
 import { CONNECT_MS_MAX, parseServer, quoteText, Session, type SessionOptions } from "./session.ts";

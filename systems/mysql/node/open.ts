@@ -2,8 +2,10 @@
 import { openClientHost } from "../../../runtime/real/host.ts";
 import type { Driver } from "../driver.ts";
 import { createManager, type Manager, type ManagerOptions } from "../manager.ts";
+import { accessOf } from "./access.ts";
 import { type MariadbOptions, mariadbDriver } from "./driver.ts";
 import { fileStore, routingFile } from "./file-store.ts";
+import { withPreflight } from "./preflight.ts";
 
 export type OpenManagerOptions = MariadbOptions &
   Omit<ManagerOptions, "driver" | "store" | "publish"> & {
@@ -19,7 +21,7 @@ export type OpenManager = Manager & {
   close(): Promise<void>;
 };
 
-/** It connects to a server when it needs it. Rejects as `mariadbDriver` does. */
+/** It connects to a server when it needs it, and makes the checks of `seedbed mysql`. Rejects as `mariadbDriver` does. */
 export async function openManager(options: OpenManagerOptions): Promise<OpenManager> {
   const driver = await mariadbDriver(options);
   const opened = await openClientHost({});
@@ -28,5 +30,6 @@ export async function openManager(options: OpenManagerOptions): Promise<OpenMana
     driver.close();
     await opened.close();
   };
-  return { ...createManager(opened.host, { ...options, ...files, driver }), driver, close };
+  const manager = createManager(opened.host, { ...options, ...files, driver });
+  return { ...withPreflight(manager, driver, await accessOf(options)), driver, close };
 }
