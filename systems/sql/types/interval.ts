@@ -1,0 +1,125 @@
+/** interval: months, days and microseconds, in the output style "postgres". */
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { integerKey, viewOf, written } from "./binary.ts";
+import { DAY_US, formatClock, HOUR_US, MINUTE_US, SECOND_US } from "./calendar.ts";
+import { magnitude } from "./decimal.ts";
+import { roundToEven } from "./floats.ts";
+import { compareOrdered, defineType, type Interval, invalidInput, type SqlType, trim } from "./type.ts";
+
+export function intervalOf(months: number, days: number, us: bigint): Interval {
+  if ((months | 0) !== months || (days | 0) !== days || BigInt.asIntN(64, us) !== us) {
+    throw new SqlError("22008", "interval out of range");
+  }
+  return { months: months | 0, days: days | 0, us };
+}
+
+type Unit = { readonly months?: number; readonly days?: number; readonly us?: bigint };
+
+/** The first spelling is the unit's name. */
+const UNITS: readonly (readonly [spellings: string, size: Unit])[] = [
+  ["microsecond microseconds us usec usecs usecond useconds", { us: 1n }],
+  ["millisecond milliseconds ms msec msecs msecond mseconds", { us: 1000n }],
+  ["second seconds s sec secs", { us: SECOND_US }],
+  ["minute minutes m min mins", { us: MINUTE_US }],
+  ["hour hours h hr hrs", { us: HOUR_US }],
+  ["day days d", { days: 1 }],
+  ["week weeks w", { days: 7 }],
+  ["month months mon mons", { months: 1 }],
+  ["year years y yr yrs", { months: 12 }],
+];
+
+export function unitOf(spelling: string): (Unit & { readonly name: string }) | null {
+  const found = UNITS.find(([spellings]) => spellings.split(" ").includes(spelling));
+  return found === undefined ? null : { ...found[1], name: found[0].split(" ")[0]! };
+}
+
+/** A fraction spills into the smaller fields, with 30 days in a month; that of a year is rounded to months. */
+function amountOf(number: string, unit: Unit): Interval {
+  const [whole, digits = ""] = number.split(".") as [string, string?];
+  const count = /\d/.test(whole) ? BigInt(whole) : 0n;
+  const fraction = Number(`${number[0] === "-" ? "-" : ""}0.${digits}`);
+  const usOf = (us: number): bigint => BigInt(Math.trunc(us) + (Math.abs(us % 1) > 0.5 ? Math.sign(us) : 0));
+  if (unit.us !== undefined) return { months: 0, days: 0, us: count * unit.us + usOf(fraction * Number(unit.us)) };
+  if (unit.months === 12) return { months: Number(count) * 12 + roundToEven(fraction * 12), days: 0, us: 0n };
+  const spilled = fraction * (unit.days ?? 30);
+  const days = Number(count) * (unit.days ?? 0) + Math.trunc(spilled);
+  return { months: Number(count) * (unit.months ?? 0), days, us: usOf((spilled % 1) * Number(DAY_US)) };
+}
+
+const ISO_8601 =
+  /^P(?=.)(?:(-?\d+)Y)?(?:(-?\d+)M)?(?:(-?\d+)W)?(?:(-?\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$/;
+const ISO_UNITS: readonly string[] = ["year", "month", "week", "day", "hour", "minute", "second"];
+/** A time of day, or a number with a unit, which only the last number may lack. */
+const FIELD =
+  /([+-]?)(\d+):([0-5]?\d)(?::([0-5]?\d(?:\.\d+)?))?(?: +|$)|([+-]?\d+(?:\.\d+)?|\.\d+) *(?:([a-z]+)(?: +|$)|$)/gy;
+
+/** Pairs of a number and a unit's spelling, or null for another form. */
+function fieldsOf(text: string): [string, string][] | null {
+  const iso = ISO_8601.exec(text);
+  if (iso !== null) return ISO_UNITS.map((unit, index) => [iso[index + 1] ?? "0", unit]);
+  const matches = [...text.toLowerCase().matchAll(FIELD)];
+  if (text === "" || matches.map(([found]) => found).join("").length < text.length) return null;
+  return matches.flatMap(([, sign, hours, minutes, seconds = "0", number, unit = "second"]): [string, string][] => {
+    if (number !== undefined) return [[number, unit]];
+    return [hours, minutes, seconds].map((amount, index) => [`${sign}${amount}`, ISO_UNITS[4 + index]!]);
+  });
+}
+
+function parseInterval(input: string): Interval {
+  if (!/\d|^P/.test(input) || input.length > 256) throw invalidInput("interval", input, "22007");
+  const [, text, ago] = /^(?:@ *)?(.*?)( +ago)?$/is.exec(trim(input))!;
+  const fields = fieldsOf(text!)?.map(([number, spelling]) => ({ number, unit: unitOf(spelling) }));
+  const names = new Set(fields?.map(({ unit }) => unit?.name));
+  if (fields === undefined || names.has(undefined) || names.size < fields.length) {
+    throw new UnsupportedError("this form of interval input");
+  }
+  const sign = ago === undefined ? 1 : -1;
+  let [months, days, us] = [0, 0, 0n];
+  for (const { number, unit } of fields) {
+    const amount = amountOf(number, unit!);
+    [months, days, us] = [months + amount.months, days + amount.days, us + amount.us];
+    if (Math.abs(unit!.us === undefined ? Number(number) : days) > 0x7fff_ffff || BigInt.asIntN(64, us) !== us) {
+      throw new SqlError("22015", `interval field value out of range: "${input}"`);
+    }
+  }
+  return intervalOf(sign * months, sign * days, BigInt(sign) * us);
+}
+
+function formatInterval({ months, days, us }: Interval): string {
+  const parts: string[] = [];
+  let plus = "";
+  for (const [unit, count] of Object.entries({ year: Math.trunc(months / 12), mon: months % 12, day: days })) {
+    if (count === 0) continue;
+    parts.push(`${count > 0 ? plus : ""}${count} ${unit}${count === 1 ? "" : "s"}`);
+    plus = count < 0 ? "+" : "";
+  }
+  if (us !== 0n || parts.length === 0) parts.push((us < 0n ? "-" : plus) + formatClock(magnitude(us)));
+  return parts.join(" ");
+}
+
+function spanOf({ months, days, us }: Interval): bigint {
+  return BigInt(months * 30 + days) * DAY_US + us;
+}
+
+export const interval: SqlType = defineType<Interval>({
+  name: "interval",
+  oid: 1186,
+  arrayOid: 1187,
+  length: 16,
+  category: "T",
+  isPreferred: true,
+  parse: parseInterval,
+  format: formatInterval,
+  decode(bytes) {
+    const view = viewOf(bytes, 16);
+    return { months: view.getInt32(12), days: view.getInt32(8), us: view.getBigInt64(0) };
+  },
+  encode: ({ months, days, us }) =>
+    written(16, (view) => {
+      view.setBigInt64(0, us);
+      view.setInt32(8, days);
+      view.setInt32(12, months);
+    }),
+  compare: (a, b) => compareOrdered(spanOf(a), spanOf(b)),
+  key: (value) => integerKey(spanOf(value)),
+});
