@@ -1,0 +1,88 @@
+/** Operators and functions on arrays. */
+import { requireComparable, type SqlType, sizeOfValue, type Value } from "../types/index.ts";
+import { checkSize } from "../types/type.ts";
+import { type Call, define, generic, missing, type Overload, STABLE, TAKES_NULL } from "./overload.ts";
+import { joined } from "./text.ts";
+
+type Items = readonly Value[];
+
+function concatenate(a: Items | null, b: Items | null): Items | null {
+  const items = a === null || b === null ? (a ?? b) : [...a, ...b];
+  checkSize(sizeOfValue(items));
+  return items;
+}
+
+/** Binds a function that needs the equality of elements: it gets their keys, which are null for null. */
+function withKeys(compute: (keyOf: (value: Value) => string | null, a: never, b: never) => Value) {
+  return (types: readonly SqlType[]): Call => {
+    const element = types[0]!.element!;
+    requireComparable(element, "equality");
+    return (args) =>
+      compute((value) => (value === null ? null : element.key(value)), args[0] as never, args[1] as never);
+  };
+}
+
+function presence(keyOf: (value: Value) => string | null, array: Items, wanted: Items): boolean[] {
+  const keys = new Set(array.map(keyOf));
+  return wanted.map((value) => value !== null && keys.has(keyOf(value)));
+}
+
+function arrayToString(types: readonly SqlType[]): Call {
+  return ([array, separator, forNull = null]) => {
+    if (array === null || separator === null) return null;
+    const texts = (array as Items).map((item) => (item === null ? forNull : types[0]!.element!.format(item)));
+    return joined(texts.filter((text) => text !== null) as string[], separator as string);
+  };
+}
+
+const ARRAY = "anycompatiblearray";
+
+export const ARRAYS: readonly Overload[] = [
+  define("|| array_cat", `${ARRAY} ${ARRAY} -> ${ARRAY}`, concatenate, TAKES_NULL),
+  define(
+    "|| array_append",
+    `${ARRAY} anycompatible -> ${ARRAY}`,
+    (array, item) => concatenate(array, [item]),
+    TAKES_NULL,
+  ),
+  define(
+    "|| array_prepend",
+    `anycompatible ${ARRAY} -> ${ARRAY}`,
+    (item, array) => concatenate([item], array),
+    TAKES_NULL,
+  ),
+  generic(
+    "@>",
+    "anyarray anyarray -> bool",
+    withKeys((keyOf, a, b) => !presence(keyOf, a, b).includes(false)),
+  ),
+  generic(
+    "<@",
+    "anyarray anyarray -> bool",
+    withKeys((keyOf, a, b) => !presence(keyOf, b, a).includes(false)),
+  ),
+  generic(
+    "&&",
+    "anyarray anyarray -> bool",
+    withKeys((keyOf, a, b) => presence(keyOf, a, b).includes(true)),
+  ),
+  generic(
+    "array_remove",
+    `${ARRAY} anycompatible -> ${ARRAY}`,
+    withKeys((keyOf, array: Items | null, value) => array?.filter((item) => keyOf(item) !== keyOf(value)) ?? null),
+    TAKES_NULL,
+  ),
+  generic(
+    "array_position",
+    `${ARRAY} anycompatible -> int4`,
+    withKeys((keyOf, array: Items | null, value) => (array ?? []).map(keyOf).indexOf(keyOf(value)) + 1 || null),
+    TAKES_NULL,
+  ),
+  define("cardinality", "anyarray -> int4", (array: Items) => array.length),
+  define("array_length array_upper", "anyarray int4 -> int4", (array: Items, dimension: number) =>
+    dimension === 1 && array.length > 0 ? array.length : null,
+  ),
+  generic("array_to_string", "anyarray text -> text", arrayToString, STABLE),
+  generic("array_to_string", "anyarray text text -> text", arrayToString, { ...STABLE, ...TAKES_NULL }),
+  missing("array_position", `${ARRAY} anycompatible int4`),
+].flat();

@@ -1,0 +1,56 @@
+/** Turns SQL values into JSON. Each jsonb function parses the text that its json twin builds. */
+import { SqlError } from "../errors.ts";
+import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { generic, type Overload, STABLE, TAKES_NULL, type Traits } from "./overload.ts";
+import { joined } from "./text.ts";
+
+export function jsonTextOf(type: SqlType, value: Value): string {
+  const { element } = type;
+  if (value === null || type === TYPES.bool) return String(value);
+  if (element !== null)
+    return `[${joined(
+      (value as Value[]).map((item) => jsonTextOf(element, item)),
+      ",",
+    )}]`;
+  const text = type.format(value);
+  if (type === TYPES.json || type === TYPES.jsonb) return text;
+  if (type.category === "N" && type !== TYPES.oid && /\d/.test(text)) return text;
+  return JSON.stringify(type.category === "D" ? text.replace(/ (?=\d)/, "T").replace("+00", "+00:00") : text);
+}
+
+/** One member of an object. */
+export function pairOf(types: readonly SqlType[], args: readonly Value[], at: number): string {
+  const type = types[at]!;
+  if (args[at] === null) throw new SqlError("22023", "null value not allowed for object key");
+  if (type.element !== null || type === TYPES.json || type === TYPES.jsonb) {
+    throw new SqlError("22023", "key value must be scalar, not array, composite, or json");
+  }
+  const key = jsonTextOf(type, args[at]!);
+  return `${key[0] === '"' ? key : `"${key}"`} : ${jsonTextOf(types[at + 1]!, args[at + 1]!)}`;
+}
+
+function buildObject(types: readonly SqlType[], args: readonly Value[]): string {
+  if (args.length % 2 !== 0) throw new SqlError("22023", "argument list must have even number of elements");
+  const pairs = Array.from({ length: args.length / 2 }, (_, index) => pairOf(types, args, index * 2));
+  return `{${joined(pairs, ", ")}}`;
+}
+
+function buildArray(types: readonly SqlType[], args: readonly Value[]): string {
+  const items = args.map((value, index) => jsonTextOf(types[index]!, value));
+  return `[${joined(items, ", ")}]`;
+}
+
+export const JSON_BUILDERS: readonly Overload[] = [TYPES.json, TYPES.jsonb].flatMap(({ name, parse }) => {
+  const builder = (names: string, parameters: string, build: typeof buildArray, traits: Traits = TAKES_NULL) =>
+    generic(names, `${parameters} -> ${name}`, (types) => (args) => parse(build(types, args)), {
+      ...STABLE,
+      ...traits,
+    });
+  return [
+    builder(`to_${name}`, "anyelement", (types, args) => jsonTextOf(types[0]!, args[0]!), {}),
+    ...["", "any..."].flatMap((parameters) => [
+      builder(`${name}_build_object`, parameters, buildObject),
+      builder(`${name}_build_array`, parameters, buildArray),
+    ]),
+  ].flat();
+});

@@ -1,0 +1,145 @@
+/** Operators and functions that read and change json and jsonb. */
+import { SqlError } from "../errors.ts";
+import { Decimal } from "../types/decimal.ts";
+import { formatJson, isJsonArray, isJsonObject, jsonbOf, kindOfJson } from "../types/json.ts";
+import { membersOf, objectOf, parseJson } from "../types/json-reader.ts";
+import { type Json, type Jsonb, trim } from "../types/type.ts";
+import { define, type Overload } from "./overload.ts";
+
+type Path = readonly (string | null)[];
+/** A step into an object, an array, or (in a path) whichever of them is there. */
+type Step = { readonly key?: string; readonly index?: number | undefined } | null;
+
+function stepOf(part: string | null): Step {
+  if (part === null) return null;
+  const index = /^\s*[+-]?\d+$/.test(part) ? Number(part) : Number.NaN;
+  return { key: part, index: (index | 0) === index ? index : undefined };
+}
+
+function isScalar(value: Json): boolean {
+  return !isJsonArray(value) && !isJsonObject(value);
+}
+
+function childOf(value: Json | undefined, step: Step): Json | undefined {
+  if (isJsonObject(value)) return step?.key === undefined ? undefined : value.get(step.key);
+  return isJsonArray(value) && step?.index !== undefined ? value.at(step.index) : undefined;
+}
+
+function childTextOf(text: string | undefined, step: Step): string | undefined {
+  if (text?.[0] === "{") return membersOf(text).findLast(([key]) => key === step?.key)?.[1];
+  return text?.[0] === "[" && step?.index !== undefined ? membersOf(text).at(step.index)?.[1] : undefined;
+}
+
+/** The operators that select a member, as JSON and as text, for one type of right operand. */
+function selectors(asJson: string, asText: string, operand: string, stepsOf: (operand: never) => Step[]): Overload[] {
+  // A scalar counts as an array of itself for a bare index.
+  const inJsonb = ({ root }: Jsonb, by: never): Json | undefined =>
+    stepsOf(by).reduce(childOf, operand === "int4" && isScalar(root) ? [root] : root);
+  const inJson = (text: string, by: never): string | undefined => stepsOf(by).reduce(childTextOf, trim(text));
+  return [
+    define(asJson, `jsonb ${operand} -> jsonb`, (value, by) => {
+      const root = inJsonb(value, by);
+      return root === undefined ? null : { root };
+    }),
+    define(asText, `jsonb ${operand} -> text`, (value, by) => {
+      const found = inJsonb(value, by) ?? null;
+      return found === null || typeof found === "string" ? found : formatJson(found);
+    }),
+    define(asJson, `json ${operand} -> json`, (text, by) => inJson(text, by) ?? null),
+    define(asText, `json ${operand} -> text`, (text, by) => {
+      const found = inJson(text, by) ?? "null";
+      return found === "null" || found[0] === '"' ? (parseJson(found) as string | null) : found;
+    }),
+  ].flat();
+}
+
+function contains(outer: Json | undefined, inner: Json): boolean {
+  if (isJsonObject(inner))
+    return isJsonObject(outer) && [...inner].every(([key, value]) => contains(outer.get(key), value));
+  if (isJsonArray(inner))
+    return isJsonArray(outer) && inner.every((value) => outer.some((item) => contains(item, value)));
+  return inner instanceof Decimal ? outer instanceof Decimal && outer.compare(inner) === 0 : outer === inner;
+}
+
+function containsAtTop({ root: outer }: Jsonb, { root: inner }: Jsonb): boolean {
+  return contains(outer, isJsonArray(outer) && isScalar(inner) ? [inner] : inner);
+}
+
+function hasKey({ root }: Jsonb, key: string): boolean {
+  return isJsonObject(root) ? root.has(key) : isJsonArray(root) ? root.includes(key) : root === key;
+}
+
+function concatenate({ root: a }: Jsonb, { root: b }: Jsonb): Jsonb {
+  return jsonbOf(isJsonObject(a) && isJsonObject(b) ? objectOf([...a, ...b]) : [a, b].flat());
+}
+
+function withoutKeys({ root }: Jsonb, keys: Path): Jsonb {
+  if (isJsonObject(root)) return { root: new Map([...root].filter(([key]) => !keys.includes(key))) };
+  if (isJsonArray(root)) return { root: root.filter((item) => typeof item !== "string" || !keys.includes(item)) };
+  throw new SqlError("22023", "cannot delete from scalar");
+}
+
+function withoutIndex({ root }: Jsonb, index: number): Jsonb {
+  if (isJsonArray(root)) return { root: changed(root, [String(index)], 0, undefined, false) };
+  throw new SqlError("22023", `cannot delete from ${isScalar(root) ? "scalar" : "object using integer index"}`);
+}
+
+/** Replaces the member at a path, or deletes it if there is no replacement. */
+function changed(value: Json, path: Path, level: number, replacement: Json | undefined, creates: boolean): Json {
+  const step = stepOf(path[level]!);
+  if (step === null) throw new SqlError("22004", `path element at position ${level + 1} is null`);
+  if (isJsonArray(value) && step.index === undefined) {
+    throw new SqlError("22P02", `path element at position ${level + 1} is not an integer: "${step.key}"`);
+  }
+  const isLast = level === path.length - 1;
+  const old = childOf(value, step);
+  if (old === undefined && !(isLast && creates)) return value;
+  const member = isLast ? replacement : changed(old!, path, level + 1, replacement, creates);
+  const added = member === undefined ? [] : [member];
+  if (isJsonArray(value)) return value.toSpliced(step.index!, old === undefined ? 0 : 1, ...added);
+  if (!isJsonObject(value)) return value;
+  return objectOf([
+    ...[...value].filter(([key]) => key !== step.key),
+    ...added.map((item) => [step.key!, item] as const),
+  ]);
+}
+
+function setPath(target: Jsonb, path: Path, value: Jsonb | null, creates: boolean = true): Jsonb {
+  const { root } = target;
+  if (isScalar(root)) throw new SqlError("22023", `cannot ${value === null ? "delete" : "set"} path in scalar`);
+  if (path.length === 0 || (!creates && formatJson(root).length === 2)) return target;
+  return jsonbOf(changed(root, path, 0, value?.root, creates));
+}
+
+function withoutNulls(value: Json): Json {
+  if (!isJsonObject(value)) return isJsonArray(value) ? value.map(withoutNulls) : value;
+  return new Map([...value].flatMap(([key, member]) => (member === null ? [] : [[key, withoutNulls(member)]])));
+}
+
+function arrayLength(root: Json): number {
+  if (isJsonArray(root)) return root.length;
+  throw new SqlError("22023", `cannot get array length of a ${isScalar(root) ? "scalar" : "non-array"}`);
+}
+
+export const JSON_OPERATIONS: readonly Overload[] = [
+  selectors("->", "->>", "text", (key: string) => [{ key }]),
+  selectors("->", "->>", "int4", (index: number) => [{ index }]),
+  selectors("#>", "#>>", "_text", (path: Path) => path.map(stepOf)),
+  define("@>", "jsonb jsonb -> bool", containsAtTop),
+  define("<@", "jsonb jsonb -> bool", (inner, outer) => containsAtTop(outer, inner)),
+  define("? jsonb_exists", "jsonb text -> bool", hasKey),
+  define("?|", "jsonb _text -> bool", (value, keys: Path) => keys.some((key) => key !== null && hasKey(value, key))),
+  define("?&", "jsonb _text -> bool", (value, keys: Path) => keys.every((key) => key === null || hasKey(value, key))),
+  define("||", "jsonb jsonb -> jsonb", concatenate),
+  define("-", "jsonb text -> jsonb", (value, key) => withoutKeys(value, [key])),
+  define("-", "jsonb _text -> jsonb", withoutKeys),
+  define("-", "jsonb int4 -> jsonb", withoutIndex),
+  define("#-", "jsonb _text -> jsonb", (value, path) => setPath(value, path, null, false)),
+  define("jsonb_set", "jsonb _text jsonb -> jsonb", setPath),
+  define("jsonb_set", "jsonb _text jsonb bool -> jsonb", setPath),
+  define("jsonb_strip_nulls", "jsonb -> jsonb", ({ root }: Jsonb) => ({ root: withoutNulls(root) })),
+  define("jsonb_typeof", "jsonb -> text", ({ root }: Jsonb) => kindOfJson(root)),
+  define("json_typeof", "json -> text", (text) => kindOfJson(parseJson(text))),
+  define("jsonb_array_length", "jsonb -> int4", ({ root }: Jsonb) => arrayLength(root)),
+  define("json_array_length", "json -> int4", (text) => arrayLength(parseJson(text))),
+].flat();
