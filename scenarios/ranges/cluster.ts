@@ -33,6 +33,8 @@ import { RANGES_STATES, RANGES_TARGETS, watchRanges } from "./watch.ts";
 export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   readonly settings?: Own;
   readonly services: (context: RangesContext<Own>) => readonly AnyService[];
+  /** Default: false. */
+  readonly hasDirectPath?: (context: RangesContext<Own>) => boolean;
   /** Whole keys at which the first ranges are divided, and at which the operator splits. */
   readonly splitKeys: (context: RangesContext<Own>) => readonly Bytes[];
   readonly client: (host: Host, router: Router, context: RangesContext<Own>) => Client;
@@ -125,6 +127,7 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
       ...router,
       services: variant.services(context),
       initialSplits,
+      hasDirectPath: variant.hasDirectPath?.(context) ?? false,
       limits: rangeLimits(context),
       raft: groupOptions(context),
     });

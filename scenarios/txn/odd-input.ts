@@ -18,11 +18,18 @@ export async function tryOddInput(host: Host, router: Router): Promise<void> {
     );
     expect(error instanceof TransactionUsageError && error.message !== "", `${what} was not refused`);
   };
-  const { keyBytes, valueBytes } = TRANSACTION_LIMITS;
+  const { keyBytes, valueBytes, writtenBytes } = TRANSACTION_LIMITS;
   const large = "v".repeat(valueBytes);
   txn.put("y".repeat(keyBytes), large);
   txn.put("y".repeat(keyBytes), large);
-  await refused("a transaction beyond its size", () => txn.put("y", large));
+  await refused("a transaction beyond its size", () => {
+    const full = transactionClient(host, router, { encoding: "latin1" }).begin();
+    try {
+      for (let i = 0; i < writtenBytes / valueBytes; i++) full.put(`${i}`, large);
+    } finally {
+      full.rollback();
+    }
+  });
   await refused("a long key", () => txn.get("y".repeat(keyBytes + 1)));
   await refused("a long value", () => txn.put("y".repeat(keyBytes), `${large}v`));
   await refused("a number as a value", () => txn.put("y", 1 as never));

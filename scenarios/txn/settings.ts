@@ -35,6 +35,12 @@ export const TXN_SETTINGS = {
   sweepUs: { kind: "choice", of: [100_000, 400_000], about: "pause between two searches of a range for garbage" },
   cacheEntriesMax: { kind: "choice", of: [1, 3, 1_000, 1_000], about: "keys in the timestamp cache of a range" },
   readBytesMax: { kind: "choice", of: [24, 1_000, 1_000], about: "size beyond which reads count as one span" },
+  requestBytesMax: {
+    kind: "choice",
+    of: [40, 524_288, 524_288],
+    about: "size of the writes beyond which a commit sends them in several requests",
+  },
+  hasDirectPath: { kind: "boolean", about: "whether a node's router calls its own replicas directly" },
   attemptsMax: { kind: "choice", of: [1, 3], about: "how often a client tries a transaction" },
 } as const;
 
@@ -52,8 +58,8 @@ export function serviceLimits({ settings }: TxnContext): Partial<ServiceLimits> 
 }
 
 export function clientLimits({ settings }: TxnContext): ClientLimits {
-  const { heartbeatUs, readBytesMax, attemptsMax, timeoutUs } = settings;
-  return { heartbeatUs, readBytesMax, attemptsMax, timeoutUs };
+  const { heartbeatUs, readBytesMax, requestBytesMax, attemptsMax, timeoutUs } = settings;
+  return { heartbeatUs, readBytesMax, requestBytesMax, attemptsMax, timeoutUs };
 }
 
 export function keysOf({ settings }: TxnContext): string[] {

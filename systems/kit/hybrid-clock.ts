@@ -22,21 +22,26 @@ export class HybridClock {
     this.offsetUsMax = offsetUsMax;
   }
 
+  /** The time that it follows. */
+  physicalUs(): number {
+    return this.#host.clock.wallUs();
+  }
+
   /** Above every timestamp that this clock has returned or accepted. */
   now(): Timestamp {
-    this.#latest = Math.max(this.#latest + 1, this.#host.clock.wallUs());
+    this.#latest = Math.max(this.#latest + 1, this.physicalUs());
     return this.#latest;
   }
 
   /** At or above every timestamp that any clock within the bound has reached. */
   upperBound(): Timestamp {
-    return Math.max(this.#latest, this.#host.clock.wallUs() + this.offsetUsMax + COUNTED_US_MAX);
+    return Math.max(this.#latest, this.physicalUs() + this.offsetUsMax + COUNTED_US_MAX);
   }
 
   /** Moves the clock up to a timestamp. False, with no effect, if no clock within the bound can have reached it. */
   update(timestamp: Timestamp): boolean {
     if (timestamp <= this.#latest) return true;
-    if (timestamp > this.#host.clock.wallUs() + this.offsetUsMax + COUNTED_US_MAX) {
+    if (timestamp > this.physicalUs() + this.offsetUsMax + COUNTED_US_MAX) {
       this.#host.mark("clock.timestamp-refused");
       return false;
     }

@@ -82,6 +82,17 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   };
 }
 
+/** A last field that may be left out. Nothing may follow it in the bytes, so a message can gain one. */
+export function trailing<T>(shape: Shape<T>): Shape<T | undefined> {
+  return {
+    size: (value) => (value === undefined ? 0 : shape.size(value)),
+    write: (writer, value) => {
+      if (value !== undefined) shape.write(writer, value);
+    },
+    read: (reader) => (reader.remaining === 0 ? undefined : shape.read(reader)),
+  };
+}
+
 /** Each item must take at least one byte. */
 export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
   return {

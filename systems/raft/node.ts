@@ -410,7 +410,9 @@ export class RaftNode {
   }
 
   #isLogLarge(): boolean {
-    return this.#applier.bytes - this.#snapshotBytes >= (this.#options.snapshotThresholdBytes ?? Infinity);
+    const { snapshotThresholdBytes = Infinity, hasGrowingSnapshotThreshold } = this.#options;
+    const latestBytes = hasGrowingSnapshotThreshold === true ? (this.#core.snapshot?.data.length ?? 0) : 0;
+    return this.#applier.bytes - this.#snapshotBytes >= Math.max(snapshotThresholdBytes, latestBytes);
   }
 
   readonly #onFlushFailed = (error: unknown): void => {

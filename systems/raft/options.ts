@@ -45,6 +45,10 @@ export type RaftOptions = {
   readonly snapshotKeepEntries: number;
   /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. Absent: no limit. */
   readonly snapshotThresholdBytes?: number;
+  /** `snapshotThresholdBytes` grows to the size of the latest snapshot, so a large state is written rarely. Default false. */
+  readonly hasGrowingSnapshotThreshold?: boolean;
+  /** A group's only voter stands for election as soon as it boots. Default false. */
+  readonly hasInstantElection?: boolean;
   /** A leader tells followers of a commit at once, instead of with its next append or heartbeat. Default false. */
   readonly hasCommitNotices?: boolean;
   /** A segment of the write-ahead log is closed once it is this long. */

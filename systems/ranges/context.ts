@@ -12,6 +12,8 @@ import type { Wire } from "./wire.ts";
 export type NodeContext = {
   readonly host: Host;
   readonly name: string;
+  /** It is its whole cluster: see sole.ts. */
+  readonly isSole: boolean;
   readonly limits: RangeLimits;
   readonly raft: RaftOptions;
   readonly services: Services;

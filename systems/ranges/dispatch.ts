@@ -2,11 +2,12 @@
 import type { Address } from "../../sim/host.ts";
 import type { NodeContext } from "./context.ts";
 import { contains } from "./keys.ts";
+import { type Body, bytesOf } from "./parcel.ts";
 import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
 import type { Replica } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "./service.ts";
 import type { Store } from "./store.ts";
-import type { Answer, RequestMessage, WireMessage } from "./wire.ts";
+import type { Answer, RequestMessage, Respond, WireMessage } from "./wire.ts";
 
 export function dispatch(context: NodeContext, store: Store, message: WireMessage, from: Address): void {
   if (message.kind === "raft") {
@@ -15,8 +16,9 @@ export function dispatch(context: NodeContext, store: Store, message: WireMessag
     // At once rather than at the next tick, since the right half of a split serves nothing until it is founded.
     if (replica?.state?.child != null) void store.found(replica.state.child);
   } else if (message.kind === "request") {
-    const answer = serve(context, store, message, from);
-    if (answer !== null) context.wire.send(from, { id: message.id, to: message.to, ...answer });
+    dispatchRequest(context, store, message, (reply) =>
+      context.wire.send(from, reply.kind === "response" ? { ...reply, body: bytesOf(reply.body) } : reply),
+    );
   } else if (message.kind === "invite") {
     const { descriptor, member } = message;
     if (!store.accept(descriptor, member)) context.wire.send(from, { kind: "gone", range: descriptor.id, member });
@@ -24,8 +26,18 @@ export function dispatch(context: NodeContext, store: Store, message: WireMessag
   else if (message.kind === "dismiss") store.dismiss(message.range, message.member, message.fate);
 }
 
+export function dispatchRequest(
+  context: NodeContext,
+  store: Store,
+  request: RequestMessage<Body>,
+  respond: Respond,
+): void {
+  const answer = serve(context, store, request, respond);
+  if (answer !== null) respond({ id: request.id, to: request.to, ...answer });
+}
+
 /** Null if a tenure has taken the request. */
-function serve(context: NodeContext, store: Store, request: RequestMessage, from: Address): Answer | null {
+function serve(context: NodeContext, store: Store, request: RequestMessage<Body>, respond: Respond): Answer | null {
   const reason = flawOf(context, request);
   if (reason !== null) return { kind: "refusal", code: "invalid", reason };
   const replica = replicaFor(store, request);
@@ -33,7 +45,7 @@ function serve(context: NodeContext, store: Store, request: RequestMessage, from
   const holder = replica?.leader?.holder;
   holder?.advance();
   if (holder?.office != null) {
-    holder.office.serve(request, from);
+    holder.office.serve(request, respond);
     return null;
   }
   const own = replica?.state?.descriptor;
@@ -45,7 +57,10 @@ function serve(context: NodeContext, store: Store, request: RequestMessage, from
   return { kind: "redirect", descriptor: own, leader: replica?.leaderNode ?? null };
 }
 
-function flawOf({ services, clock }: NodeContext, { service, key, body, offsetUsMax }: RequestMessage): string | null {
+function flawOf(
+  { services, clock }: NodeContext,
+  { service, key, body, offsetUsMax }: RequestMessage<Body>,
+): string | null {
   if (offsetUsMax < clock.offsetUsMax)
     return `The client assumes a clock offset of at most ${offsetUsMax} us, but the cluster allows ${clock.offsetUsMax}.`;
   if (body.length > (service === CONTROL.prefix ? CONTROL_BYTES_MAX : MESSAGE_BYTES_MAX))
@@ -56,7 +71,7 @@ function flawOf({ services, clock }: NodeContext, { service, key, body, offsetUs
 }
 
 /** The replica whose bounds hold the key now. Of several, all but the most recent lag behind a split or a merge. */
-function replicaFor({ replicas }: Store, { range, key }: RequestMessage): Replica | undefined {
+function replicaFor({ replicas }: Store, { range, key }: RequestMessage<Body>): Replica | undefined {
   const revisionOf = (replica: Replica | undefined): number =>
     replica?.state != null && contains(replica.state.descriptor, key) ? replica.state.descriptor.revision : 0;
   const named = replicas.get(range);

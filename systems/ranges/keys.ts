@@ -45,6 +45,16 @@ export function intersection(a: Span, b: Span): Span {
   return { start: compareBytes(a.start, b.start) > 0 ? a.start : b.start, end };
 }
 
+/** The smallest span that covers all of these, which must be at least one. */
+export function hullOf(spans: readonly Span[]): Span {
+  let { start, end } = spans[0]!;
+  for (const span of spans) {
+    if (span.start < start) start = span.start;
+    if (end !== null && (span.end === null || span.end > end)) end = span.end;
+  }
+  return { start, end };
+}
+
 /** The greatest key of at most `lengthMax` bytes below a key that is not empty. It routes a backward scan. */
 export function keyBefore(key: Bytes, lengthMax: number = KEY_BYTES_MAX): Bytes {
   if (key.length > lengthMax) return key.slice(0, lengthMax);

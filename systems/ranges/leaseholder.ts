@@ -142,8 +142,10 @@ export class Leaseholder {
   }
 
   async #acquire(): Promise<void> {
-    const { clock, host } = this.context;
+    const { clock, host, isSole } = this.context;
     const { expiration, sequence } = this.state.lease;
+    // The holder of that lease was an earlier boot of this node.
+    if (isSole) clock.update(expiration);
     const now = clock.now();
     if (now <= expiration) return host.mark("ranges.lease-awaited");
     if (!(await this.commit({ kind: "acquire", member: this.raft.id, ...this.#terms(now) }, now))) return;

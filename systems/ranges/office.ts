@@ -1,21 +1,21 @@
 /** One tenure of a range as a whole: it opens the services, hands requests to them, and answers retries. */
 import type { RangeTenureRecord } from "../../checkers/ranges/record.ts";
-import type { Address } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { decode, encode } from "../kit/shape.ts";
+import { encode } from "../kit/shape.ts";
 import type { NodeContext } from "./context.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ignoreExpected, RangesError, RetryError } from "./errors.ts";
 import { overlaps, wholeSpan } from "./keys.ts";
 import { Latches } from "./latches.ts";
 import { Load } from "./load.ts";
+import { type Body, Parcel, unpack } from "./parcel.ts";
 import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.ts";
 import { type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
 import type { RangeState } from "./state.ts";
 import { ServiceTenure, type TenureBase } from "./tenure.ts";
-import type { Answer, RequestMessage } from "./wire.ts";
+import type { Answer, RequestMessage, Respond } from "./wire.ts";
 
 export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
   /** The present if the lease covers it, else null. */
@@ -28,7 +28,7 @@ type Desk = {
   readonly handler: Handler<unknown, unknown>;
   isTicking: boolean;
 };
-type Asked = { readonly request: RequestMessage; readonly from: Address };
+type Asked = { readonly request: RequestMessage<Body>; readonly respond: Respond };
 
 export class Office {
   readonly load: Load;
@@ -61,10 +61,10 @@ export class Office {
   }
 
   /** The request's key must be within the range. */
-  serve(request: RequestMessage, from: Address): void {
+  serve(request: RequestMessage<Body>, respond: Respond): void {
     const { host, limits } = this.#context;
     const { id, key, service } = request;
-    const asked = { request, from };
+    const asked = { request, respond };
     const answer = this.#answerAtOnce(request);
     if (answer !== null) this.#send(asked, answer);
     else if (this.#active.has(id)) host.mark("ranges.retry-under-way");
@@ -116,8 +116,8 @@ export class Office {
     desk.isTicking = false;
   }
 
-  #answerAtOnce(request: RequestMessage): Answer | null {
-    const { host, limits } = this.#context;
+  #answerAtOnce(request: RequestMessage<Body>): Answer<Body> | null {
+    const { host, limits, clock } = this.#context;
     const { results, descriptor } = this.#state;
     const stored = results.responseTo(request.id);
     if (stored !== undefined) {
@@ -126,7 +126,7 @@ export class Office {
     }
     if (
       request.issued > results.horizon &&
-      request.issued <= host.clock.wallUs() + 2 * limits.resultUs + request.offsetUsMax
+      request.issued <= clock.physicalUs() + 2 * limits.resultUs + request.offsetUsMax
     )
       return null;
     host.mark("ranges.request-expired");
@@ -139,11 +139,13 @@ export class Office {
     const { request } = asked;
     const { id, issued, key, body } = request;
     const { descriptor } = this.#state;
-    let answer: Answer;
+    let answer: Answer<Body>;
     try {
       const call = { id, issued, key: protocol.prefix === CONTROL.prefix ? key : key.slice(1) };
       const response = await handler.handle(decodeRequest(protocol, body), call);
-      answer = this.#response(request, descriptor, encode(protocol.response, response));
+      const packed =
+        body instanceof Parcel ? new Parcel(protocol.response, response) : encode(protocol.response, response);
+      answer = this.#response(request, descriptor, packed);
     } catch (error) {
       ignoreExpected(error);
       const isInvalid = error instanceof RangesError && error.code === "invalid";
@@ -153,7 +155,7 @@ export class Office {
     if (this.#active.delete(id) || answer.kind === "response") this.#send(asked, answer);
   }
 
-  #response({ range, revision }: RequestMessage, descriptor: Descriptor, body: Uint8Array): Answer {
+  #response({ range, revision }: RequestMessage<Body>, descriptor: Descriptor, body: Body): Answer<Body> {
     if (body.length > MESSAGE_BYTES_MAX)
       return { kind: "refusal", code: "ambiguous", reason: `The response exceeds ${MESSAGE_BYTES_MAX} bytes.` };
     const isKnown = range === descriptor.id && revision === descriptor.revision;
@@ -164,8 +166,8 @@ export class Office {
     return { kind: "redirect", descriptor: this.#state.descriptor, leader: this.#context.name };
   }
 
-  #send({ request: { id, to }, from }: Asked, answer: Answer): void {
-    this.#context.wire.send(from, { id, to, ...answer });
+  #send({ request: { id, to }, respond }: Asked, answer: Answer<Body>): void {
+    respond({ id, to, ...answer });
   }
 
   #report(): void {
@@ -173,9 +175,9 @@ export class Office {
   }
 }
 
-function decodeRequest(protocol: Protocol<unknown, unknown>, body: Uint8Array): unknown {
+function decodeRequest(protocol: Protocol<unknown, unknown>, body: Body): unknown {
   try {
-    return decode(protocol.request, body);
+    return unpack(protocol.request, body);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RangesError("invalid", `The request is malformed: ${error.message}`);

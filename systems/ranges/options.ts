@@ -30,6 +30,8 @@ export type RangeNodeOptions = RouterOptions & {
   readonly initialSplits?: readonly Bytes[];
   /** Whether a founder with an empty disk founds the cluster, rather than joins it. Default: `boot.isClusterFirst`. */
   readonly isNew?: boolean;
+  /** Whether the node's router calls the node's own replicas directly, rather than over UDP. Default: false. */
+  readonly hasDirectPath?: boolean;
   readonly limits?: Partial<RangeLimits>;
   /** Overrides RANGE_RAFT_DEFAULTS. */
   readonly raft?: Partial<Omit<RaftOptions, "cluster" | "transport" | "hasRepair">>;

@@ -9,7 +9,7 @@ import { type Claim, Latches } from "./latches.ts";
 import { limitsOf } from "./options.ts";
 import { Results } from "./results.ts";
 import { RouteCache } from "./route-cache.ts";
-import { ServiceRows } from "./sorted-rows.ts";
+import { type Item, ServiceRows, SortedRows } from "./sorted-rows.ts";
 import { emptyState, type RangeState, StateCodec } from "./state.ts";
 import { applyStep } from "./steps.ts";
 
@@ -17,6 +17,27 @@ const CODEC = new StateCodec(new Map([[1, COUNTERS]]));
 const members = [{ id: 1, node: "a", store: 1 }];
 const WHOLE: Descriptor = { id: 2, start: "\x01", end: null, generation: 1, revision: 1, members };
 const kindOf = (state: RangeState, step: Step, at = 0): string | undefined => applyStep(state, step, at, CODEC)?.kind;
+
+test("rows stay sorted over many leaves", () => {
+  const random = new Random("1", "leaves");
+  const rows = new SortedRows([]);
+  const model = new Set<string>();
+  const key = (): string => `${random.below(2_000)}`;
+  for (let i = 1; i <= 3_000; i++) {
+    const added = key();
+    rows.put({ key: added, row: added, bytes: 1 });
+    model.add(added);
+    if (i % 100 !== 0) continue;
+    const [start, end, isBackward] = [key(), i % 300 === 0 ? null : key(), random.chance(500_000)];
+    const wanted = [...model].filter((one) => contains({ start, end }, one)).sort();
+    const seen: Item[] = [];
+    rows.scan({ start, end }, (item) => void seen.push(item), isBackward);
+    expect(seen.map(({ row }) => row).join()).toBe((isBackward ? wanted.reverse() : wanted).join());
+    if (i % 700 === 0) for (const one of wanted) for (const target of [rows, model]) target.delete(one);
+    if (i % 1_100 === 0) rows.append(rows.cut(start));
+    expect([rows.bytes, rows.get(start)]).toEqual([model.size, model.has(start) ? start : undefined]);
+  }
+});
 
 test("rows agree with a map through puts, deletes, scans and encoding", () => {
   const random = new Random("1", "rows");

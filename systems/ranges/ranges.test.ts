@@ -1,7 +1,7 @@
 /** Each path of the store once, on a small cluster. The scenarios `ranges*` run them together and under faults. */
 import { expect, test } from "vitest";
 import { BLOB } from "../kit/shape.ts";
-import { type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
+import { type Client, type Cluster, COUNTERS, withCluster } from "./cluster.fixture.ts";
 import { withoutEffect } from "./collections/data.ts";
 import { CONTROL, METADATA } from "./protocols.ts";
 import { openRouter } from "./router.ts";
@@ -158,3 +158,18 @@ test("a closed client says so, and only a request that can still take effect say
       ]);
     }),
   ));
+
+test("on the direct path, a node's router refuses what is invalid, and follows the lease to another node and back", () =>
+  withCluster({ hasDirectPath: true }, async ({ ask, serving, control }) => {
+    const home = serving()[1]!.node;
+    const script = async ({ add, admin }: Client) => {
+      const counts = [await add("a", 1), await add("a", -1).catch(({ code }) => code)];
+      for (const node of [home === "n1" ? "n2" : "n1", home]) {
+        await admin.transferLease("\x01a", node);
+        counts.push(await add("a", 1));
+      }
+      const before = control.world.eventCount;
+      return [...counts, await add("a", 0), control.world.eventCount - before];
+    };
+    expect(await ask(script, home)).toEqual([1, "invalid", 2, 3, 3, 0]);
+  }));

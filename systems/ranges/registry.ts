@@ -70,15 +70,16 @@ export class Registry {
 
   /**
    * `founder` is the node's place among the founders at the cluster's first boot, and otherwise 0. Rejects with
-   * DiskError, and with RangeError for the disk of another node or version.
+   * DiskError, and with RangeError for the disk of another node or version, or the damaged disk of a sole node.
    */
-  static async open(host: Host, name: string, founder: number): Promise<Registry> {
+  static async open(host: Host, name: string, founder: number, isSole: boolean = false): Promise<Registry> {
     await makeFolders(host, FOLDER);
     const bytes = await readFile(host, `${FOLDER}/${NAME}`);
-    const content = bytes === null ? null : contentOf(host, bytes);
+    const content = bytes === null ? null : contentOf(host, bytes, isSole);
     if (content !== null && content.name !== name)
       throw new RangeError(`The data belongs to the node ${content.name}; this one is named ${name}.`);
     const isEmpty = (await host.disk.list(FOLDER)).every((file) => file === `${NAME}.tmp`);
+    if (isSole && content === null && !isEmpty) throw new RangeError(`${REGISTRY_PATH} is missing or damaged.`);
     const isFounding = isEmpty && founder !== 0;
     const store = isFounding ? founder : DRAWN_STORE_MIN * host.random.between(1, 0xf_ffff) + host.random.uint32();
     const registry = new Registry(
@@ -115,12 +116,13 @@ export class Registry {
   }
 }
 
-function contentOf(host: Host, bytes: Uint8Array): Content | null {
+function contentOf(host: Host, bytes: Uint8Array, isSole: boolean): Content | null {
   try {
     return unseal(CONTENT, bytes);
   } catch (error) {
     if (error instanceof VersionError) throw new RangeError(`${FOLDER}/${NAME} cannot be read: ${error.message}`);
     if (!(error instanceof DecodeError)) throw error;
+    if (isSole) return null;
     host.mark("ranges.registry-damaged");
     host.log(
       `${FOLDER}/${NAME} is damaged, so the node joins as a new store and leaves the old folders: ${error.message}`,

@@ -1,17 +1,26 @@
 /** The client's side of a request: finds the key's leaseholder, follows redirects, and retries under one id. */
 import type { Host, Timer } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
-import { DecodeError } from "../kit/decode-error.ts";
 import { HybridClock } from "../kit/hybrid-clock.ts";
-import { decode, encode } from "../kit/shape.ts";
+import { Deadlines } from "./deadlines.ts";
 import { DATA_START, type Descriptor } from "./descriptor.ts";
-import { ignoreExpected, MAY_TAKE_EFFECT, RangesError } from "./errors.ts";
-import { contains, KEY, type Span, serviceSpan, WHOLE_KEY, wholeKey } from "./keys.ts";
-import { checkInteger, NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
-import { CONTROL, CONTROL_BYTES_MAX, METADATA } from "./protocols.ts";
+import { ignoreExpected, RangesError } from "./errors.ts";
+import { contains, type Span, serviceSpan, wholeKey } from "./keys.ts";
+import { NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
+import { type Body, bytesOf } from "./parcel.ts";
+import { bodyOf, type Pending, resultOf } from "./pending.ts";
+import { CONTROL, METADATA } from "./protocols.ts";
 import { type Route, RouteCache } from "./route-cache.ts";
-import { MESSAGE_BYTES_MAX, type Protocol, type Routed, type Router } from "./service.ts";
-import { openWire, type Reply, type RequestMessage, type Wire, type WireMessage } from "./wire.ts";
+import type { Protocol, Routed, Router } from "./service.ts";
+import {
+  NO_WIRE,
+  openWire,
+  type Reply,
+  type RequestMessage,
+  type Respond,
+  type Wire,
+  type WireMessage,
+} from "./wire.ts";
 
 /** Opens a client on a free port. Throws RangeError for invalid options. */
 export function openRouter(host: Host, options: RouterOptions): Router {
@@ -25,17 +34,8 @@ const PAUSE_US_FIRST = 2_000;
 /** Attempts that may follow each other without a pause. */
 const HOPS_MAX = 3;
 
-type Pending = {
-  readonly request: Omit<RequestMessage, "to" | "range" | "revision">;
-  readonly deadlineUs: number;
-  /** The node whose redirect is awaited. A response counts from any node, at any time. */
-  asked: string | null;
-  /** The descriptor that each node was asked by, which its response may leave out. */
-  readonly known: Map<string, Descriptor>;
-  isSent: boolean;
-  reply: Reply | null;
-  wake: (() => void) | null;
-};
+/** The node that a router runs on. */
+type Home = { readonly name: string; serve(request: RequestMessage<Body>, respond: Respond): void };
 
 export class RangeRouter implements Router {
   readonly clock: HybridClock;
@@ -46,17 +46,30 @@ export class RangeRouter implements Router {
   readonly #nodes: Set<string>;
   readonly #pending: Map<string, Pending> = new Map();
   readonly #name: string;
+  readonly #directWaits: Deadlines;
+  #home: Home | null = null;
   #count = 0;
   #replies = 0;
   #isClosed = false;
 
-  constructor(host: Host, options: RouterOptions) {
+  /** With the clock of a sole node, it opens no port. */
+  constructor(host: Host, options: RouterOptions, soleClock: HybridClock | null = null) {
     this.#host = host;
     this.#settings = routerSettingsOf(host, options);
-    this.clock = new HybridClock(host, this.#settings.offsetUsMax);
+    this.clock = soleClock ?? new HybridClock(host, this.#settings.offsetUsMax);
     this.#nodes = new Set(options.nodes);
     this.#name = `${host.random.uint32().toString(36)}.${host.random.uint32().toString(36)}`;
-    this.#wire = openWire(host, 0, options, (message) => this.#receive(message));
+    this.#directWaits = new Deadlines(host);
+    const onMessage = (message: WireMessage): void => {
+      if (message.kind === "response" || message.kind === "redirect" || message.kind === "refusal")
+        this.#receive(message);
+    };
+    this.#wire = soleClock === null ? openWire(host, 0, options, onMessage) : NO_WIRE;
+  }
+
+  /** From now on, requests to this node are direct calls. */
+  settle(home: Home): void {
+    this.#home = home;
   }
 
   async send<Request, Response>(
@@ -186,11 +199,15 @@ export class RangeRouter implements Router {
     pending.isSent = true;
     const { kind, id, service, key, issued, offsetUsMax, body } = pending.request;
     const { id: range = 0, revision = 0 } = known ?? {};
-    this.#wire.send(to, { kind, id, to, service, key, issued, offsetUsMax, range, revision, body });
-    return this.#wait(pending, this.#settings.attemptUs);
+    const home = this.#home?.name === to ? this.#home : null;
+    const request = { kind, id, to, service, key, issued, offsetUsMax, range, revision, body };
+    if (home === null) this.#wire.send(to, { ...request, body: bytesOf(body) });
+    // Not within the call, since the sender may be one of the node's own handlers.
+    else void Promise.resolve().then(() => home.serve(request, this.#receive));
+    return this.#wait(pending, this.#settings.attemptUs, home === null ? this.#host.timers : this.#directWaits);
   }
 
-  #wait(pending: Pending, durationUs: number): Promise<void> {
+  #wait(pending: Pending, durationUs: number, timers: Pick<Deadlines, "after"> = this.#host.timers): Promise<void> {
     const leftUs = this.#leftUs(pending);
     if (leftUs <= 0) return Promise.resolve();
     return new Promise((resolve) => {
@@ -200,13 +217,12 @@ export class RangeRouter implements Router {
         pending.wake = null;
         resolve();
       };
-      const timer: Timer = this.#host.timers.after(Math.min(durationUs, leftUs), wake);
+      const timer: Timer = timers.after(Math.min(durationUs, leftUs), wake);
       pending.wake = wake;
     });
   }
 
-  #receive(reply: WireMessage): void {
-    if (reply.kind !== "response" && reply.kind !== "redirect" && reply.kind !== "refusal") return;
+  readonly #receive: Respond = (reply) => {
     const pending = this.#pending.get(reply.id);
     if (pending === undefined || (pending.reply !== null && pending.reply.kind !== "redirect")) return;
     if (reply.kind === "redirect" && reply.to !== pending.asked) return;
@@ -214,9 +230,9 @@ export class RangeRouter implements Router {
     if (reply.kind !== "refusal") this.#follow(reply, pending.request.key);
     pending.reply = reply;
     pending.wake?.();
-  }
+  };
 
-  #follow(reply: Exclude<Reply, { kind: "refusal" }>, key: Bytes): void {
+  #follow(reply: Exclude<Reply<Body>, { kind: "refusal" }>, key: Bytes): void {
     const { descriptor, to } = reply;
     if (descriptor !== null) this.#learn(descriptor);
     const route = this.#cache.find(key);
@@ -225,46 +241,5 @@ export class RangeRouter implements Router {
     if (reply.kind === "response") route.target = to;
     else if (reply.leader !== null && descriptor?.id === route.descriptor.id) route.target = reply.leader;
     else route.avoid(to);
-  }
-}
-
-function bodyOf<Request>(
-  protocol: Protocol<Request, unknown>,
-  key: Bytes,
-  request: Request,
-  timeoutUs: number,
-): Uint8Array {
-  const isControl = protocol.prefix === CONTROL.prefix;
-  const bytesMax = isControl ? CONTROL_BYTES_MAX : MESSAGE_BYTES_MAX;
-  try {
-    checkInteger("timeoutUs", timeoutUs, 1);
-    (isControl ? WHOLE_KEY : KEY).size(key);
-    const body = encode(protocol.request, request);
-    if (body.length > bytesMax) throw new RangeError(`It has ${body.length} bytes; the limit is ${bytesMax}.`);
-    return body;
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    throw new RangesError("invalid", `The request is invalid. ${error.message}`);
-  }
-}
-
-function resultOf<Response>(
-  protocol: Omit<Protocol<unknown, Response>, "request">,
-  { reply, known, isSent }: Pending,
-  isClosed: boolean,
-): Routed<Response> {
-  if (reply?.kind === "refusal") throw new RangesError(reply.code, reply.reason);
-  const descriptor = reply?.kind === "response" ? (reply.descriptor ?? known.get(reply.to)) : undefined;
-  if (reply?.kind !== "response" || descriptor === undefined) {
-    const silence = isSent ? "The range has not answered in time." : "No node has answered in time.";
-    const cause = isClosed ? "The client is closed." : silence;
-    throw isSent ? new RangesError("ambiguous", cause + MAY_TAKE_EFFECT) : new RangesError("unavailable", cause);
-  }
-  const bounds = protocol.prefix === CONTROL.prefix ? descriptor : serviceSpan(protocol.prefix, descriptor);
-  try {
-    return { response: decode(protocol.response, reply.body), range: descriptor.id, bounds };
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new RangesError("ambiguous", `The response is malformed: ${error.message}`);
   }
 }

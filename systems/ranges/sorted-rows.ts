@@ -18,65 +18,99 @@ export function countBefore<T>(items: readonly T[], isBefore: (item: T) => boole
   return low;
 }
 
+/** An insertion moves at most this many items. */
+const LEAF_ITEMS_MAX = 256;
+
 export class SortedRows {
-  #items: Item[];
-  #bytes: number;
+  /** In order, and none is empty. */
+  #leaves: Item[][] = [];
+  #bytes = 0;
 
   /** The keys must ascend. */
   constructor(items: readonly Item[]) {
-    this.#items = [...items];
-    this.#bytes = items.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#fill(items);
   }
 
+  /** A copy. */
   get items(): readonly Item[] {
-    return this.#items;
+    const items: Item[] = [];
+    for (const leaf of this.#leaves) items.push(...leaf);
+    return items;
   }
   get bytes(): number {
     return this.#bytes;
   }
 
   get(key: Bytes): unknown {
-    const item = this.#items[this.#placeOf(key)];
+    const leaf = this.#leaves[this.#leafOf(key)];
+    const item = leaf?.[placeOf(leaf, key)];
     return item?.key === key ? item.row : undefined;
   }
 
   put(item: Item): void {
-    const place = this.#placeOf(item.key);
-    const old = this.#items[place];
+    const at = this.#leafOf(item.key);
+    this.#leaves[at] ??= [];
+    const leaf = this.#leaves[at];
+    const place = placeOf(leaf, item.key);
+    const old = leaf[place];
     this.#bytes += item.bytes;
     if (old?.key === item.key) {
       this.#bytes -= old.bytes;
-      this.#items[place] = item;
-    } else this.#items.splice(place, 0, item);
+      leaf[place] = item;
+    } else leaf.splice(place, 0, item);
+    if (leaf.length > LEAF_ITEMS_MAX) this.#leaves.splice(at + 1, 0, leaf.splice(LEAF_ITEMS_MAX / 2));
   }
 
   delete(key: Bytes): void {
-    const place = this.#placeOf(key);
-    if (this.#items[place]?.key === key) this.#bytes -= this.#items.splice(place, 1)[0]!.bytes;
+    const at = this.#leafOf(key);
+    const leaf = this.#leaves[at] ?? [];
+    const place = placeOf(leaf, key);
+    if (leaf[place]?.key !== key) return;
+    this.#bytes -= leaf.splice(place, 1)[0]!.bytes;
+    if (leaf.length === 0) this.#leaves.splice(at, 1);
   }
 
   scan({ start, end }: Span, visit: (item: Item) => boolean | undefined, isBackward: boolean): void {
-    const first = this.#placeOf(start);
-    const count = (end === null ? this.#items.length : this.#placeOf(end)) - first;
-    for (let i = 0; i < count; i++) if (visit(this.#items[first + (isBackward ? count - 1 - i : i)]!) === false) return;
+    const leaves = this.#leaves;
+    if (leaves.length === 0) return;
+    const first = this.#leafOf(start);
+    const last = end === null ? leaves.length - 1 : this.#leafOf(end);
+    for (let step = 0; step <= last - first; step++) {
+      const at = isBackward ? last - step : first + step;
+      const leaf = leaves[at]!;
+      const from = at === first ? placeOf(leaf, start) : 0;
+      const to = at === last && end !== null ? placeOf(leaf, end) : leaf.length;
+      for (let i = 0; i < to - from; i++) if (visit(leaf[isBackward ? to - 1 - i : from + i]!) === false) return;
+    }
   }
 
   /** Removes the rows from a key on, and returns them. */
   cut(key: Bytes): SortedRows {
-    const right = new SortedRows(this.#items.splice(this.#placeOf(key)));
-    this.#bytes -= right.bytes;
-    return right;
+    const { items } = this;
+    const place = placeOf(items, key);
+    this.#fill(items.slice(0, place));
+    return new SortedRows(items.slice(place));
   }
 
   /** Adds rows whose keys are above all of these. */
   append(right: SortedRows): void {
-    this.#items = this.#items.concat(right.items);
-    this.#bytes += right.bytes;
+    this.#fill(this.items.concat(right.items));
   }
 
-  #placeOf(key: Bytes): number {
-    return countBefore(this.#items, (item) => item.key < key);
+  #fill(items: readonly Item[]): void {
+    this.#leaves = [];
+    for (let at = 0; at < items.length; at += LEAF_ITEMS_MAX) this.#leaves.push(items.slice(at, at + LEAF_ITEMS_MAX));
+    this.#bytes = items.reduce((sum, { bytes }) => sum + bytes, 0);
   }
+
+  /** The last leaf that starts at or before a key, or else the first. */
+  #leafOf(key: Bytes): number {
+    return Math.max(0, countBefore(this.#leaves, (leaf) => leaf[0]!.key <= key) - 1);
+  }
+}
+
+function placeOf(items: readonly Item[], key: Bytes): number {
+  return countBefore(items, (item) => item.key < key);
 }
 
 type Table = { readonly descriptor: Span; readonly rows: SortedRows; readonly thresholds: Map<number, number> };

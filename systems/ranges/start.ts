@@ -1,10 +1,11 @@
 /** Boots a node of the range store. */
 import type { RangeNodeRecord, ReplicaView } from "../../checkers/ranges/record.ts";
-import type { Host } from "../../sim/host.ts";
+import type { Address, Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
+import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { NodeContext } from "./context.ts";
 import { DATA_START } from "./descriptor.ts";
-import { dispatch } from "./dispatch.ts";
+import { dispatch, dispatchRequest } from "./dispatch.ts";
 import { firstRanges } from "./first-ranges.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { metadataService } from "./metadata.ts";
@@ -16,7 +17,9 @@ import type { AnyService, Router } from "./service.ts";
 import { type Services, StateCodec } from "./state.ts";
 import { Store } from "./store.ts";
 import { Upkeep } from "./upkeep.ts";
-import { addressOf, openWire } from "./wire.ts";
+import { addressOf, NO_WIRE, openWire, type WireMessage } from "./wire.ts";
+
+const BOOT_POLL_US = 2_000;
 
 export type RangeNode = {
   readonly name: string;
@@ -30,7 +33,17 @@ export type RangeNode = {
  * Recovers the node from the folder /ranges of the host's disk, and serves until the boot ends. Rejects with RangeError
  * for invalid options or another node's data, and with NetError if the port is taken. A disk error ends the boot.
  */
-export async function startRangeNode(host: Host, options: RangeNodeOptions): Promise<RangeNode> {
+export function startRangeNode(host: Host, options: RangeNodeOptions): Promise<RangeNode> {
+  return bootNode(host, options, null);
+}
+
+/** With `soleClock`, the node is its whole cluster: see sole.ts. */
+export async function bootNode(
+  host: Host,
+  options: RangeNodeOptions,
+  soleClock: HybridClock | null,
+): Promise<RangeNode> {
+  const isSole = soleClock !== null;
   const { name = host.name, nodes, initialSplits = [], isNew = host.boot.isClusterFirst } = options;
   checkNodeName(name);
   for (const key of initialSplits) {
@@ -43,27 +56,29 @@ export async function startRangeNode(host: Host, options: RangeNodeOptions): Pro
   const limits = limitsOf(options);
   const raft = raftOptionsOf(options);
   const services = servicesOf(options.services, limits);
-  const router = new RangeRouter(host, options);
+  const router = new RangeRouter(host, options, soleClock);
   let isBooted = false;
+  const onMessage = (message: WireMessage, from: Address): void => {
+    if (isBooted) dispatch(context, store, message, from);
+  };
   const context: NodeContext = {
     host,
     name,
+    isSole,
     limits,
     raft,
     services,
     codec: new StateCodec(services),
     clock: router.clock,
     router,
-    wire: openWire(host, addressOf(name, options).port, options, (message, from) => {
-      if (isBooted) dispatch(context, store, message, from);
-    }),
+    wire: isSole ? NO_WIRE : openWire(host, addressOf(name, options).port, options, onMessage),
     reads: host.channel("ranges.read"),
     writes: host.channel("ranges.write"),
     states: host.channel("ranges.state"),
     nodes: [],
   };
-  if (host.boot.incarnation > 1) await router.clock.outwaitEarlierBoots();
-  const registry = await orExit(host, () => Registry.open(host, name, isNew ? nodes.indexOf(name) + 1 : 0));
+  if (host.boot.incarnation > 1 && !isSole) await router.clock.outwaitEarlierBoots();
+  const registry = await orExit(host, () => Registry.open(host, name, isNew ? nodes.indexOf(name) + 1 : 0, isSole));
   for (const peer of [name, ...registry.peers]) router.learnNode(peer);
   const store = new Store(context, registry);
   await orExit(host, () => store.boot());
@@ -73,10 +88,26 @@ export async function startRangeNode(host: Host, options: RangeNodeOptions): Pro
     await registry.save();
   }
   isBooted = true;
+  if (options.hasDirectPath === true)
+    router.settle({ name, serve: (request, respond) => dispatchRequest(context, store, request, respond) });
+  if (isSole) await untilServing(host, store);
   new Upkeep(context, store, registry).start();
   const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());
   host.observe("ranges.node", (): RangeNodeRecord => ({ host: host.name, store: registry.store, inspect }));
   return { name, router, inspect };
+}
+
+/** Until then a range may still move the clock past its old lease, which would expire the transactions in others. */
+async function untilServing(host: Host, { replicas }: Store): Promise<void> {
+  for (const replica of replicas.values()) {
+    if (replica.raft === null) throw new RangeError(`${replica.folder} is damaged.`);
+    for (
+      replica.followRaft();
+      replica.leader?.holder.office == null && replica.state?.freeze === null;
+      replica.followRaft()
+    )
+      await host.timers.sleep(BOOT_POLL_US);
+  }
 }
 
 function servicesOf(given: readonly AnyService[], limits: RangeLimits): Services {

@@ -5,7 +5,7 @@ import { encode } from "../kit/shape.ts";
 import type { Write } from "./command.ts";
 import type { NodeContext } from "./context.ts";
 import { RangesError, RetryError } from "./errors.ts";
-import { covers, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
+import { covers, hullOf, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
 import type { Claim, Latches } from "./latches.ts";
 import type { Outcome } from "./machine.ts";
 import { type AnyService, type Call, MESSAGE_BYTES_MAX, type ReadRows, type Router, type Tenure } from "./service.ts";
@@ -25,6 +25,8 @@ export type TenureBase = {
 const COMMAND_BYTES_MAX = 2 * MESSAGE_BYTES_MAX;
 /** For each request that a range may handle at a time. */
 const CLAIMS_PER_REQUEST = 16;
+/** Two claims are compared span by span, so one with more spans takes everything from its first key to its last. */
+const SPANS_MAX = 64;
 
 type Build = Parameters<Tenure<unknown, unknown, unknown>["write"]>[1];
 
@@ -110,7 +112,7 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
     if (!own.every((span) => covers(this.bounds, span)))
       throw new RangesError("invalid", "A key is outside the range.");
     const claim: Claim = {
-      spans: own.map((span) => wholeSpan(this.#service.prefix, span)),
+      spans: (own.length > SPANS_MAX ? [hullOf(own)] : own).map((span) => wholeSpan(this.#service.prefix, span)),
       isWrite,
       run: (now) => {
         try {

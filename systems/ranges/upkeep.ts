@@ -27,8 +27,9 @@ export class Upkeep {
   }
 
   start(): void {
-    const { host, limits } = this.#context;
+    const { host, limits, isSole } = this.#context;
     this.#tick();
+    if (isSole) return;
     host.spawn("reports", async () => {
       for (;;) {
         for (const replica of this.#store.replicas.values()) replica.inviteVoters();

@@ -12,12 +12,13 @@ import type { Envelope } from "../raft/message.ts";
 import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { PORT_DEFAULT, type RouterOptions } from "./options.ts";
+import type { Body } from "./parcel.ts";
 import { seal, unseal, versioned } from "./version.ts";
 
 /** `to` is the name under which the client asked the node. Replies repeat both fields. */
 type Exchange = { readonly id: string; readonly to: string };
 
-export type RequestMessage = Exchange & {
+export type RequestMessage<Content extends Body = Uint8Array> = Exchange & {
   readonly kind: "request";
   readonly service: number;
   readonly key: Bytes;
@@ -26,22 +27,25 @@ export type RequestMessage = Exchange & {
   /** The descriptor that the client routed by, or zeros. */
   readonly range: number;
   readonly revision: number;
-  readonly body: Uint8Array;
+  readonly body: Content;
 };
 
-export type Answer =
+export type Answer<Content extends Body = Uint8Array> =
   /** `descriptor` is null if it is the one that the client routed by. */
   | {
       readonly kind: "response";
       readonly now: Timestamp;
       readonly descriptor: Descriptor | null;
-      readonly body: Uint8Array;
+      readonly body: Content;
     }
   /** The node cannot serve the request now. It adds what it knows of the key's range. */
   | { readonly kind: "redirect"; readonly descriptor: Descriptor | null; readonly leader: string | null }
   | { readonly kind: "refusal"; readonly code: "invalid" | "ambiguous"; readonly reason: string };
 
-export type Reply = Exchange & Answer;
+export type Reply<Content extends Body = Uint8Array> = Exchange & Answer<Content>;
+
+/** Takes a reply to where its request came from. */
+export type Respond = (reply: Reply<Body>) => void;
 
 export type WireMessage =
   /** The envelope's `cluster` is the id of the range. */
@@ -108,6 +112,9 @@ export type Wire = {
   send(to: Address | string, message: WireMessage): void;
   close(): void;
 };
+
+/** Of a node that has no peers and no remote clients. */
+export const NO_WIRE: Wire = { send: () => undefined, close: () => undefined };
 
 export function addressOf(node: string, { port = PORT_DEFAULT }: Pick<RouterOptions, "port">): Address {
   return (node.includes(":") ? readAddress(node) : null) ?? { host: node, port };

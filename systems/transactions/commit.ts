@@ -7,13 +7,17 @@ import { contains } from "../ranges/keys.ts";
 import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
 import { AmbiguousCommitError, TransactionRetryError } from "./errors.ts";
 import { ANCHOR_BYTES_MAX, type Blocker, type GuardedWrite, type Owner, PROTOCOL, recordKeyOf } from "./protocol.ts";
-import type { Request, Response } from "./protocol.ts";
+import type { Footprint, Request, Response } from "./protocol.ts";
 import { bestEffort, obstaclesOf, push } from "./recovery.ts";
-import { expected, scatter, send } from "./scatter.ts";
+import { batchesOf, expected, resolveSpans, scatter, send } from "./scatter.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** Others may abort a transaction once it has missed this many. */
 const HEARTBEATS_MISSED_MAX = 4;
+/** In the record of a large transaction. */
+const SPANS_MAX = 64;
+/** More than the encoding adds to a key and its value. */
+const WRITE_BYTES = 16;
 
 export type Committing = {
   /** Ascending, and at least one. */
@@ -28,7 +32,7 @@ export class Commit {
   readonly #coordinator: Coordinator;
   readonly #writes: readonly GuardedWrite[];
   readonly #snapshot: Snapshot | null;
-  readonly #patience: Patience;
+  #patience: Patience;
   #timestamp: Timestamp;
   #heartbeat: Timer | null = null;
   /** It has failed, or a heartbeat has found its record aborted: no further intent is worth writing. */
@@ -44,9 +48,11 @@ export class Commit {
 
   /** Resolves with the timestamp of the commit. After any error but AmbiguousCommitError, it can never take effect. */
   async run(): Promise<Timestamp> {
+    const batches = batchesOf(this.#writes, sizeOfWrite, this.#coordinator.limits.requestBytesMax);
+    if (batches.length > 1) return this.#inTwoPhases(batches);
     const bounds = await this.#coordinator.router.boundsOf(PROTOCOL.prefix, this.#writes[0]!.key);
     const timestamp = contains(bounds, this.#writes.at(-1)!.key) ? await this.#inOnePhase() : null;
-    return timestamp ?? this.#inTwoPhases();
+    return timestamp ?? this.#inTwoPhases(batches);
   }
 
   /** Null if the range declines. */
@@ -64,26 +70,35 @@ export class Commit {
     }
   }
 
-  async #inTwoPhases(): Promise<Timestamp> {
+  async #inTwoPhases(batches: readonly (readonly GuardedWrite[])[]): Promise<Timestamp> {
     const { host, router, self } = this.#coordinator;
-    const keys = this.#writes.map(({ key }) => key);
-    const anchor = keys[0]!.slice(0, ANCHOR_BYTES_MAX);
+    const footprint = footprintOf(batches);
+    const anchor = this.#writes[0]!.key.slice(0, ANCHOR_BYTES_MAX);
     const owner = { ...self, anchor, expires: this.#expiry(), isPushable: this.#snapshot === null };
     observeStep(this.#coordinator, { kind: "prepare", expires: owner.expires });
     this.#keepAlive(owner);
     try {
-      await scatter(
-        router,
-        this.#writes,
-        ({ key }) => key,
-        (key, writes) => this.#writeIntents(owner, key, writes),
-      );
+      for (const batch of batches) {
+        await scatter(
+          router,
+          batch,
+          ({ key }) => key,
+          (key, writes) => this.#writeIntents(owner, key, writes),
+        );
+        if (batches.length > 1) this.#patience = new Patience(this.#coordinator);
+      }
       host.mark("txn.prepared");
-      return await this.#commitRecord(owner, keys);
+      const timestamp = await this.#commitRecord(owner, footprint);
+      this.#heartbeat?.cancel();
+      // Otherwise a client could write intents faster than they are resolved, and its next reads would meet them.
+      if (footprint.spans !== undefined) await bestEffort(resolveSpans(router, owner.id, timestamp, footprint.spans));
+      return timestamp;
     } catch (error) {
       this.#isLost = true;
       // After an ambiguous commit too: the record takes whichever comes first.
-      host.spawn("txn-rollback", () => bestEffort(send(router, recordKeyOf(owner), { kind: "rollback", owner, keys })));
+      host.spawn("txn-rollback", () =>
+        bestEffort(send(router, recordKeyOf(owner), { kind: "rollback", owner, ...footprint })),
+      );
       throw error;
     } finally {
       this.#heartbeat?.cancel();
@@ -106,11 +121,11 @@ export class Commit {
     }
   }
 
-  async #commitRecord(owner: Owner, keys: readonly Bytes[]): Promise<Timestamp> {
+  async #commitRecord(owner: Owner, footprint: Footprint): Promise<Timestamp> {
     for (let timestamp = this.#timestamp; ; this.#patience.check()) {
       if (this.#snapshot !== null && this.#snapshot.timestamp < timestamp)
         await this.#snapshot.advance(timestamp, this.#patience);
-      const response = await this.#sendDeciding(recordKeyOf(owner), { kind: "commit", owner, timestamp, keys });
+      const response = await this.#sendDeciding(recordKeyOf(owner), { kind: "commit", owner, timestamp, ...footprint });
       const record = expected(response, "status");
       if (record.status === "committed") return record.timestamp;
       if (record.status === "aborted") throw new TransactionRetryError("aborted");
@@ -153,4 +168,17 @@ export class Commit {
       return bestEffort(beat());
     });
   }
+}
+
+function sizeOfWrite({ key, value }: GuardedWrite): number {
+  return key.length + (value?.length ?? 0) + WRITE_BYTES;
+}
+
+function footprintOf(batches: readonly (readonly GuardedWrite[])[]): Footprint {
+  if (batches.length === 1) return { keys: batches[0]!.map(({ key }) => key) };
+  const groups = batchesOf(batches, () => 1, Math.ceil(batches.length / SPANS_MAX));
+  return {
+    keys: [],
+    spans: groups.map((group) => ({ start: group[0]![0]!.key, end: `${group.at(-1)!.at(-1)!.key}\0` })),
+  };
 }

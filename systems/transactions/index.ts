@@ -2,6 +2,7 @@
 export { Cancellation } from "./cancellation.ts";
 export type { TransactionClient, TransactionClientOptions, TransactionOptions } from "./client.ts";
 export { transactionClient } from "./client.ts";
+export { type EmbeddedStore, startEmbeddedStore } from "./embedded.ts";
 export type { Encoding, ScanOptions } from "./encoding.ts";
 export { AmbiguousCommitError, type RetryReason, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 export { LockError, type LockFailure, TransactionLimitError } from "./errors.ts";

@@ -21,6 +21,8 @@ export type ClientLimits = {
   readonly attemptsMax: number;
   /** Beyond this size, the keys that a transaction has read count as one span from the first to the last. Default: 64 KiB. */
   readonly readBytesMax: number;
+  /** A transaction with more writes sends them in several requests, and its record keeps spans. Default: 512 KiB. */
+  readonly requestBytesMax: number;
 };
 
 const SERVICE_LIMITS: ServiceLimits = {
@@ -35,6 +37,7 @@ const CLIENT_LIMITS: ClientLimits = {
   heartbeatUs: 500_000,
   attemptsMax: 20,
   readBytesMax: 65_536,
+  requestBytesMax: 524_288,
 };
 
 /** A commit carries its reads next to its writes, in one message. */
@@ -50,6 +53,8 @@ export function serviceLimitsOf(options: Partial<ServiceLimits>): ServiceLimits 
 export function clientLimitsOf(options: Partial<ClientLimits>): ClientLimits {
   const limits = withDefaults(CLIENT_LIMITS, options);
   if (limits.readBytesMax > READ_BYTES_MAX) throw new RangeError(`readBytesMax must not exceed ${READ_BYTES_MAX}.`);
+  if (limits.requestBytesMax > CLIENT_LIMITS.requestBytesMax)
+    throw new RangeError(`requestBytesMax must not exceed ${CLIENT_LIMITS.requestBytesMax}.`);
   if (limits.heartbeatUs > HEARTBEAT_US_MAX) throw new RangeError(`heartbeatUs must not exceed ${HEARTBEAT_US_MAX}.`);
   return limits;
 }

@@ -1,12 +1,12 @@
 /** The requests that coordinators and leaseholders send to a range, and their responses. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { bytesUpTo, FLAG, listOf, nullable, oneOf, type Shape, struct, UINT, union } from "../kit/shape.ts";
+import { bytesUpTo, FLAG, listOf, nullable, oneOf, type Shape, struct, trailing, UINT, union } from "../kit/shape.ts";
 import { KEY, PREFIXES, SPAN, type Span } from "../ranges/keys.ts";
 import type { Protocol } from "../ranges/service.ts";
 
 /** In bytes. A transaction's writes count with their keys, their values and 16 bytes each. */
-export const TRANSACTION_LIMITS = { keyBytes: 1_024, valueBytes: 262_144, writtenBytes: 524_288 } as const;
+export const TRANSACTION_LIMITS = { keyBytes: 1_024, valueBytes: 262_144, writtenBytes: 67_108_864 } as const;
 
 /** The part of a transaction's first key that places its record. */
 export const ANCHOR_BYTES_MAX = 256;
@@ -27,6 +27,8 @@ export type Owner = Contender & {
 export type Write = { readonly key: Bytes; readonly value: Bytes | null };
 /** It fails if the key has a version above `since`. */
 export type GuardedWrite = Write & { readonly since: Timestamp | null };
+/** Where a transaction's intents are. A large one has `spans` in place of its keys. */
+export type Footprint = { readonly keys: readonly Bytes[]; readonly spans?: readonly Span[] | undefined };
 export type Entry = { readonly key: Bytes; readonly value: Bytes };
 /** An intent that is in a request's way. */
 export type Blocker = { readonly key: Bytes; readonly timestamp: Timestamp; readonly owner: Owner };
@@ -73,8 +75,8 @@ export type Request =
       readonly writes: readonly GuardedWrite[];
     }
   | { readonly kind: "heartbeat"; readonly owner: Owner; readonly expires: Timestamp }
-  | { readonly kind: "commit"; readonly owner: Owner; readonly timestamp: Timestamp; readonly keys: readonly Bytes[] }
-  | { readonly kind: "rollback"; readonly owner: Owner; readonly keys: readonly Bytes[] }
+  | ({ readonly kind: "commit"; readonly owner: Owner; readonly timestamp: Timestamp } & Footprint)
+  | ({ readonly kind: "rollback"; readonly owner: Owner } & Footprint)
   /** Asks for the status. `by` also wants the owner to commit at `timestamp` or above, or (null) to abort. */
   | {
       readonly kind: "push";
@@ -88,7 +90,9 @@ export type Request =
       readonly txn: Bytes;
       readonly timestamp: Timestamp | null;
       readonly keys: readonly Bytes[];
-    };
+    }
+  /** The same for the intents in the first part of a span. */
+  | { readonly kind: "resolve-span"; readonly txn: Bytes; readonly timestamp: Timestamp | null; readonly span: Span };
 
 export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 
@@ -124,6 +128,7 @@ export const OWNER: Shape<Owner> = struct<Owner>({
   isPushable: FLAG,
 });
 const WRITES = listOf(struct<GuardedWrite>({ key: USER_KEY, value: VALUE, since: nullable(UINT) }));
+const FOOTPRINT = { keys: USER_KEYS, spans: trailing(listOf(SPAN)) };
 const OBSERVATION = struct<Observation>({ node: UINT, timestamp: UINT });
 
 export const PROTOCOL: Protocol<Request, Response> = {
@@ -143,10 +148,11 @@ export const PROTOCOL: Protocol<Request, Response> = {
     "one-phase": { txn: ID, timestamp: UINT, writes: WRITES, reads: listOf(SPAN) },
     intents: { owner: OWNER, timestamp: UINT, writes: WRITES },
     heartbeat: { owner: OWNER, expires: UINT },
-    commit: { owner: OWNER, timestamp: UINT, keys: USER_KEYS },
-    rollback: { owner: OWNER, keys: USER_KEYS },
+    commit: { owner: OWNER, timestamp: UINT, ...FOOTPRINT },
+    rollback: { owner: OWNER, ...FOOTPRINT },
     push: { owner: OWNER, by: nullable(struct<Contender>({ id: ID, priority: UINT })), timestamp: nullable(UINT) },
     resolve: { txn: ID, timestamp: nullable(UINT), keys: USER_KEYS },
+    "resolve-span": { txn: ID, timestamp: nullable(UINT), span: SPAN },
   }),
   response: union<Response>({
     entries: {

@@ -1,8 +1,9 @@
 /** Multi-version storage: the row of one key, with its versions, its intent, and a transaction record if one has that key. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { nullable, type Shape, struct, UINT } from "../kit/shape.ts";
-import { OWNER, type Owner, STATUS, type Status, USER_KEYS, VALUE } from "./protocol.ts";
+import { listOf, nullable, oneOf, type Shape, struct, UINT } from "../kit/shape.ts";
+import { SPAN, type Span } from "../ranges/keys.ts";
+import { OWNER, type Owner, type Status, USER_KEYS, VALUE } from "./protocol.ts";
 
 export type Version = {
   readonly timestamp: Timestamp;
@@ -26,6 +27,8 @@ export type TransactionRecord = {
   readonly expires: Timestamp;
   /** Once committed: its keys in other ranges, whose intents must be resolved before the record is removed. */
   readonly keys: readonly Bytes[];
+  /** Once a large transaction has committed: the spans that hold its intents, in any range. */
+  readonly spans?: readonly Span[] | undefined;
 };
 
 /** Records share the key space with users' keys, and need no escaping because a row can hold both. */
@@ -56,13 +59,31 @@ const HISTORY: Shape<History | null> = {
   },
 };
 
-export const RECORD: Shape<TransactionRecord> = struct<TransactionRecord>({
+type RecordHead = Omit<TransactionRecord, "status" | "spans"> & { readonly status: Status | "committed-in-spans" };
+
+const RECORD_HEAD = struct<RecordHead>({
   owner: OWNER,
-  status: STATUS,
+  status: oneOf(["pending", "committed", "aborted", "committed-in-spans"]),
   timestamp: UINT,
   expires: UINT,
   keys: USER_KEYS,
 });
+const SPANS = listOf(SPAN);
+
+/** A status of its own says that spans follow. */
+export const RECORD: Shape<TransactionRecord> = {
+  size: (record) => RECORD_HEAD.size(record) + (record.spans === undefined ? 0 : SPANS.size(record.spans)),
+  write: (writer, record) => {
+    RECORD_HEAD.write(writer, record.spans === undefined ? record : { ...record, status: "committed-in-spans" });
+    if (record.spans !== undefined) SPANS.write(writer, record.spans);
+  },
+  read: (reader) => {
+    const { status, ...head } = RECORD_HEAD.read(reader);
+    return status === "committed-in-spans"
+      ? { ...head, status: "committed", spans: SPANS.read(reader) }
+      : { ...head, status };
+  },
+};
 
 export const ROW: Shape<Row> = struct<Row>({
   history: HISTORY,

@@ -40,6 +40,38 @@ export async function scatter<T>(
   await Promise.all(groups.map(async (group) => scatter(router, await act(keyOf(group[0]!), group), keyOf, act)));
 }
 
+/** Divides items, in their order, into batches of at most `bytesMax`. A larger item is a batch of its own. */
+export function batchesOf<T>(items: readonly T[], bytesOf: (item: T) => number, bytesMax: number): T[][] {
+  const batches: T[][] = [];
+  let bytes = Infinity;
+  for (const item of items) {
+    const size = bytesOf(item);
+    bytes += size;
+    if (bytes > bytesMax) {
+      batches.push([]);
+      bytes = size;
+    }
+    batches.at(-1)!.push(item);
+  }
+  return batches;
+}
+
+/** As `resolveIntents`, for all intents of the transaction within the spans. */
+export async function resolveSpans(
+  router: Router,
+  txn: Bytes,
+  timestamp: Timestamp | null,
+  spans: readonly Span[],
+): Promise<void> {
+  for (const { start: first, end } of spans) {
+    for (let start: Bytes | null = first; start !== null && contains({ start, end }, start); )
+      start = expected(
+        await send(router, start, { kind: "resolve-span", txn, timestamp, span: { start, end } }),
+        "done",
+      ).end;
+  }
+}
+
 /** Turns a transaction's intents on ascending keys into versions at `timestamp`, or (null) discards them. */
 export function resolveIntents(
   router: Router,

@@ -34,13 +34,19 @@ export function serveHeartbeat(holder: Leaseholder, { owner, expires }: RequestO
 
 /** It is deduplicated, so that a late copy does not take the removed record of a committed transaction for an abort. */
 export function serveCommit(holder: Leaseholder, request: RequestOf<"commit">, call: Call): Promise<Response> {
-  const { owner, timestamp } = request;
+  const { owner, timestamp, spans } = request;
   admit(holder, timestamp);
   const keys = request.keys.filter((key) => contains(holder.tenure.bounds, key));
   const others = request.keys.filter((key) => !contains(holder.tenure.bounds, key));
   return changePending(holder, { owner, by: owner.id, keys, call }, (record) => {
     if (record.timestamp > timestamp && !owner.isPushable) return null;
-    return { cause: "commit", status: "committed", timestamp: Math.max(timestamp, record.timestamp), keys: others };
+    return {
+      cause: "commit",
+      status: "committed",
+      timestamp: Math.max(timestamp, record.timestamp),
+      keys: others,
+      spans,
+    };
   });
 }
 

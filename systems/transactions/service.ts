@@ -3,12 +3,13 @@ import type { HybridClock } from "../kit/hybrid-clock.ts";
 import { contains } from "../ranges/keys.ts";
 import type { AnyService, Call, Service } from "../ranges/service.ts";
 import { applyCommand, COMMAND, type Command } from "./commands.ts";
-import { demandAscending, type Leaseholder } from "./leaseholder.ts";
+import { demand, demandAscending, type Leaseholder } from "./leaseholder.ts";
 import { type ServiceLimits, serviceLimitsOf } from "./options.ts";
-import { PROTOCOL, type Request, type RequestOf, type Response } from "./protocol.ts";
+import { PROTOCOL, type Request, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
 import { ROW, type Row } from "./rows.ts";
 import { serveRead, serveRefresh } from "./serve-reads.ts";
 import { serveCommit, serveHeartbeat, servePush, serveRollback } from "./serve-records.ts";
+import { serveResolveSpan } from "./serve-spans.ts";
 import { serveIntents, serveOnePhase, serveResolve } from "./serve-writes.ts";
 import { Sweeper } from "./sweeper.ts";
 import { TimestampCache } from "./timestamp-cache.ts";
@@ -47,6 +48,8 @@ function serve(holder: Leaseholder, sweeper: Sweeper, request: Request, call: Ca
       return serveIntents(holder, request);
     case "resolve":
       return serveResolve(holder, request);
+    case "resolve-span":
+      return serveResolveSpan(holder, request, call);
     case "heartbeat":
       return serveHeartbeat(holder, request);
     case "push":
@@ -64,16 +67,20 @@ async function serveEnd(
   request: RequestOf<"commit" | "rollback">,
   call: Call,
 ): Promise<Response> {
-  const { owner, keys } = request;
+  const { owner, keys, spans } = request;
   demandAscending(keys);
+  demand(
+    spans?.every(({ start }) => start.length <= TRANSACTION_LIMITS.keyBytes) ?? true,
+    "A span of intents must start at a key.",
+  );
   const response = await (request.kind === "commit"
     ? serveCommit(holder, request, call)
     : serveRollback(holder, request));
   if (response.kind !== "status") return response;
-  if (response.status === "aborted" && request.kind === "rollback") sweeper.finish(owner, null, keys);
+  if (response.status === "aborted" && request.kind === "rollback") sweeper.finish(owner, null, request);
   if (response.status === "committed" && request.kind === "commit") {
     const others = keys.filter((key) => !contains(holder.tenure.bounds, key));
-    sweeper.finish(owner, response.timestamp, others);
+    sweeper.finish(owner, response.timestamp, { keys: others, spans });
   }
   return response;
 }

@@ -7,14 +7,15 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
 import type { Command } from "./commands.ts";
 import type { Leaseholder } from "./leaseholder.ts";
-import { type Blocker, type Owner, recordKeyOf } from "./protocol.ts";
+import { type Blocker, type Footprint, type Owner, recordKeyOf } from "./protocol.ts";
 import { bestEffort, obstaclesOf, push } from "./recovery.ts";
 import { hasGarbage, type Row, type TransactionRecord } from "./rows.ts";
-import { resolveIntents } from "./scatter.ts";
+import { resolveIntents, resolveSpans } from "./scatter.ts";
 
-/** One tick looks at this many rows, or stops earlier with this many that need work. */
+/** One step of a sweep looks at this many rows, or stops earlier with this many that need work. */
 const ROWS_MAX = 4_096;
 const FOUND_MAX = 256;
+const STEP_PAUSE_US = 2_000;
 /** Transactions whose intents are being resolved or recovered at a time. The next sweep finds the others. */
 const TASKS_MAX = 256;
 
@@ -34,23 +35,34 @@ export class Sweeper {
   }
 
   /** Starts to resolve the intents of a transaction that has committed at `timestamp`, or (null) was aborted. */
-  finish(owner: Owner, timestamp: Timestamp | null, keys: readonly Bytes[]): void {
+  finish(owner: Owner, timestamp: Timestamp | null, { keys, spans = [] }: Footprint): void {
     const { router, rows } = this.#holder.tenure;
     this.#start(`finish ${owner.id}`, async () => {
       await resolveIntents(router, owner.id, timestamp, keys);
+      await resolveSpans(router, owner.id, timestamp, spans);
       if (timestamp !== null && rows.get(recordKeyOf(owner))?.record) this.#resolved.add(owner.id);
     });
   }
 
   async tick(): Promise<void> {
+    const { host } = this.#holder.tenure;
+    if (this.#cursor === null && host.clock.monotonicUs() < this.#dueUs) return;
+    await this.#step();
+    while (this.#cursor !== null) {
+      await host.timers.sleep(STEP_PAUSE_US);
+      if (!this.#holder.tenure.isOpen()) return;
+      await this.#step();
+    }
+  }
+
+  async #step(): Promise<void> {
     const { tenure, limits } = this.#holder;
-    if (this.#cursor === null && tenure.host.clock.monotonicUs() < this.#dueUs) return;
     this.#dueUs = tenure.host.clock.monotonicUs() + limits.sweepUs;
     const now = tenure.clock.now();
     const threshold = now - limits.retentionUs;
     const { garbage, removable, unfinished, intents } = this.#search(now, threshold);
-    for (const { owner, status, timestamp, keys } of unfinished) {
-      if (status === "committed") this.finish(owner, timestamp, keys);
+    for (const { owner, status, timestamp, keys, spans } of unfinished) {
+      if (status === "committed") this.finish(owner, timestamp, { keys, spans });
       else this.#start(`expire ${owner.id}`, () => push(tenure.router, { owner, keys, timestamp }, null, null));
     }
     for (const obstacle of obstaclesOf(intents))
@@ -81,7 +93,8 @@ export class Sweeper {
     if (intent !== null && now >= intent.owner.expires)
       found.intents.push({ key, timestamp: intent.timestamp, owner: intent.owner });
     if (record === null || now < (record.status === "pending" ? record.expires : record.owner.expires)) return;
-    const isDone = record.status !== "pending" && (this.#resolved.delete(record.owner.id) || record.keys.length === 0);
+    const hasIntents = record.keys.length > 0 || record.spans !== undefined;
+    const isDone = record.status !== "pending" && (this.#resolved.delete(record.owner.id) || !hasIntents);
     if (isDone) found.removable.push(key);
     else found.unfinished.push(record);
   }

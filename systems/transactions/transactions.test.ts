@@ -204,6 +204,41 @@ test("scans agree with a map, with the transaction's own writes, over ranges and
     { ranges: { "": "n1", "a\xff": "n2", m: "n1" } },
   ));
 
+describe("a large transaction", () => {
+  const putMany = (txn: Operations) => [..."abcnop"].forEach((key) => void txn.put(key, "1"));
+  const intents = ({ rows }: Stage) => [...rows.values()].filter(({ intent }) => intent !== null).length;
+
+  test("sends its intents in parts, and its record's spans outlive the coordinator and the lease", () =>
+    play(async (stage) => {
+      stage.nodeTap = unanswered;
+      const tap: Tap = (request, deliver) => (request.kind === "resolve-span" ? unanswered() : deliver());
+      await stage.client({ requestBytesMax: 40, tap }).run(putMany);
+      expect(stage.log).toEqual(["intents", "intents", "intents", "intents", "record"]);
+      expect(intents(stage)).toBe(6);
+      stage.nodeTap = (request, deliver) => (request.kind === "resolve-span" ? deliver() : unanswered());
+      stage.moveLease("a", "n3");
+      for (let i = 0; i < 2; i++) await stage.sweepAfter(6_000 * MS);
+      expect(
+        [...stage.rows]
+          .map(([key, { history }]) => key + history?.value)
+          .sort()
+          .join(),
+      ).toBe("a1,b1,c1,n1,o1,p1");
+    }));
+
+  test("that fails leaves no intent", () =>
+    play(async (stage) => {
+      const txn = stage.client({ requestBytesMax: 40 }).begin({ isolation: "snapshot" });
+      putMany(txn);
+      await stage.sleep(MS);
+      await stage.client().run((other) => other.put("p", "2"));
+      expect(await outcomeOf(txn)).toBe("conflict");
+      expect(intents(stage)).toBe(4);
+      await stage.sleep(10 * MS);
+      expect(intents(stage)).toBe(0);
+    }));
+});
+
 describe("bad input", () => {
   test("to a transaction is refused, and leaves it usable", () =>
     play(async (stage) => {
@@ -211,7 +246,9 @@ describe("bad input", () => {
       const txn = stage.client().begin();
       const large = "x".repeat(TRANSACTION_LIMITS.valueBytes);
       txn.put("é", large);
-      expect(() => txn.put("b", large)).toThrow("at most 524288 bytes");
+      const full = stage.client({ encoding: "latin1" }).begin();
+      for (let i = 0; i < 255; i++) full.put(`${i}`, large);
+      expect(() => full.put("b", large)).toThrow("at most 67108864 bytes");
       expect(() => txn.put("a", `${large}x`)).toThrow("A value has 262145 bytes");
       expect(() => txn.delete("é".repeat(513))).toThrow("A key has 1026 bytes");
       expect(() => txn.put("a", 1 as never)).toThrow(TransactionUsageError);

@@ -43,6 +43,7 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
       const node = await startRangeNode(host, {
         nodes: contacts.length === 0 ? [host.name] : contacts,
         isNew,
+        hasDirectPath: true,
         cluster,
         limits,
         services: [...collectionServices(), transactionService()],

@@ -1,0 +1,95 @@
+import { expect, test } from "vitest";
+import { withNodeEngine } from "../../runtime/engine.ts";
+import { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { replaceFile } from "../kit/files.ts";
+import { adminOf, PREFIXES, wholeKey } from "../ranges/index.ts";
+import { type EmbeddedStore, startEmbeddedStore } from "./index.ts";
+
+const SECOND = 1_000_000;
+const DAY = 86_400 * SECOND;
+
+type Script = (store: EmbeddedStore, host: Host, control: Control) => Promise<unknown>;
+
+/** Runs each script in a boot of its own, with a power loss after it. Returns the results, or the errors' messages. */
+async function boots(scripts: readonly Script[], stepsUs: readonly number[] = []): Promise<unknown[]> {
+  const results: unknown[] = [];
+  await withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "embedded", engine });
+    const program = async (host: Host): Promise<void> => {
+      const run = async () => {
+        const store = await startEmbeddedStore(host, { requestBytesMax: 1_000 });
+        expect(host.clock.monotonicUs()).toBeLessThan(SECOND / 2);
+        return scripts[results.length]!(store, host, control);
+      };
+      results.push(await run().catch(({ message }) => message));
+    };
+    control.addHost({ name: "n", program });
+    for (const i of scripts.keys()) {
+      if (stepsUs[i] !== undefined) step(control, stepsUs[i]);
+      control.boot("n", i === 0);
+      for (const endUs = control.nowUs + 600 * SECOND; results.length === i && control.nowUs < endUs; )
+        await control.run(control.nowUs + 20_000);
+      control.powerLoss("n");
+    }
+    expect(control.world.properties.uncaught).toEqual([]);
+  });
+  return results;
+}
+
+function step(control: Control, byUs: number): void {
+  control.addWallFault("n", { kind: "step", byUs, fault: { index: 0, kind: "clock-step", effects: 0 } });
+}
+
+const increment: Script = ({ db }) => db.run((txn) => txn.update("count", (value) => `${Number(value) + 1}`));
+
+test("it serves at once after restarts with the clock stepped either way", async () => {
+  expect(await boots([increment, increment, increment], [0, -DAY, 3 * DAY])).toEqual(["1", "2", "3"]);
+});
+
+test("a transaction outlasts clock steps and a pause", async () => {
+  const script: Script = async ({ db }, host, control) => {
+    const txn = db.begin();
+    await txn.update("a", () => "1");
+    for (const byUs of [DAY, -2 * DAY]) {
+      step(control, byUs);
+      await txn.get(`${byUs}`);
+    }
+    control.after(0, () => control.pause("n"));
+    control.after(20 * SECOND, () => control.resume("n"));
+    await Promise.all([txn.commit(), host.timers.sleep(SECOND)]);
+    return db.run((later) => later.get("a"));
+  };
+  expect(await boots([script])).toEqual(["1"]);
+});
+
+test("a read takes no event, and an idle minute about one a second", async () => {
+  const script: Script = async (store, host, { world }) => {
+    await increment(store, host, null as never);
+    const before = world.eventCount;
+    await store.db.run((txn) => txn.get("count"));
+    const read = world.eventCount - before;
+    await host.timers.sleep(60 * SECOND);
+    return [read, world.eventCount - before < 80];
+  };
+  expect(await boots([script])).toEqual([[0, true]]);
+});
+
+test("a large transaction commits across a split, and survives a restart", async () => {
+  const write: Script = async ({ db, router }) => {
+    await adminOf(router).split(wholeKey(PREFIXES.transactions, "5"));
+    await db.run((txn) => {
+      for (let i = 0; i < 700; i++) txn.put(`${i}`, "value");
+    });
+  };
+  const count: Script = async ({ db }) => (await db.run((txn) => txn.scan())).length;
+  expect(await boots([write, count])).toEqual([undefined, 700]);
+});
+
+test.each([
+  ["/ranges", "registry", "/ranges/registry is missing or damaged."],
+  ["/ranges/1-2-1/raft", "identity", "/ranges/1-2-1 is damaged."],
+])("it refuses to start on a damaged %s/%s, at every boot", async (folder, name, message) => {
+  const damage: Script = (_, host) => replaceFile(host, { folder, name }, new Uint8Array(9));
+  expect(await boots([damage, increment, increment])).toEqual([undefined, message, message]);
+});
