@@ -7,6 +7,7 @@
  */
 import { DecodeError } from "./decode-error.ts";
 import { NameTable } from "./name-table.ts";
+import { sizeOfUint } from "./sizes.ts";
 import { readText, utf8Length, writeText } from "./text.ts";
 
 /**
@@ -71,10 +72,10 @@ export class ByteWriter {
 
   /** An integer from 0 to 2^53 - 1. */
   uint(value: number): void {
-    this.#reserve(VARINT_BYTES_MAX);
+    if (this.#length + VARINT_BYTES_MAX > this.#bytes.length) this.#reserve(sizeOfUint(value));
     let rest = value;
     while (rest >= 0x80000000) {
-      this.#bytes[this.#length++] = (rest % 128) | 128;
+      this.#bytes[this.#length++] = (rest & 127) | 128;
       rest = Math.floor(rest / 128);
     }
     while (rest >= 128) {
@@ -100,6 +101,13 @@ export class ByteWriter {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
+  }
+
+  /** One byte for each character, without their number. */
+  byteString(value: string): void {
+    const at = this.#take(value.length);
+    const bytes = this.#bytes;
+    for (let i = 0; i < value.length; i++) bytes[at + i] = value.charCodeAt(i);
   }
 
   /** Leaves `count` zero bytes. */
@@ -280,6 +288,15 @@ export class ByteReader {
     const bytes = this.#bytes.slice(this.#offset, this.#offset + length);
     this.#offset += length;
     return bytes;
+  }
+
+  /** One character for each byte. It passes them as arguments, so it is for short strings. */
+  shortByteString(length: number): string {
+    if (this.remaining < length) this.fail(`a byte string needs ${length} bytes, but only ${this.remaining} follow.`);
+    const codes = new Array<number>(length);
+    for (let i = 0; i < length; i++) codes[i] = this.#bytes[this.#offset + i]!;
+    this.#offset += length;
+    return String.fromCharCode(...codes);
   }
 
   blob(what: string): Uint8Array {

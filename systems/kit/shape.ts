@@ -17,8 +17,7 @@ export type Shape<T> = {
 export type Fields<T> = { readonly [Name in keyof T]-?: Shape<T[Name]> };
 
 const NOT_A_BYTE = /[\u0100-\uffff]/;
-/** ByteWriter reserves this much for any number. */
-const SPARE_BYTES = 8;
+const SHORT_BYTES_MAX = 1_024;
 
 function refuse(expected: string): never {
   throw new RangeError(`Expected ${expected}.`);
@@ -59,12 +58,12 @@ export function bytesUpTo(lengthMax: number): Shape<Bytes> {
     },
     write: (writer, value) => {
       writer.uint(value.length);
-      for (let i = 0; i < value.length; i++) writer.byte(value.charCodeAt(i));
+      writer.byteString(value);
     },
     read: (reader) => {
       const length = reader.count("the length of a byte string", 1);
       if (length > lengthMax) reader.fail(`a byte string has ${length} bytes; the limit is ${lengthMax}.`);
-      return bytesOfArray(reader.raw(length));
+      return length <= SHORT_BYTES_MAX ? reader.shortByteString(length) : bytesOfArray(reader.raw(length));
     },
   };
 }
@@ -172,7 +171,7 @@ export function union<T extends { readonly kind: string }>(
 
 /** Throws RangeError for a value that does not have the shape. */
 export function encode<T>(shape: Shape<T>, value: T): Uint8Array {
-  const writer = new ByteWriter(shape.size(value) + SPARE_BYTES);
+  const writer = new ByteWriter(shape.size(value));
   shape.write(writer, value);
   return writer.finish();
 }

@@ -3,7 +3,7 @@ import { utf8Length } from "./text.ts";
 
 export function sizeOfUint(value: number): number {
   let size = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size += 1;
+  for (let bound = 128; value >= bound; bound *= 128) size += 1;
   return size;
 }
 

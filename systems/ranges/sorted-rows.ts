@@ -25,6 +25,7 @@ export class SortedRows {
   /** In order, and none is empty. */
   #leaves: Item[][] = [];
   #bytes = 0;
+  #recent = 0;
 
   /** The keys must ascend. */
   constructor(items: readonly Item[]) {
@@ -105,7 +106,12 @@ export class SortedRows {
 
   /** The last leaf that starts at or before a key, or else the first. */
   #leafOf(key: Bytes): number {
-    return Math.max(0, countBefore(this.#leaves, (leaf) => leaf[0]!.key <= key) - 1);
+    const leaves = this.#leaves;
+    // Most calls are for the key of the call before, or for one near it.
+    const isAbove = this.#recent < leaves.length && leaves[this.#recent]![0]!.key <= key;
+    if (isAbove && (this.#recent === leaves.length - 1 || key < leaves[this.#recent + 1]![0]!.key)) return this.#recent;
+    this.#recent = Math.max(0, countBefore(leaves, (leaf) => leaf[0]!.key <= key) - 1);
+    return this.#recent;
   }
 }
 

@@ -71,8 +71,10 @@ function stepsOf(rows: Rows<Row>, command: Exclude<Command, { kind: "answer" }>,
   switch (command.kind) {
     case "one-phase": {
       const { timestamp } = command;
-      for (const { key, value } of command.writes)
-        change(rows, key, { history: withVersion(rows.get(key)?.history ?? null, { timestamp, written, value }) });
+      for (const { key, value } of command.writes) {
+        const old = rows.get(key) ?? EMPTY_ROW;
+        change(rows, key, { history: withVersion(old.history, { timestamp, written, value }) }, old);
+      }
       return [command];
     }
     case "intents": {
@@ -98,12 +100,13 @@ function stepsOf(rows: Rows<Row>, command: Exclude<Command, { kind: "answer" }>,
 }
 
 function resolve(rows: Rows<Row>, key: Bytes, txn: Bytes, committed: Timestamp | null): TxnStep[] {
-  const { history, intent } = rows.get(key) ?? EMPTY_ROW;
+  const old = rows.get(key) ?? EMPTY_ROW;
+  const { history, intent } = old;
   if (intent?.owner.id !== txn) return [];
   // An intent above the commit comes from a late copy of a request, after the first was resolved.
   const timestamp = committed !== null && intent.timestamp <= committed ? committed : null;
   const version = timestamp === null ? null : { timestamp, written: intent.written, value: intent.value };
-  change(rows, key, { intent: null, history: version === null ? history : withVersion(history, version) });
+  change(rows, key, { intent: null, history: version === null ? history : withVersion(history, version) }, old);
   return [{ kind: "resolved", txn, key, timestamp }];
 }
 
@@ -119,8 +122,8 @@ function collect(rows: Rows<Row>, key: Bytes, threshold: Timestamp): TxnStep {
   return { kind: "collected", key, threshold, kept: needed.map(({ timestamp }) => timestamp) };
 }
 
-function change(rows: Rows<Row>, key: Bytes, fields: Partial<Row>): void {
-  const row = { ...(rows.get(key) ?? EMPTY_ROW), ...fields };
-  if (row.history === null && row.intent === null && row.record === null) rows.delete(key);
-  else rows.put(key, row);
+function change(rows: Rows<Row>, key: Bytes, fields: Partial<Row>, old: Row = rows.get(key) ?? EMPTY_ROW): void {
+  const { history = old.history, intent = old.intent, record = old.record } = fields;
+  if (history === null && intent === null && record === null) rows.delete(key);
+  else rows.put(key, { history, intent, record });
 }
