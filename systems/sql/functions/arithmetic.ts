@@ -162,6 +162,7 @@ export const ARITHMETIC: readonly Overload[] = [
   define("floor", "numeric -> numeric", (a: Decimal) => a.round(0, "floor")),
   define("ceil ceiling", "numeric -> numeric", (a: Decimal) => a.round(0, "ceiling")),
   define("sign", "numeric -> numeric", (a: Decimal) => Decimal.parse(String(Math.sign(a.sign)))),
+  missing("trunc", "other"),
   missing("sqrt", "numeric"),
   missing("power pow ^", "numeric numeric"),
 ].flat();

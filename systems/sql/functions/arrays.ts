@@ -84,5 +84,9 @@ export const ARRAYS: readonly Overload[] = [
   ),
   generic("array_to_string", "anyarray text -> text", arrayToString, STABLE),
   generic("array_to_string", "anyarray text text -> text", arrayToString, { ...STABLE, ...TAKES_NULL }),
+  // Those of ranges and of multiranges.
+  missing("@>", "other any", "other any"),
+  missing("<@", "any other", "any other"),
+  missing("&&", "other other"),
   missing("array_position", `${ARRAY} anycompatible int4`),
 ].flat();

@@ -1,6 +1,7 @@
 /** Turns SQL values into JSON. Each jsonb function parses the text that its json twin builds. */
 import { SqlError } from "../errors.ts";
-import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { type SqlType, sizeOfValue, TYPES, type Value } from "../types/index.ts";
+import { checkSize } from "../types/type.ts";
 import { generic, type Overload, STABLE, TAKES_NULL, type Traits } from "./overload.ts";
 import { joined } from "./text.ts";
 
@@ -41,11 +42,13 @@ function buildArray(types: readonly SqlType[], args: readonly Value[]): string {
 }
 
 export const JSON_BUILDERS: readonly Overload[] = [TYPES.json, TYPES.jsonb].flatMap(({ name, parse }) => {
-  const builder = (names: string, parameters: string, build: typeof buildArray, traits: Traits = TAKES_NULL) =>
-    generic(names, `${parameters} -> ${name}`, (types) => (args) => parse(build(types, args)), {
-      ...STABLE,
-      ...traits,
-    });
+  const builder = (names: string, parameters: string, build: typeof buildArray, traits: Traits = TAKES_NULL) => {
+    const call = (types: readonly SqlType[], args: readonly Value[]): Value => {
+      checkSize(sizeOfValue(args));
+      return parse(build(types, args));
+    };
+    return generic(names, `${parameters} -> ${name}`, (types) => (args) => call(types, args), { ...STABLE, ...traits });
+  };
   return [
     builder(`to_${name}`, "anyelement", (types, args) => jsonTextOf(types[0]!, args[0]!), {}),
     ...["", "any..."].flatMap((parameters) => [

@@ -3,8 +3,8 @@ import { SqlError } from "../errors.ts";
 import { Decimal } from "../types/decimal.ts";
 import { formatJson, isJsonArray, isJsonObject, jsonbOf, kindOfJson } from "../types/json.ts";
 import { membersOf, objectOf, parseJson } from "../types/json-reader.ts";
-import { type Json, type Jsonb, trim } from "../types/type.ts";
-import { define, type Overload } from "./overload.ts";
+import { checkSteps, type Json, type Jsonb, trim } from "../types/type.ts";
+import { define, missing, type Overload } from "./overload.ts";
 
 type Path = readonly (string | null)[];
 /** A step into an object, an array, or (in a path) whichever of them is there. */
@@ -53,20 +53,25 @@ function selectors(asJson: string, asText: string, operand: string, stepsOf: (op
   ].flat();
 }
 
-function contains(outer: Json | undefined, inner: Json): boolean {
-  if (isJsonObject(inner))
-    return isJsonObject(outer) && [...inner].every(([key, value]) => contains(outer.get(key), value));
-  if (isJsonArray(inner))
-    return isJsonArray(outer) && inner.every((value) => outer.some((item) => contains(item, value)));
-  return inner instanceof Decimal ? outer instanceof Decimal && outer.compare(inner) === 0 : outer === inner;
+function containsAtTop({ root: whole }: Jsonb, { root: part }: Jsonb): boolean {
+  let steps = 0;
+  const contains = (outer: Json | undefined, inner: Json): boolean => {
+    checkSteps("a test for containment", steps++);
+    if (isJsonObject(inner)) {
+      return isJsonObject(outer) && [...inner].every(([key, value]) => contains(outer.get(key), value));
+    }
+    if (isJsonArray(inner)) {
+      return isJsonArray(outer) && inner.every((value) => outer.some((item) => contains(item, value)));
+    }
+    return inner instanceof Decimal ? outer instanceof Decimal && outer.compare(inner) === 0 : outer === inner;
+  };
+  return contains(whole, isJsonArray(whole) && isScalar(part) ? [part] : part);
 }
 
-function containsAtTop({ root: outer }: Jsonb, { root: inner }: Jsonb): boolean {
-  return contains(outer, isJsonArray(outer) && isScalar(inner) ? [inner] : inner);
-}
-
-function hasKey({ root }: Jsonb, key: string): boolean {
-  return isJsonObject(root) ? root.has(key) : isJsonArray(root) ? root.includes(key) : root === key;
+/** Whether each key that is not null is an object's key, an array's element or the value itself. */
+function hasKeys({ root }: Jsonb, keys: Path): boolean[] {
+  const present = isJsonObject(root) ? root : new Set([root].flat());
+  return keys.filter((key) => key !== null).map((key) => present.has(key));
 }
 
 function concatenate({ root: a }: Jsonb, { root: b }: Jsonb): Jsonb {
@@ -74,8 +79,9 @@ function concatenate({ root: a }: Jsonb, { root: b }: Jsonb): Jsonb {
 }
 
 function withoutKeys({ root }: Jsonb, keys: Path): Jsonb {
-  if (isJsonObject(root)) return { root: new Map([...root].filter(([key]) => !keys.includes(key))) };
-  if (isJsonArray(root)) return { root: root.filter((item) => typeof item !== "string" || !keys.includes(item)) };
+  const removed = new Set(keys);
+  if (isJsonObject(root)) return { root: new Map([...root].filter(([key]) => !removed.has(key))) };
+  if (isJsonArray(root)) return { root: root.filter((item) => typeof item !== "string" || !removed.has(item)) };
   throw new SqlError("22023", "cannot delete from scalar");
 }
 
@@ -127,9 +133,9 @@ export const JSON_OPERATIONS: readonly Overload[] = [
   selectors("#>", "#>>", "_text", (path: Path) => path.map(stepOf)),
   define("@>", "jsonb jsonb -> bool", containsAtTop),
   define("<@", "jsonb jsonb -> bool", (inner, outer) => containsAtTop(outer, inner)),
-  define("? jsonb_exists", "jsonb text -> bool", hasKey),
-  define("?|", "jsonb _text -> bool", (value, keys: Path) => keys.some((key) => key !== null && hasKey(value, key))),
-  define("?&", "jsonb _text -> bool", (value, keys: Path) => keys.every((key) => key === null || hasKey(value, key))),
+  define("? jsonb_exists", "jsonb text -> bool", (value, key) => hasKeys(value, [key])[0]!),
+  define("?|", "jsonb _text -> bool", (value, keys) => hasKeys(value, keys).includes(true)),
+  define("?&", "jsonb _text -> bool", (value, keys) => !hasKeys(value, keys).includes(false)),
   define("||", "jsonb jsonb -> jsonb", concatenate),
   define("-", "jsonb text -> jsonb", (value, key) => withoutKeys(value, [key])),
   define("-", "jsonb _text -> jsonb", withoutKeys),
@@ -137,6 +143,7 @@ export const JSON_OPERATIONS: readonly Overload[] = [
   define("#-", "jsonb _text -> jsonb", (value, path) => setPath(value, path, null, false)),
   define("jsonb_set", "jsonb _text jsonb -> jsonb", setPath),
   define("jsonb_set", "jsonb _text jsonb bool -> jsonb", setPath),
+  missing("?|", "other other"),
   define("jsonb_strip_nulls", "jsonb -> jsonb", ({ root }: Jsonb) => ({ root: withoutNulls(root) })),
   define("jsonb_typeof", "jsonb -> text", ({ root }: Jsonb) => kindOfJson(root)),
   define("json_typeof", "json -> text", (text) => kindOfJson(parseJson(text))),

@@ -16,7 +16,16 @@ export type Environment = {
 export type Volatility = "immutable" | "stable" | "volatile";
 export type Call = (args: readonly Value[], environment: Environment) => Value;
 
-const PSEUDO_TYPES = ["any", "anyelement", "anyarray", "anynonarray", "anycompatible", "anycompatiblearray"] as const;
+/** "other" stands for a type that only Postgres has. It can take an untyped argument, and so make a call ambiguous. */
+const PSEUDO_TYPES = [
+  "other",
+  "any",
+  "anyelement",
+  "anyarray",
+  "anynonarray",
+  "anycompatible",
+  "anycompatiblearray",
+] as const;
 export type Parameter = SqlType | (typeof PSEUDO_TYPES)[number];
 
 export type Signature = {

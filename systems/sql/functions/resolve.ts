@@ -31,6 +31,7 @@ function accepts(signature: Signature, types: readonly SqlType[]): boolean {
   if (signature.isVariadic === true ? types.length < count : types.length !== count) return false;
   const isCastable = types.every((type, index) => {
     const parameter = parameterAt(signature, index);
+    if (parameter === "other") return type === TYPES.unknown;
     return typeof parameter === "string" || isImplicit(type, parameter);
   });
   return isCastable && elementOf(signature, types) !== null;

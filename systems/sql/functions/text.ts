@@ -1,14 +1,12 @@
 /** Operators and functions on text and bytea. The collation is C, so only ASCII letters have a case. */
 import { arrayOfBytes, type Bytes, bytesOfText } from "../../kit/byte-string.ts";
 import { utf8Length } from "../../kit/text.ts";
-import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
 import { bytesOfHex, hexOfBytes, textOfWire } from "../types/binary.ts";
-import { castOf, type SqlType, TYPES, type Value } from "../types/index.ts";
+import { castOf, type SqlType, sizeOfValue, TYPES, type Value } from "../types/index.ts";
 import { lengthOfText, sliceText } from "../types/strings.ts";
-import { checkSize, trim } from "../types/type.ts";
+import { checkSize, checkSteps, trim } from "../types/type.ts";
 import { type Call, define, generic, missing, type Overload, STABLE, TAKES_NULL } from "./overload.ts";
-
-const LIKE_STEPS_MAX = 50_000_000;
 
 export function joined(parts: readonly string[], separator: string = ""): string {
   checkSize(parts.reduce((size, part) => size + part.length + separator.length, -separator.length));
@@ -24,7 +22,7 @@ function isLike(text: string, pattern: string): boolean {
   const widthAt = (index: number): number => (text.codePointAt(index)! > 0xffff ? 2 : 1);
   let [at, next, retryAt, retryNext] = [0, 0, 0, -1];
   for (let steps = 0; at < text.length; steps++) {
-    if (steps > LIKE_STEPS_MAX) throw new LimitError(`a LIKE pattern takes more than ${LIKE_STEPS_MAX} steps`);
+    checkSteps("a LIKE pattern", steps);
     const symbol = pattern[next++];
     if (symbol === "\\" && next === pattern.length) {
       throw new SqlError("22025", "LIKE pattern must not end with escape character");
@@ -85,6 +83,7 @@ function inFormat(format: string, wanted: "hex" | "utf8", convert: (input: strin
 }
 
 function textsOf(types: readonly SqlType[], args: readonly Value[]): string[] {
+  checkSize(sizeOfValue(args));
   return args.flatMap((value, index) => (value === null ? [] : [types[index]!.format(value)]));
 }
 

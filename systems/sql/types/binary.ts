@@ -59,7 +59,11 @@ export function invertedKey(key: Bytes): Bytes {
 }
 
 export function hexOfBytes(bytes: Bytes): string {
-  return bytes.replace(/./gs, (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0"));
+  const hex = new Uint8Array(bytes.length * 2);
+  for (let i = 0; i < hex.length; i++) {
+    hex[i] = "0123456789abcdef".charCodeAt((bytes.charCodeAt(i >> 1) >> (i & 1 ? 0 : 4)) & 15);
+  }
+  return bytesOfArray(hex);
 }
 
 export function bytesOfHex(text: string): Bytes {

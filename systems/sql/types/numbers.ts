@@ -139,7 +139,8 @@ function encodeNumeric(value: Decimal): Uint8Array {
   const { weight, digits } = value.groups();
   const special = [...SPECIAL_SIGNS].find(([, meaning]) => Object.is(meaning, value.special));
   const sign = special?.[0] ?? (value.sign < 0 ? NEGATIVE : 0);
-  const fields = [digits.length, weight, sign, value.scale, ...digits];
+  // Postgres sends the scale 32 for the infinities.
+  const fields = [digits.length, weight, sign, Math.abs(value.sign) === Infinity ? 32 : value.scale, ...digits];
   return Uint8Array.from(fields.flatMap((field) => [field >> 8, field]));
 }
 

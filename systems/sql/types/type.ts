@@ -70,10 +70,17 @@ export function defineType<T extends Value>(type: Definition<T>): SqlType {
 }
 
 /** The most characters in a computed text, and the most bytes in a computed array or JSON value. */
-export const VALUE_SIZE_MAX: number = 16 * 1024 * 1024;
+const VALUE_SIZE_MAX = 16 * 1024 * 1024;
+const STEPS_MAX = 20_000_000;
+const SPACES: ReadonlySet<string> = new Set(" \t\n\r\v\f");
 
 export function checkSize(size: number): void {
   if (size > VALUE_SIZE_MAX) throw new LimitError(`a value is larger than the limit of ${VALUE_SIZE_MAX} bytes`);
+}
+
+/** A function cannot be cancelled while it runs, so one that can take quadratic time counts its steps. */
+export function checkSteps(what: string, steps: number): void {
+  if (steps > STEPS_MAX) throw new LimitError(`${what} takes more than the limit of ${STEPS_MAX} steps`);
 }
 
 export function invalidInput(type: string, text: string, code: string = "22P02"): SqlError {
@@ -92,13 +99,9 @@ export function unchanged<T>(value: T): T {
   return value;
 }
 
-/** Removes the given characters from both ends, or from one. */
-export function trim(
-  text: string,
-  characters: string = " \t\n\r\v\f",
-  side: "both" | "start" | "end" = "both",
-): string {
-  const set = new Set(characters);
+/** Removes the given characters, or else white space, from both ends, or from one. */
+export function trim(text: string, characters?: string, side: "both" | "start" | "end" = "both"): string {
+  const set = characters === undefined ? SPACES : new Set(characters);
   let start = 0;
   let end = text.length;
   while (side !== "end" && start < end) {

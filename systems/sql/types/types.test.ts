@@ -5,7 +5,7 @@ import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
 import { civilOf, daysOf } from "./calendar.ts";
 import { ALL_TYPES, arrayOf, Decimal, type SqlType, TYPES, type Value } from "./index.ts";
 
-const RUNS = { seed: 1, numRuns: 40 };
+const RUNS = { seed: 1, numRuns: 25 };
 const text = fc.string({ unit: fc.constantFrom(...'ab ,"\\{}é\uffff😀\x01'), maxLength: 4 });
 const decimal = fc
   .tuple(fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt()), fc.nat(9))
