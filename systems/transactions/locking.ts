@@ -16,6 +16,10 @@ export type Waiting = {
   readonly timeoutUs?: number;
   /** How long it waits for one key before it looks for a deadlock. Default: 1 s. */
   readonly deadlockUs?: number;
+  /** Marks the lock as a writer's, for which `inspect` waits. */
+  readonly isWrite?: boolean;
+  /** The lock is granted whenever no holder conflicts, ahead of earlier waiters. */
+  readonly isOvertaking?: boolean;
 };
 
 export type Locked = {
@@ -25,6 +29,8 @@ export type Locked = {
   readonly isChanged: boolean;
   /** The transaction has written the key since its latest statement began. */
   readonly isWrittenByStatement: boolean;
+  /** Undoes this call's grant. */
+  release(): void;
 };
 
 export type KeyValue = { readonly key: string; readonly value: string };
@@ -52,6 +58,12 @@ export type LockingTransaction = {
   lock(keys: readonly string[], mode: LockMode, waiting?: Waiting): Promise<(Locked | null)[]>;
   /** Under read committed each statement takes a snapshot. At the other levels the first takes the transaction's. */
   statement(): Reader;
+  /** A new snapshot at every level, with all own writes. It does not count as read. */
+  latest(): Reader;
+  /** Waits while another session holds a writer's lock. It takes no lock. */
+  inspect(keys: readonly string[], waiting?: Waiting): Promise<Locked[]>;
+  /** Whether a serializable transaction has read the key. */
+  hasRead(key: string): boolean;
   /** Writes stay in the client until the commit. They take no lock. */
   put(key: string, value: string): void;
   delete(key: string): void;

@@ -1,0 +1,102 @@
+/** What the sessions of one front end share: decoded tables, blocks of sequence values, and row ids. */
+import type { Host } from "../../../sim/host.ts";
+import type { Bytes } from "../../kit/byte-string.ts";
+import { AmbiguousCommitError, type TransactionClient, TransactionRetryError } from "../../transactions/index.ts";
+import { SqlError } from "../errors.ts";
+import { bytesOfId, counterKey } from "../storage/keys.ts";
+import { type Definition, decodeDefinition, type Sequence } from "./definition.ts";
+import { type Table, tableOf } from "./table.ts";
+
+export type Relation = {
+  readonly stored: Bytes;
+  readonly definition: Definition;
+  /** Null for an index or a sequence. */
+  readonly table: Table | null;
+  /** The table for a snapshot that may be older than its indexes. */
+  readonly staleTable: Table | null;
+};
+
+/** The numbers from `next` to below `end` belong to this front end. */
+type Block = { next: number; end: number; reserved: number; refill: Promise<void> | null };
+
+const CACHED_MAX = 4_096;
+const BLOCK_MAX = 4_096;
+/** Postgres's first OID for users' objects. */
+const FIRST_ID = 16_384;
+const TWO_TO_32 = 0x1_0000_0000;
+
+export class Database {
+  readonly #host: Host;
+  readonly #db: TransactionClient;
+  readonly #sequenceBlock: number;
+  readonly #relations = new Map<Bytes, Relation>();
+  readonly #blocks = new Map<number, Block>();
+  readonly #frontEnd: Bytes;
+  #lastRowUs = 0;
+
+  /** `db` has the encoding "latin1". `sequenceBlock` is the least number of values that are reserved at a time. */
+  constructor(host: Host, db: TransactionClient, { sequenceBlock = 32 }: { readonly sequenceBlock?: number } = {}) {
+    this.#host = host;
+    this.#db = db;
+    this.#sequenceBlock = sequenceBlock;
+    this.#frontEnd = bytesOfId(host.random.uint32());
+  }
+
+  /** The same object for as long as the key has the same value. */
+  relationOf(key: Bytes, stored: Bytes): Relation {
+    const cached = this.#relations.get(key);
+    if (cached?.stored === stored) return cached;
+    const definition = decodeDefinition(stored);
+    const table = definition.kind === "table" ? tableOf(definition) : null;
+    const staleTable = table && { ...table, readableIndexes: table.indexes.filter((index) => index.isClustered) };
+    const relation = { stored, definition, table, staleTable };
+    if (this.#relations.size === CACHED_MAX) this.#relations.clear();
+    this.#relations.set(key, relation);
+    return relation;
+  }
+
+  /** Twelve bytes: a time that ascends within the front end, and the front end's random number. */
+  newRowId(): Bytes {
+    const us = (this.#lastRowUs = Math.max(this.#lastRowUs + 1, this.#host.clock.wallUs()));
+    return bytesOfId(Math.floor(us / TWO_TO_32)) + bytesOfId(us % TWO_TO_32) + this.#frontEnd;
+  }
+
+  /** For a table, an index or a sequence. */
+  async newId(): Promise<number> {
+    return FIRST_ID + (await this.#count(0));
+  }
+
+  async nextValue({ id, name, start, increment, min, max }: Sequence): Promise<bigint> {
+    const value = BigInt(start) + BigInt(await this.#count(id)) * BigInt(increment);
+    if (value >= BigInt(min) && value <= BigInt(max)) return value;
+    const [which, bound] = value > BigInt(max) ? ["maximum", max] : ["minimum", min];
+    throw new SqlError("2200H", `nextval: reached ${which} value of sequence "${name}" (${bound})`);
+  }
+
+  /** A number from 0 that no other call for this counter returns, on any front end. */
+  async #count(id: number): Promise<number> {
+    let block = this.#blocks.get(id);
+    if (block === undefined) {
+      if (this.#blocks.size === CACHED_MAX) this.#blocks.clear();
+      this.#blocks.set(id, (block = { next: 0, end: 0, reserved: 0, refill: null }));
+    }
+    while (block.next === block.end) await (block.refill ??= this.#refill(id, block));
+    return block.next++;
+  }
+
+  /** Blocks grow with use, so that a bulk load needs few commits. */
+  async #refill(id: number, block: Block): Promise<void> {
+    const size = Math.max(this.#sequenceBlock, Math.min(Math.floor(block.reserved / 8), BLOCK_MAX));
+    try {
+      const end = await this.#db.run((txn) => txn.update(counterKey(id), (used) => `${Number(used ?? 0) + size}`));
+      block.end = Number(end);
+      block.next = block.end - size;
+      block.reserved += size;
+    } catch (error) {
+      // At worst the block is lost. The statement's own transaction is not in doubt.
+      throw error instanceof AmbiguousCommitError ? new TransactionRetryError("unavailable") : error;
+    } finally {
+      block.refill = null;
+    }
+  }
+}

@@ -1,0 +1,62 @@
+/** A table as statements use it: its definition, with types and column positions resolved. */
+import type { Node } from "libpg-query";
+import type { Bytes } from "../../kit/byte-string.ts";
+import { dataPrefix } from "../storage/keys.ts";
+import { type SqlType, typeByOid, type Value } from "../types/index.ts";
+import type { ColumnDefinition, IndexDefinition, TableDefinition } from "./definition.ts";
+
+export type Column = ColumnDefinition & { readonly type: SqlType };
+
+export type Index = IndexDefinition & {
+  /** For each key, its position in a row, or -1 for an expression. */
+  readonly columns: readonly number[];
+  /** Of its entries, or of the rows if it is clustered. */
+  readonly prefix: Bytes;
+};
+
+export type Table = Omit<TableDefinition, "columns" | "indexes"> & {
+  readonly definition: TableDefinition;
+  /** Of the keys of its rows. */
+  readonly prefix: Bytes;
+  readonly columns: readonly Column[];
+  readonly indexes: readonly Index[];
+  /** The indexes without expressions that the transaction's snapshot can use. All ascend, with nulls last. */
+  readonly readableIndexes: readonly Index[];
+  /** The columns that a foreign key could refer to. Changing one takes the strongest row lock. */
+  readonly keyColumns: readonly number[];
+};
+
+export function tableOf(definition: TableDefinition): Table {
+  const prefix = dataPrefix(definition.id);
+  const indexes = definition.indexes.map((index) => ({
+    ...index,
+    columns: index.keys.map((key) => positionOf(definition, key)),
+    prefix: index.isClustered ? prefix : dataPrefix(index.id),
+  }));
+  return {
+    ...definition,
+    definition,
+    prefix,
+    columns: definition.columns.map((column) => ({ ...column, type: typeByOid(column.typeOid)! })),
+    indexes,
+    readableIndexes: indexes.filter(({ columns }) => !columns.includes(-1)),
+    keyColumns: [...new Set(indexes.filter(isCandidateKey).flatMap(({ columns }) => columns))],
+  };
+}
+
+/** -1 if the table has no such column. */
+export function positionOf(table: Pick<TableDefinition, "columns">, name: string | Node): number {
+  return table.columns.findIndex((column) => column.name === name);
+}
+
+export function isCandidateKey({ isUnique, predicate, keys }: IndexDefinition): boolean {
+  return isUnique && predicate === null && keys.every((key) => typeof key === "string");
+}
+
+/** Whether two rows differ in one of these columns. Nulls equal each other. */
+export function differIn(table: Table, columns: readonly number[], a: readonly Value[], b: readonly Value[]): boolean {
+  return columns.some((at) => {
+    const [x, y] = [a[at]!, b[at]!];
+    return x !== y && (x === null || y === null || table.columns[at]!.type.compare(x, y) !== 0);
+  });
+}

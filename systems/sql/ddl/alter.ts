@@ -1,0 +1,140 @@
+/** ALTER TABLE. */
+import type { AlterTableCmd, AlterTableStmt, ColumnDef, Constraint } from "libpg-query";
+import { hasConstraint } from "../catalog/definition.ts";
+import { nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
+import { positionOf, type Table } from "../catalog/table.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { bindDefault } from "../write/assignments.ts";
+import { addColumn, fillColumn, readColumn } from "./columns.ts";
+import { addConstraints, setNotNull } from "./constraints.ts";
+import { dropForeignKey, dropIndex, dropSequence } from "./drop.ts";
+import type { Editor } from "./editor.ts";
+import { columnsIn } from "./names.ts";
+
+/** It adds to `constraints` those that are to be created at the end. */
+type Action = (editor: Editor, table: Table, command: AlterTableCmd, constraints: Constraint[]) => Promise<void> | void;
+
+/** In the order in which Postgres applies them, whatever their order in the statement. */
+const ACTIONS: ReadonlyMap<AlterTableCmd["subtype"], Action> = new Map<AlterTableCmd["subtype"], Action>([
+  ["AT_DropConstraint", dropConstraint],
+  ["AT_DropNotNull", dropNotNull],
+  ["AT_DropColumn", dropColumn],
+  ["AT_AddColumn", addNewColumn],
+  [
+    "AT_SetNotNull",
+    (editor, table, { name }) => setNotNull(editor, table, table.columns[columnAt(table, name!)]!.name),
+  ],
+  ["AT_ColumnDefault", setDefault],
+  ["AT_AddConstraint", (_editor, _table, command, constraints) => void constraints.push(constraintOf(command)!)],
+]);
+
+export async function alterTable(node: AlterTableStmt, editor: Editor): Promise<void> {
+  refuseOtherFields("ALTER TABLE", node, ["relation", "cmds", "objtype", "missing_ok"]);
+  const commands = node.cmds!.map((command) => (command as { AlterTableCmd: AlterTableCmd }).AlterTableCmd);
+  for (const command of commands) {
+    const words = command.subtype!.slice("AT_".length).replace(/\B[A-Z]/g, " $&");
+    if (!ACTIONS.has(command.subtype)) throw new UnsupportedError(`ALTER TABLE … ${words.toUpperCase()}`);
+    refuseOtherFields("ALTER TABLE", command, ["subtype", "name", "def", "behavior", "missing_ok"]);
+  }
+  const allowsReaders = commands.every((command) => constraintOf(command)?.contype === "CONSTR_FOREIGN");
+  const mode = allowsReaders ? TABLE_LOCKS.freeze : TABLE_LOCKS.exclusive;
+  const name = nameOf(node.relation!);
+  if (node.missing_ok && (await editor.lock(name, mode)) === null) {
+    return editor.execution.notice("00000", `relation "${name.name}" does not exist, skipping`);
+  }
+  await editor.require(node.relation!, mode);
+  const constraints: Constraint[] = [];
+  for (const [subtype, action] of ACTIONS) {
+    for (const command of commands)
+      if (command.subtype === subtype) await action(editor, editor.table(name), command, constraints);
+  }
+  await addConstraints(editor, name, constraints, false);
+}
+
+function constraintOf({ subtype, def }: AlterTableCmd): Constraint | null {
+  return subtype === "AT_AddConstraint" ? (def as { Constraint: Constraint }).Constraint : null;
+}
+
+function columnAt(table: Table, name: string): number {
+  const position = positionOf(table, name);
+  if (position >= 0) return position;
+  throw new SqlError("42703", `column "${name}" of relation "${table.name}" does not exist`);
+}
+
+async function addNewColumn(
+  editor: Editor,
+  table: Table,
+  command: AlterTableCmd,
+  constraints: Constraint[],
+): Promise<void> {
+  const node = (command.def as { ColumnDef: ColumnDef }).ColumnDef;
+  if (positionOf(table, node.colname!) >= 0) {
+    const message = `column "${node.colname}" of relation "${table.name}" already exists`;
+    if (!command.missing_ok) throw new SqlError("42701", message);
+    return editor.execution.notice("42701", `${message}, skipping`);
+  }
+  const column = readColumn(node, table.name);
+  await fillColumn(editor, await addColumn(editor, table, column), column.name);
+  constraints.push(...column.constraints);
+}
+
+/** Its values stay in the stored rows until they are next written. */
+async function dropColumn(
+  editor: Editor,
+  table: Table,
+  { name = "", behavior, missing_ok }: AlterTableCmd,
+): Promise<void> {
+  if (missing_ok && positionOf(table, name) < 0) {
+    return editor.execution.notice("00000", `column "${name}" of relation "${table.name}" does not exist, skipping`);
+  }
+  const { sequence } = table.columns[columnAt(table, name)]!;
+  for (const key of table.foreignKeys) if (key.childColumns.includes(name)) await dropForeignKey(editor, key);
+  for (const index of table.indexes) {
+    if (!index.keys.includes(name) && !columnsIn([index.keys, index.predicate]).includes(name)) continue;
+    await dropIndex(editor, table, index, `column ${name} of table ${table.name}`, behavior === "DROP_CASCADE");
+  }
+  if (sequence !== null) dropSequence(editor, table, sequence);
+  editor.change(table, ({ columns, checks }) => ({
+    columns: columns.filter((column) => column.name !== name),
+    checks: checks.filter(({ condition }) => !columnsIn(condition).includes(name)),
+  }));
+}
+
+async function dropConstraint(
+  editor: Editor,
+  table: Table,
+  { name = "", behavior, missing_ok }: AlterTableCmd,
+): Promise<void> {
+  if (!hasConstraint(table, name)) {
+    const message = `constraint "${name}" of relation "${table.name}" does not exist`;
+    if (!missing_ok) throw new SqlError("42704", message);
+    return editor.execution.notice("00000", `${message}, skipping`);
+  }
+  const index = table.indexes.find((one) => one.name === name && one.constraint !== null);
+  const key = table.foreignKeys.find((one) => one.name === name);
+  if (index)
+    await dropIndex(editor, table, index, `constraint ${name} on table ${table.name}`, behavior === "DROP_CASCADE");
+  else if (key) await dropForeignKey(editor, key);
+  else editor.change(table, ({ checks }) => ({ checks: checks.filter((check) => check.name !== name) }));
+}
+
+function ordinaryColumnAt(table: Table, name: string): number {
+  const position = columnAt(table, name);
+  if (table.columns[position]!.identity === null) return position;
+  throw new SqlError("42601", `column "${name}" of relation "${table.name}" is an identity column`);
+}
+
+function dropNotNull(editor: Editor, table: Table, { name = "" }: AlterTableCmd): void {
+  const position = ordinaryColumnAt(table, name);
+  if (table.indexes.some(({ constraint, keys }) => constraint === "primary key" && keys.includes(name))) {
+    throw new SqlError("42P16", `column "${name}" is in a primary key`);
+  }
+  editor.changeColumn(table, position, { isNotNull: false });
+}
+
+function setDefault(editor: Editor, table: Table, { name = "", def }: AlterTableCmd): void {
+  const position = ordinaryColumnAt(table, name);
+  if (table.columns[position]!.sequence !== null) throw new UnsupportedError("changing the default of a serial column");
+  bindDefault(editor.changeColumn(table, position, { default: def ?? null }).columns[position]!, editor.scope());
+}

@@ -1,0 +1,56 @@
+/** CREATE TABLE and CREATE SCHEMA. */
+import type { Constraint, CreateSchemaStmt, CreateStmt } from "libpg-query";
+import { isSystemName, nameOf } from "../catalog/open-tables.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { schemaKey } from "../storage/keys.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { addColumn, type NewColumn, readColumn } from "./columns.ts";
+import { addConstraints } from "./constraints.ts";
+import { type Editor, lostRace } from "./editor.ts";
+
+export async function createTable(node: CreateStmt, editor: Editor): Promise<void> {
+  refuseOtherFields("CREATE TABLE", node, ["relation", "tableElts", "oncommit", "if_not_exists"], {
+    inhRelations: "table inheritance and partitions",
+    partspec: "partitioned tables",
+    options: "storage parameters",
+  });
+  if (node.relation!.relpersistence !== "p" || node.oncommit !== "ONCOMMIT_NOOP") {
+    throw new UnsupportedError("temporary and unlogged tables");
+  }
+  const name = nameOf(node.relation!);
+  if (isSystemName(name)) throw new UnsupportedError("tables in system schemas, or with names that start with pg_");
+  await editor.requireSchema(name.schema);
+  if (node.if_not_exists && (await editor.skips(name))) return;
+  const columns: NewColumn[] = [];
+  const constraints: Constraint[] = [];
+  for (const element of node.tableElts ?? []) {
+    if ("Constraint" in element) constraints.push(element.Constraint);
+    else if (!("ColumnDef" in element)) throw new UnsupportedError("CREATE TABLE … LIKE");
+    else {
+      const column = readColumn(element.ColumnDef, name.name);
+      if (columns.some((other) => other.name === column.name)) {
+        throw new SqlError("42701", `column "${column.name}" specified more than once`);
+      }
+      columns.push(column);
+      constraints.push(...column.constraints);
+    }
+  }
+  const empty = { attributes: 0, columns: [], indexes: [], checks: [], foreignKeys: [], referencedBy: [] };
+  await editor.create(name, { kind: "table", ...name, id: await editor.newId(), ...empty });
+  for (const column of columns) await addColumn(editor, name, column);
+  await addConstraints(editor, name, constraints, true);
+}
+
+export async function createSchema(node: CreateSchemaStmt, editor: Editor): Promise<void> {
+  refuseOtherFields("CREATE SCHEMA", node, ["schemaname", "if_not_exists"], { authrole: "AUTHORIZATION" });
+  const { transaction, waiting } = editor.execution;
+  const schema = node.schemaname!;
+  if (schema.startsWith("pg_")) throw new SqlError("42939", `unacceptable schema name "${schema}"`);
+  if (schema === "information_schema" || (await editor.hasSchema(schema))) {
+    if (!node.if_not_exists) throw new SqlError("42P06", `schema "${schema}" already exists`);
+    return editor.execution.notice("42P06", `schema "${schema}" already exists, skipping`);
+  }
+  const [locked] = await transaction.lock([schemaKey(schema)], "update", waiting);
+  if (locked!.value !== null) throw lostRace("pg_namespace_nspname_index");
+  transaction.put(schemaKey(schema), "");
+}

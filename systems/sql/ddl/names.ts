@@ -1,0 +1,67 @@
+/** The names that Postgres gives to indexes, constraints and sequences, such as `orders_customer_id_fkey`. */
+import type { Node } from "libpg-query";
+import { utf8Length } from "../../kit/text.ts";
+import { SqlError } from "../errors.ts";
+import { namesOf } from "../syntax.ts";
+
+const NAME_BYTES_MAX = 63;
+
+/** `table_columns_label`, with a number after the label if the name is taken. The longer part is shortened to fit. */
+export async function chooseName(
+  table: string,
+  columns: readonly string[],
+  label: string,
+  isTaken: (name: string) => boolean | Promise<boolean>,
+): Promise<string> {
+  const middle = columns.join("_");
+  for (let attempt = 0; ; attempt++) {
+    const ending = attempt === 0 ? label : label + attempt;
+    const room = NAME_BYTES_MAX - ending.length - (middle === "" ? 1 : 2);
+    let [first, second] = [utf8Length(table), utf8Length(middle)];
+    while (first + second > room) {
+      if (first > second) first -= 1;
+      else second -= 1;
+    }
+    const name = [clip(table, first), ...(middle === "" ? [] : [clip(middle, second)]), ending].join("_");
+    if (!(await isTaken(name))) return name;
+  }
+}
+
+function clip(text: string, bytes: number): string {
+  const characters = [...text].slice(0, bytes);
+  while (utf8Length(characters.join("")) > bytes) characters.pop();
+  return characters.join("");
+}
+
+/** The names of an index's columns, with numbers that make them distinct. */
+export function namesOfKeys(keys: readonly (string | Node)[]): string[] {
+  const names: string[] = [];
+  for (const base of keys.map(nameOfKey)) {
+    let name = base;
+    for (let number = 1; names.includes(name); number++) name = base + number;
+    names.push(name);
+  }
+  return names;
+}
+
+function nameOfKey(key: string | Node): string {
+  if (typeof key === "string") return key;
+  if ("ColumnRef" in key) return namesOf(key.ColumnRef.fields).at(-1)!;
+  if ("FuncCall" in key) return namesOf(key.FuncCall.funcname).at(-1)!;
+  if ("CoalesceExpr" in key) return "coalesce";
+  if (!("TypeCast" in key)) return "expr";
+  const inner = nameOfKey(key.TypeCast.arg!);
+  return inner === "expr" ? namesOf(key.TypeCast.typeName!.names).at(-1)! : inner;
+}
+
+/** The distinct columns that stored expressions refer to. They have no subqueries. */
+export function columnsIn(tree: unknown): string[] {
+  if (typeof tree !== "object" || tree === null) return [];
+  const node = tree as Node;
+  if ("ColumnRef" in node) return namesOf(node.ColumnRef.fields).slice(-1);
+  return [...new Set(Object.values(tree).flatMap(columnsIn))];
+}
+
+export function duplicateConstraint(table: string, name: string): SqlError {
+  return new SqlError("42710", `constraint "${name}" for relation "${table}" already exists`);
+}

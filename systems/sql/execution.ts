@@ -1,0 +1,70 @@
+/** What a statement runs with, and how its rows flow. */
+import type { Cancellation } from "../transactions/cancellation.ts";
+import type { LockingTransaction, Reader, Waiting } from "../transactions/locking.ts";
+import type { OpenTables } from "./catalog/open-tables.ts";
+import type { Environment } from "./functions/index.ts";
+import type { SqlType, Value } from "./types/index.ts";
+
+export type Row = readonly Value[];
+
+/** A row and its key in the store. The key is empty for a row that is not stored. */
+export type Found = { readonly key: string; readonly row: Row };
+
+/** No batch is empty. */
+export type Batches<Item> = AsyncIterable<readonly Item[]>;
+
+/** One run of one statement. Plans use its identity to keep the results of subqueries. */
+export type Execution = {
+  readonly transaction: LockingTransaction;
+  readonly reader: Reader;
+  readonly tables: OpenTables;
+  readonly parameters: Row;
+  readonly environment: Environment;
+  readonly signal: Cancellation;
+  /** How to wait for a lock: the signal, lock_timeout and deadlock_timeout. */
+  readonly waiting: Waiting;
+  /** Called for each batch. Throws if the statement is cancelled, and lets other work run from time to time. */
+  checkpoint(): Promise<void> | void;
+  /** Accounts for memory; a negative size gives it back. Throws LimitError past the statement's limit. */
+  charge(bytes: number): void;
+  notice(code: string, message: string): void;
+};
+
+export type ResultColumn = {
+  readonly name: string;
+  readonly type: SqlType;
+  readonly modifier: number;
+  readonly tableOid?: number;
+  readonly attribute?: number;
+};
+
+export type Cursor = {
+  /** Null at the end. */
+  next(): Promise<readonly Row[] | null>;
+  close(): Promise<void>;
+  /** The command tag for the rows so far. */
+  tag(): string;
+};
+
+/** A bound statement. `columns` is null if it returns no rows. */
+export type Statement = {
+  readonly columns: readonly ResultColumn[] | null;
+  run(execution: Execution): Cursor;
+};
+
+export function cursorOf(batches: Batches<Row>, tagOf: (count: number) => string): Cursor {
+  const iterator = batches[Symbol.asyncIterator]();
+  let count = 0;
+  return {
+    async next() {
+      const step = await iterator.next();
+      if (step.done) return null;
+      count += step.value.length;
+      return step.value;
+    },
+    async close() {
+      await iterator.return?.();
+    },
+    tag: () => tagOf(count),
+  };
+}

@@ -1,0 +1,152 @@
+/** Calls of functions and aggregates. */
+import type { FuncCall, Node, SortBy, SQLValueFunction } from "libpg-query";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { isAggregate, resolveAggregate, resolveFunction } from "../functions/index.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { requireComparable, type SqlType, TYPES } from "../types/index.ts";
+import { coerce, coerceAll, fitted, required, typed } from "./coerce.ts";
+import { applied, columnsOf, computed, type Expression, expressionOf, isSame, someNode } from "./expression.ts";
+import { builtInName } from "./operators.ts";
+import { columnExpression, type Scope, type SortKey } from "./scope.ts";
+import { isSetFunction, resolveSetFunction } from "./set-functions.ts";
+
+const AGGREGATING_CLAUSES: readonly string[] = ["SELECT", "HAVING", "ORDER BY", "DISTINCT ON"];
+const AGGREGATE_OPTIONS = {
+  agg_star: "*",
+  agg_distinct: "DISTINCT",
+  agg_order: "ORDER BY",
+  agg_filter: "FILTER",
+} as const;
+const FEATURES = { over: "window functions", agg_within_group: "WITHIN GROUP", func_variadic: "VARIADIC" };
+
+/** The function that gives each keyword its value, and the type to which its result is cast. */
+const VALUE_FUNCTIONS: { readonly [keyword: string]: readonly [string, SqlType?] } = {
+  current_timestamp: ["now"],
+  localtimestamp: ["now", TYPES.timestamp],
+  current_date: ["now", TYPES.date],
+  current_user: ["current_user"],
+  current_role: ["current_user"],
+  session_user: ["current_user"],
+  user: ["current_user"],
+  current_catalog: ["current_database"],
+  current_schema: ["current_schema"],
+};
+
+export function keywordOf({ op }: SQLValueFunction): string {
+  return op!.replace(/^SVFOP_|_N$/g, "").toLowerCase();
+}
+
+export function bindValueFunction(node: SQLValueFunction, scope: Scope): Expression {
+  const known = VALUE_FUNCTIONS[keywordOf(node)];
+  if (known === undefined) throw new UnsupportedError(keywordOf(node).toUpperCase());
+  const value = call(known[0], [], scope);
+  const precision = node.op!.endsWith("_N") ? Math.min(node.typmod ?? 0, 6) : -1;
+  return fitted(coerce(value, known[1] ?? value.type, "explicit"), precision, true);
+}
+
+function typesOf(expressions: readonly Expression[]): SqlType[] {
+  return expressions.map(({ type }) => type);
+}
+
+export function call(name: string, inputs: readonly Expression[], scope: Scope): Expression {
+  const special = scope.binder.catalog.routine(name, typesOf(inputs));
+  if (special === null) {
+    const routine = resolveFunction(name, typesOf(inputs));
+    return applied(name, routine, coerceAll(inputs, routine.parameters));
+  }
+  const { result: type, isStrict = true, volatility = "volatile" } = special;
+  const operands = coerceAll(inputs, special.parameters);
+  return computed({ type, label: name, operands, volatility, isAsync: true }, (values, frame) =>
+    isStrict && values.includes(null) ? null : special.call(values, frame.execution),
+  );
+}
+
+export function bindCall(node: FuncCall, scope: Scope): Expression {
+  refuseOtherFields(
+    "a function call",
+    node,
+    ["funcname", "args", "funcformat", ...Object.keys(AGGREGATE_OPTIONS)],
+    FEATURES,
+  );
+  const name = builtInName("function", node.funcname);
+  const inputs = (node.args ?? []).map((argument) => scope.bind(argument));
+  if (isAggregate(name)) return bindAggregate(name, node, inputs, scope);
+  const result = isSetFunction(name) ? bindSetCall(name, inputs, scope) : call(name, inputs, scope);
+  for (const [field, option] of Object.entries(AGGREGATE_OPTIONS))
+    if (field in node)
+      throw new SqlError(
+        "42809",
+        `${option === "*" ? `${name}(*)` : option} specified, but ${name} is not an aggregate function`,
+      );
+  return result;
+}
+
+/** The values of the select list's set-returning calls are the columns of a hidden relation. */
+function bindSetCall(name: string, inputs: readonly Expression[], scope: Scope): Expression {
+  if (scope.clause !== "SELECT" || inputs.some((input) => readsSet(input, scope)))
+    throw new UnsupportedError(`set-returning functions in ${scope.clause === "SELECT" ? "each other" : scope.clause}`);
+  const set = resolveSetFunction(name, inputs);
+  scope.sets ??= { relation: scope.addRelation("", [], "rows"), calls: [] };
+  return columnExpression(scope.sets.relation, scope.sets.calls.push(set) - 1, { type: set.type, modifier: -1 });
+}
+
+export function readsSet(expression: Expression, scope: Scope): boolean {
+  return scope.sets !== null && columnsOf(expression).some(({ relation }) => relation === scope.sets!.relation);
+}
+
+export function hasAggregate(expression: Expression): boolean {
+  return someNode(expression, ({ label }) => label.startsWith("aggregate "));
+}
+
+export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Expression): SortKey[] {
+  return nodes.map((node) => {
+    const { node: key, sortby_dir, sortby_nulls } = (node as { SortBy: SortBy }).SortBy;
+    if (sortby_dir === "SORTBY_USING") throw new UnsupportedError("ORDER BY with USING");
+    const expression = typed(bind(key!));
+    requireComparable(expression.type, "ordering");
+    const isDescending = sortby_dir === "SORTBY_DESC";
+    const isNullsFirst = sortby_nulls === "SORTBY_NULLS_DEFAULT" ? isDescending : sortby_nulls === "SORTBY_NULLS_FIRST";
+    return { expression, isDescending, isNullsFirst };
+  });
+}
+
+function bindAggregate(name: string, node: FuncCall, given: readonly Expression[], scope: Scope): Expression {
+  const { clause } = scope;
+  scope.clause = "FILTER";
+  const filter = node.agg_filter ? required(scope.bind(node.agg_filter), TYPES.bool, "FILTER") : null;
+  scope.clause = clause;
+  const aggregate = resolveAggregate(name, typesOf(given));
+  if (aggregate === null) throw new UnsupportedError(`the aggregate ${name}`);
+  if (given.length === 0 && !node.agg_star)
+    throw new SqlError("42809", `${name}(*) must be used to call a parameterless aggregate function`);
+  const isDistinct = node.agg_distinct === true;
+  const inputs = coerceAll(given, aggregate.parameters).map((input) => (isDistinct ? typed(input) : input));
+  const order = sortKeysOf(node.agg_order, (key) => scope.bind(key));
+  if (isDistinct) {
+    for (const { type } of inputs) requireComparable(type, "equality");
+    if (!order.every((key) => inputs.some((input) => isSame(input, key.expression))))
+      throw new SqlError("42P10", "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list");
+  }
+  const operands = [...inputs, ...order.map((key) => key.expression), ...(filter === null ? [] : [filter])];
+  const columns = operands.flatMap(columnsOf);
+  if (columns.length > 0 && columns.every(({ relation }) => relation.scope !== scope))
+    throw new UnsupportedError("aggregates over the columns of an outer query");
+  if (operands.some(hasAggregate)) throw new SqlError("42803", "aggregate function calls cannot be nested");
+  if (!AGGREGATING_CLAUSES.includes(clause))
+    throw new SqlError("42803", `aggregate functions are not allowed in ${clause}`);
+
+  const directions = order.map((key) => `${key.isDescending}/${key.isNullsFirst}`);
+  const label = `aggregate ${name} ${inputs.length} ${isDistinct} ${directions.join()}`;
+  const slot = scope.aggregates.length;
+  const expression = expressionOf({
+    type: aggregate.result,
+    label,
+    operands,
+    volatility: "stable",
+    evaluate: (frame) => frame.aggregates![slot]!,
+  });
+  const earlier = scope.aggregates.find((other) => isSame(other.expression, expression));
+  if (earlier !== undefined) return earlier.expression;
+  scope.aggregates.push({ aggregate, inputs, filter, order, isDistinct, expression });
+  return expression;
+}

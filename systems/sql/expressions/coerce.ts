@@ -1,0 +1,89 @@
+/** Conversions of expressions to other types. They also give literals and parameters their types. */
+import { SqlError } from "../errors.ts";
+import { castOf, commonType, fitterOf, type SqlType, TYPES, unchanged, type Value } from "../types/index.ts";
+import { computed, constant, type Expression, isUntyped } from "./expression.ts";
+
+type Context = "implicit" | "assignment" | "explicit";
+type Target = { readonly type: SqlType; readonly modifier: number };
+
+function converted(operand: Expression, target: Target, convert: (value: Value) => Value): Expression {
+  return computed({ type: target.type, modifier: target.modifier, label: "cast", operands: [operand] }, ([value]) =>
+    value === null ? null : convert(value!),
+  );
+}
+
+/** Null if there is no such cast. */
+export function tryCoerce(expression: Expression, type: SqlType, context: Context): Expression | null {
+  if (expression.type === type || type === TYPES.unknown) return expression;
+  if (expression.resolve !== undefined) return expression.resolve(type);
+  const cast = castOf(expression.type, type, context);
+  if (cast === null) return null;
+  if (isUntyped(expression) && expression.constant !== undefined)
+    return constant(type, expression.constant === null ? null : cast(expression.constant));
+  return cast === unchanged
+    ? { ...expression, type, modifier: -1 }
+    : converted(expression, { type, modifier: -1 }, cast);
+}
+
+export function coerce(expression: Expression, type: SqlType, context: Context = "implicit"): Expression {
+  const result = tryCoerce(expression, type, context);
+  if (result !== null) return result;
+  throw new SqlError("42846", `cannot cast type ${expression.type.displayName} to ${type.displayName}`);
+}
+
+export function coerceAll(expressions: readonly Expression[], types: readonly SqlType[]): Expression[] {
+  return expressions.map((expression, index) => coerce(expression, types[index]!));
+}
+
+/** Applies a length or precision. */
+export function fitted(expression: Expression, modifier: number, isExplicit: boolean): Expression {
+  if (expression.modifier === modifier) return expression;
+  const fit = fitterOf(expression.type, modifier, isExplicit);
+  return fit === null ? { ...expression, modifier } : converted(expression, { type: expression.type, modifier }, fit);
+}
+
+/** Converts a value that is to be stored in a column. `what` is "expression" or "default expression". */
+export function assign(
+  expression: Expression,
+  column: Target & { readonly name: string },
+  what = "expression",
+): Expression {
+  const result = tryCoerce(expression, column.type, "assignment");
+  if (result !== null) return fitted(result, column.modifier, false);
+  throw new SqlError(
+    "42804",
+    `column "${column.name}" is of type ${column.type.displayName} but ${what} is of type ${expression.type.displayName}`,
+    { hint: "You will need to rewrite or cast the expression." },
+  );
+}
+
+/** Converts the argument of a construct that takes one type, such as WHERE or LIMIT. */
+export function required(expression: Expression, type: SqlType, construct: string): Expression {
+  const result = tryCoerce(expression, type, "assignment");
+  if (result !== null) return result;
+  const message = `argument of ${construct} must be type ${type.displayName}, not type ${expression.type.displayName}`;
+  throw new SqlError("42804", message);
+}
+
+/** An untyped literal or parameter becomes text. */
+export function typed(expression: Expression): Expression {
+  return isUntyped(expression) ? coerce(expression, TYPES.text) : expression;
+}
+
+/** Converts the alternatives of CASE, UNION and the like to their common type. */
+export function unify(construct: string, expressions: readonly Expression[]): Target & { operands: Expression[] } {
+  const type = commonType(
+    construct,
+    expressions.map((expression) => expression.type),
+  );
+  const operands = expressions.map((expression) => {
+    const result = tryCoerce(expression, type, "implicit");
+    if (result !== null) return result;
+    throw new SqlError(
+      "42846",
+      `${construct} could not convert type ${expression.type.displayName} to ${type.displayName}`,
+    );
+  });
+  const { modifier } = operands[0]!;
+  return { type, modifier: operands.every((operand) => operand.modifier === modifier) ? modifier : -1, operands };
+}

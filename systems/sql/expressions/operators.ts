@@ -1,0 +1,225 @@
+/** Operators, and the constructs that are built on them: IN, ANY, BETWEEN, IS DISTINCT FROM, NULLIF, row comparisons. */
+import type { A_Expr, Node } from "libpg-query";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { type Routine, resolveOperator } from "../functions/index.ts";
+import { namesOf, refuseOtherFields } from "../syntax.ts";
+import { arrayOf, castOf, commonType, type SqlType, TYPES, type Value } from "../types/index.ts";
+import { coerce, coerceAll, required } from "./coerce.ts";
+import { junction, negation } from "./conditionals.ts";
+import { applied, computed, type Expression, invoke, isUntyped, relationsUsed } from "./expression.ts";
+import type { Scope } from "./scope.ts";
+
+const COMPARISONS: readonly string[] = ["=", "<", "<=", ">", ">="];
+/** From this length on, a list that is searched again gets a hash table. */
+const HASHED_LIST_LENGTH = 9;
+
+/** The name of a function or operator, which may be qualified by pg_catalog. */
+export function builtInName(what: string, nodes: readonly Node[] | undefined): string {
+  const names = namesOf(nodes);
+  if (names.length === 1 || (names.length === 2 && names[0] === "pg_catalog")) return names.at(-1)!;
+  throw new UnsupportedError(`the ${what} ${names.join(".")}`);
+}
+
+function resolved(name: string, left: Expression, right: Expression): [Routine, Expression[]] {
+  const routine = resolveOperator(name, left.type, right.type);
+  return [routine, coerceAll([left, right], routine.parameters)];
+}
+
+export function binary(name: string, a: Expression, b: Expression): Expression {
+  const [routine, operands] = resolved(name, a, b);
+  const [left, right] = operands as [Expression, Expression];
+  const comparison = { operator: name, left, right, rightType: right.type, isList: false };
+  return applied(name, routine, operands, COMPARISONS.includes(name) ? comparison : undefined);
+}
+
+/** `left name ANY (list)` or ALL. `listOf` gets the type that the elements must have, and gives an expression for their array. */
+export function quantified(
+  name: string,
+  isAny: boolean,
+  subject: Expression,
+  element: SqlType,
+  listOf: (element: SqlType) => Expression,
+): Expression {
+  const routine = resolveOperator(name, subject.type, element);
+  if (routine.result !== TYPES.bool)
+    throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean");
+  const [leftType, rightType] = routine.parameters as [SqlType, SqlType];
+  const [left, right] = [coerce(subject, leftType), listOf(rightType)];
+  const isMembership = name === (isAny ? "=" : "<>");
+  const comparison = isAny && isMembership ? { operator: name, left, right, rightType, isList: true } : undefined;
+  /** Null for a list that has been seen once. */
+  const tables = new WeakMap<readonly Value[], Set<string | null> | null>();
+  const label = `${name} ${isAny ? "ANY" : "ALL"}`;
+  const { volatility } = routine;
+  return computed({ type: TYPES.bool, label, operands: [left, right], volatility, comparison }, (values, frame) => {
+    const [value, list] = values as [Value, readonly Value[] | null];
+    if (list === null) return null;
+    if (isMembership && value !== null && list.length >= HASHED_LIST_LENGTH) {
+      let keys = tables.get(list);
+      if (keys === null)
+        tables.set(list, (keys = new Set(list.map((item) => (item === null ? null : rightType.key(item))))));
+      if (keys !== undefined) return keys.has(leftType.key(value)) ? isAny : keys.has(null) ? null : !isAny;
+      tables.set(list, null);
+    }
+    let sawNull = false;
+    for (const item of list) {
+      const result = invoke(routine, [value, item], frame.execution.environment);
+      if (result === isAny) return isAny;
+      sawNull ||= result === null;
+    }
+    return sawNull ? null : !isAny;
+  });
+}
+
+export function arrayExpression(element: SqlType, operands: readonly Expression[], modifier = -1): Expression {
+  if (element.element) throw new UnsupportedError("multidimensional arrays");
+  return computed({ type: arrayOf(element), modifier, label: "ARRAY", operands }, (values) => values);
+}
+
+function overArray(name: string, isAny: boolean, left: Expression, array: Expression): Expression {
+  const element = isUntyped(array) ? TYPES.unknown : array.type.element;
+  if (!element) throw new SqlError("42809", "op ANY/ALL (array) requires array on right side");
+  return quantified(name, isAny, left, element, (type) => coerce(array, arrayOf(type)));
+}
+
+function commonTypeOrNull(expressions: readonly Expression[]): SqlType | null {
+  const types = expressions.map(({ type }) => type);
+  try {
+    const common = commonType("IN", types);
+    return types.every((type) => castOf(type, common, "implicit") !== null) ? common : null;
+  } catch (error) {
+    if (error instanceof SqlError && (error.code === "42804" || error.code === "42846")) return null;
+    throw error;
+  }
+}
+
+/** As in Postgres, the items without columns become one array if they have a common type, and the others are compared singly. */
+function inList(name: string, left: Expression, items: readonly Expression[], scope: Scope): Expression {
+  const isAny = name === "=";
+  const fixed = new Set(items.filter((item) => relationsUsed(item, scope).length === 0));
+  const type = fixed.size > 1 ? commonTypeOrNull([left, ...fixed]) : null;
+  const tests: Expression[] = [];
+  if (type !== null && !type.element) {
+    const elements = [...fixed].map((item) => coerce(item, type));
+    tests.push(overArray(name, isAny, left, arrayExpression(type, elements)));
+  } else fixed.clear();
+  for (const item of items) if (!fixed.has(item)) tests.push(binary(name, left, item));
+  return junction(isAny ? "OR" : "AND", tests);
+}
+
+export function nullTest(operand: Expression, isNull: boolean): Expression {
+  const label = isNull ? "IS NULL" : "IS NOT NULL";
+  return computed({ type: TYPES.bool, label, operands: [operand] }, ([value]) => (value === null) === isNull);
+}
+
+function distinct(a: Expression, b: Expression): Expression {
+  if (b.constant === null && isUntyped(b)) return nullTest(a, false);
+  if (a.constant === null && isUntyped(a)) return nullTest(b, false);
+  const [routine, operands] = resolved("=", a, b);
+  const { volatility } = routine;
+  return computed({ type: TYPES.bool, label: "IS DISTINCT FROM", operands, volatility }, (values, frame) =>
+    values.includes(null) ? values[0] !== values[1] : !routine.call(values, frame.execution.environment),
+  );
+}
+
+function nullIf(a: Expression, b: Expression): Expression {
+  const [routine, operands] = resolved("=", a, b);
+  const { type, modifier } = operands[0]!;
+  return computed({ type, modifier, label: "NULLIF", operands, volatility: routine.volatility }, (values, frame) =>
+    invoke(routine, values, frame.execution.environment) === true ? null : values[0]!,
+  );
+}
+
+/** The fields of `(a, b)` or `ROW(a, b)`; null for any other node. */
+export function fieldsOf(node: Node | undefined, scope: Scope): Expression[] | null {
+  if (node === undefined || !("RowExpr" in node)) return null;
+  if (node.RowExpr.args === undefined) throw new UnsupportedError("empty rows");
+  return node.RowExpr.args.map((field) => scope.bind(field));
+}
+
+function pairwise(left: Expression[], right: Expression[], test: (a: Expression, b: Expression) => Expression) {
+  if (left.length !== right.length) throw new SqlError("42601", "unequal number of entries in row expressions");
+  return left.map((field, index) => test(field, right[index]!));
+}
+
+export function compareRows(name: string, left: Expression[], right: Expression[]): Expression {
+  const each = (operator: string) => pairwise(left, right, (a, b) => binary(operator, a, b));
+  if (name === "=" || name === "<>") return junction(name === "=" ? "AND" : "OR", each(name));
+  if (!COMPARISONS.includes(name)) throw new UnsupportedError(`the operator ${name} on rows`);
+  const [last, strict, equal] = [each(name).at(-1)!, each(name[0]!), each("=")];
+  const earlier = strict.slice(0, -1);
+  if (earlier.length > 32 || [...left, ...right].some(({ volatility }) => volatility === "volatile"))
+    throw new UnsupportedError("ordering comparisons of long or volatile rows");
+  const whole = earlier.reduceRight(
+    (rest, test, index) => junction("OR", [test, junction("AND", [equal[index]!, rest])]),
+    last,
+  );
+  // The first test follows from the second, and lets an index serve keyset pagination.
+  return junction("AND", [binary(`${name[0]}=`, left[0]!, right[0]!), whole]);
+}
+
+function itemsOf(node: Node | undefined): Node[] {
+  return (node as { List: { items: Node[] } }).List.items;
+}
+
+export function bindOperator(node: A_Expr, scope: Scope): Expression {
+  refuseOtherFields("an operator", node, ["kind", "name", "lexpr", "rexpr", "rexpr_list_start", "rexpr_list_end"]);
+  const name = builtInName("operator", node.name);
+  const left = () => scope.bind(node.lexpr!);
+  const right = () => scope.bind(node.rexpr!);
+  const rowOf = (side: Node | undefined) => fieldsOf(side, scope);
+  const isRows = [node.lexpr, node.rexpr].every((side) => side !== undefined && "RowExpr" in side);
+  switch (node.kind) {
+    case "AEXPR_OP":
+    case "AEXPR_LIKE":
+    case "AEXPR_ILIKE": {
+      if (isRows) return compareRows(name, rowOf(node.lexpr)!, rowOf(node.rexpr)!);
+      if (node.lexpr !== undefined) return binary(name, left(), right());
+      const operand = right();
+      const routine = resolveOperator(name, null, operand.type);
+      return applied(name, routine, coerceAll([operand], routine.parameters));
+    }
+    case "AEXPR_OP_ANY":
+    case "AEXPR_OP_ALL":
+      return overArray(name, node.kind === "AEXPR_OP_ANY", left(), right());
+    case "AEXPR_DISTINCT":
+    case "AEXPR_NOT_DISTINCT": {
+      const test = isRows
+        ? junction("OR", pairwise(rowOf(node.lexpr)!, rowOf(node.rexpr)!, distinct))
+        : distinct(left(), right());
+      return node.kind === "AEXPR_DISTINCT" ? test : negation(test);
+    }
+    case "AEXPR_NULLIF":
+      return nullIf(left(), right());
+    case "AEXPR_IN": {
+      const items = itemsOf(node.rexpr);
+      if (![node.lexpr!, ...items].every((item) => "RowExpr" in item))
+        return inList(
+          name,
+          left(),
+          items.map((item) => scope.bind(item)),
+          scope,
+        );
+      const row = rowOf(node.lexpr)!;
+      return junction(
+        name === "=" ? "OR" : "AND",
+        items.map((item) => compareRows(name, row, rowOf(item)!)),
+      );
+    }
+    case "AEXPR_BETWEEN":
+    case "AEXPR_NOT_BETWEEN":
+    case "AEXPR_BETWEEN_SYM":
+    case "AEXPR_NOT_BETWEEN_SYM": {
+      const [low, high] = itemsOf(node.rexpr) as [Node, Node];
+      const bound = (operator: string, end: Node) =>
+        required(binary(operator, left(), scope.bind(end)), TYPES.bool, "AND");
+      const between = (from: Node, to: Node) => junction("AND", [bound(">=", from), bound("<=", to)]);
+      const test = node.kind.endsWith("SYM")
+        ? junction("OR", [between(low, high), between(high, low)])
+        : between(low, high);
+      return node.kind.includes("NOT") ? negation(test) : test;
+    }
+    default:
+      throw new UnsupportedError("SIMILAR TO");
+  }
+}

@@ -1,0 +1,58 @@
+/** The functions that return a set of values. */
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { chooseOverload, type Environment, resolveOperator } from "../functions/index.ts";
+import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { coerceAll } from "./coerce.ts";
+import { type Expression, isUntyped } from "./expression.ts";
+import type { SetCall } from "./scope.ts";
+
+export function isSetFunction(name: string): boolean {
+  return name === "generate_series" || name === "unnest";
+}
+
+export function resolveSetFunction(name: string, inputs: readonly Expression[]): SetCall {
+  return name === "unnest" ? unnest(inputs) : series(inputs);
+}
+
+function unnest(operands: readonly Expression[]): SetCall {
+  const [array] = operands;
+  if (operands.length === 1 && isUntyped(array!)) throw new SqlError("42725", "function unnest(unknown) is not unique");
+  if (operands.length !== 1 || !array!.type.element)
+    throw new UnsupportedError(`the function unnest(${operands.map(({ type }) => type.displayName).join(", ")})`);
+  return { type: array!.type.element, operands, values: ([items]) => items as readonly Value[] };
+}
+
+function series(inputs: readonly Expression[]): SetCall {
+  const overloads: { parameters: SqlType[] }[] = [];
+  for (const type of [TYPES.int4, TYPES.int8, TYPES.numeric])
+    overloads.push({ parameters: [type, type] }, { parameters: [type, type, type] });
+  for (const type of [TYPES.timestamp, TYPES.timestamptz]) overloads.push({ parameters: [type, type, TYPES.interval] });
+  const { parameters } = chooseOverload(
+    "generate_series",
+    overloads,
+    inputs.map(({ type }) => type),
+  );
+  const [type, , stepType = type] = parameters as [SqlType, SqlType, SqlType?];
+  const plus = resolveOperator("+", type, stepType);
+  const isInteger = type === TYPES.int4 || type === TYPES.int8;
+  function* values([start, stop, step = stepType.parse("1")]: Value[], environment: Environment): Iterable<Value> {
+    if (type === TYPES.numeric && [start!, stop!, step].some((value) => !/\d/.test(type.format(value))))
+      throw new SqlError("22023", "a series cannot have NaN or infinity as a bound or step");
+    const direction = Math.sign(stepType.compare(step, stepType.parse("0")));
+    if (direction === 0) throw new SqlError("22023", "step size cannot equal zero");
+    for (
+      let value: Value = start!;
+      direction * type.compare(value, stop!) <= 0;
+      value = plus.call([value, step], environment)
+    ) {
+      yield value;
+      // The value after the last may be out of range.
+      if (
+        isInteger &&
+        direction * Number(BigInt(value as number) + BigInt(step as number) - BigInt(stop as number)) > 0
+      )
+        return;
+    }
+  }
+  return { type, operands: coerceAll(inputs, parameters), values };
+}

@@ -1,0 +1,138 @@
+/** Subqueries in expressions. One that reads nothing of the levels around it runs at most once for each statement. */
+import type { SelectStmt, SubLink } from "libpg-query";
+import { textOfTree } from "../catalog/definition.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import type { Row } from "../execution.ts";
+import { collect, rowsOf, sizeOfRow } from "../query/batches.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { arrayOf, type SqlType, TYPES, type Value } from "../types/index.ts";
+import { coerce, typed } from "./coerce.ts";
+import { columnsOf, computed, type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
+import { builtInName, compareRows, fieldsOf, quantified } from "./operators.ts";
+import type { Query, Scope } from "./scope.ts";
+
+/** The clauses of DDL, and their names in the error. */
+const WITHOUT_SUBQUERIES: { readonly [clause: string]: string } = {
+  "check constraints": "check constraint",
+  "DEFAULT expressions": "DEFAULT expression",
+  "index predicates": "index predicate",
+  "index expressions": "index expression",
+};
+
+/**
+ * Runs `compute` once for each row of the nearest level that `references` read, or once for the statement. The frames
+ * belong to `scope`. `isKept` tells `compute` whether its result lives as long as the statement.
+ */
+export function cached<Result>(
+  scope: Scope,
+  references: readonly Expression[],
+  compute: (frame: Frame, isKept: boolean) => Result,
+): (frame: Frame) => Result {
+  const owners = references.flatMap(columnsOf).map(({ relation }) => relation.scope);
+  const distance = scope.levels().findIndex((level) => owners.includes(level));
+  if (distance === 0) return (frame) => compute(frame, false);
+  const results = new WeakMap<object, Result>();
+  return (frame) => {
+    const key = distance < 0 ? frame.execution : frameAbove(frame, distance);
+    if (!results.has(key)) results.set(key, compute(frame, distance < 0));
+    return results.get(key)!;
+  };
+}
+
+/** An expression whose value `finish` computes from the first `limit` rows of a query. */
+function fromRows(
+  query: Query,
+  outputs: readonly Expression[],
+  limit: number,
+  result: { readonly type: SqlType; readonly modifier?: number; readonly label: string },
+  finish: (rows: Row[]) => Value,
+): Expression {
+  const operands = query.scope.outerReferences;
+  const evaluate = cached(query.scope.parent!, operands, async (frame, isKept) => {
+    const rows = await collect(rowsOf(query, outputs, frame, limit), frame.execution, limit);
+    if (!isKept) for (const row of rows) frame.execution.charge(-sizeOfRow(row));
+    return finish(rows);
+  });
+  // Without outer references even a volatile subquery has one value, so an index can be searched for it.
+  const volatility = operands.length > 0 && query.scope.isVolatile ? "volatile" : "stable";
+  return expressionOf({ ...result, operands, evaluate, isAsync: true, volatility });
+}
+
+export function bindSubquery(node: SubLink, scope: Scope): Expression {
+  refuseOtherFields("a subquery", node, ["subLinkType", "testexpr", "operName", "subselect"]);
+  const place = WITHOUT_SUBQUERIES[scope.clause];
+  if (place !== undefined) throw new SqlError("0A000", `cannot use subquery in ${place}`);
+  const query = scope.binder.plan((node.subselect as { SelectStmt: SelectStmt }).SelectStmt, scope);
+  const outputs = query.outputs.map(typed);
+  scope.binder.subqueryNames.set(node, query.columns[0]?.name ?? "");
+  // Subqueries with the same text are the same expression, for example in the select list and in GROUP BY.
+  const label = `subquery ${textOfTree(node)}`;
+  const column = (items: readonly Expression[], type: SqlType) =>
+    fromRows(query, items, Infinity, { type, label }, (rows) => rows.map((row) => row[0]!));
+  switch (node.subLinkType) {
+    case "EXISTS_SUBLINK":
+      return fromRows(query, [], 1, { type: TYPES.bool, label }, (rows) => rows.length > 0);
+    case "EXPR_SUBLINK":
+    case "ARRAY_SUBLINK": {
+      if (outputs.length !== 1) throw new SqlError("42601", "subquery must return only one column");
+      const { type, modifier } = outputs[0]!;
+      if (node.subLinkType === "ARRAY_SUBLINK") {
+        if (type.element) throw new UnsupportedError("multidimensional arrays");
+        return { ...column(outputs, arrayOf(type)), modifier };
+      }
+      return fromRows(query, outputs, 2, { type, modifier, label }, (rows) => {
+        if (rows.length > 1)
+          throw new SqlError("21000", "more than one row returned by a subquery used as an expression");
+        return rows[0]?.[0] ?? null;
+      });
+    }
+    case "ANY_SUBLINK":
+    case "ALL_SUBLINK": {
+      const name = node.operName === undefined ? "=" : builtInName("operator", node.operName);
+      const isAny = node.subLinkType === "ANY_SUBLINK";
+      const left = fieldsOf(node.testexpr, scope) ?? [scope.bind(node.testexpr!)];
+      if (left.length !== outputs.length)
+        throw new SqlError("42601", `subquery has too ${left.length < outputs.length ? "many" : "few"} columns`);
+      // The lists are internal, so their type is only nominal.
+      if (left.length === 1)
+        return quantified(name, isAny, left[0]!, outputs[0]!.type, (type) =>
+          column([coerce(outputs[0]!, type)], TYPES.void),
+        );
+      return overRows(
+        name,
+        isAny,
+        left,
+        outputs,
+        fromRows(query, outputs, Infinity, { type: TYPES.void, label }, (rows) => rows),
+      );
+    }
+    default:
+      throw new UnsupportedError("this kind of subquery");
+  }
+}
+
+/** `(a, b) IN (SELECT …)`: compares with each row in turn, which is the frame's subject. */
+function overRows(
+  name: string,
+  isAny: boolean,
+  left: Expression[],
+  outputs: Expression[],
+  list: Expression,
+): Expression {
+  const fields = outputs.map(({ type }, index) =>
+    expressionOf({ type, label: "subject", evaluate: (frame) => (frame.subject as Row)[index]! }),
+  );
+  const test = compareRows(name, left, fields);
+  if (test.volatility === "volatile") throw new UnsupportedError("comparing a volatile row with a subquery");
+  const { evaluate } = computed({ type: TYPES.bool, label: "rows", operands: [list] }, async ([rows], frame) => {
+    let result: Value = !isAny;
+    for (const subject of rows as readonly Row[]) {
+      const value = await test.evaluate({ ...frame, subject });
+      if (value === isAny) return isAny;
+      if (value === null) result = null;
+    }
+    await frame.execution.checkpoint();
+    return result;
+  });
+  return expressionOf({ type: TYPES.bool, label: `rows ${isAny}`, operands: [test, list], evaluate });
+}

@@ -1,0 +1,88 @@
+/** Turns a SELECT, INSERT, UPDATE or DELETE into a plan that can run many times. */
+import type { Node, RangeVar, WithClause } from "libpg-query";
+import { UnsupportedError } from "./errors.ts";
+import { type Cursor, cursorOf, type Execution, type Statement } from "./execution.ts";
+import { frameOf } from "./expressions/expression.ts";
+import type { Catalog, CommonTable, Scope } from "./expressions/scope.ts";
+import { resultOf } from "./expressions/targets.ts";
+import { batchesOf, batchesOfCursor, collect, rowsOf } from "./query/batches.ts";
+import { rootScope } from "./query/root-scope.ts";
+import { bindWith } from "./query/with.ts";
+import { kindOf } from "./syntax.ts";
+import type { SqlType } from "./types/index.ts";
+import { planDelete } from "./write/delete.ts";
+import { planInsert } from "./write/insert.ts";
+import { planUpdate } from "./write/update.ts";
+
+export type Plan = Statement & {
+  readonly parameterTypes: readonly SqlType[];
+  readonly isReadOnly: boolean;
+  /** What a read-only transaction refuses it as, such as "SELECT FOR UPDATE". */
+  readonly writeCommand: string | null;
+};
+
+/** The names that may be tables, in order of appearance. Some may turn out to be WITH queries. */
+export function relationsOf(statement: Node): RangeVar[] {
+  const names: RangeVar[] = [];
+  const pending: object[] = [statement];
+  for (const node of pending) {
+    if ("relname" in node) names.push(node as RangeVar);
+    for (const [field, value] of Object.entries(node))
+      if (typeof value === "object" && field !== "lockedRels") pending.push(value);
+  }
+  return names;
+}
+
+function withClauseOf(node: Node): WithClause | undefined {
+  return (Object.values(node)[0] as { withClause?: WithClause }).withClause;
+}
+
+function planWrite(node: Node, scope: Scope): Statement {
+  scope.binder.writeCommand ??= kindOf(node).replace("Stmt", "").toUpperCase();
+  if ("InsertStmt" in node) return planInsert(node.InsertStmt, scope);
+  if ("UpdateStmt" in node) return planUpdate(node.UpdateStmt, scope);
+  if ("DeleteStmt" in node) return planDelete(node.DeleteStmt, scope);
+  throw new UnsupportedError(scope.binder.writeCommand);
+}
+
+function planMain(node: Node, scope: Scope): Statement {
+  if (!("SelectStmt" in node)) return planWrite(node, scope);
+  const { withClause: _bound, ...select } = node.SelectStmt;
+  const query = scope.binder.plan(select, scope);
+  const { columns, expressions } = resultOf(query);
+  return {
+    columns,
+    run: (execution) => cursorOf(rowsOf(query, expressions, frameOf(execution)), (count) => `SELECT ${count}`),
+  };
+}
+
+/** Data-modifying WITH queries run even if nothing reads them: after the main statement, the last one first. */
+function finishing(main: Cursor, writes: readonly CommonTable[], execution: Execution): Cursor {
+  async function* rows() {
+    const kept = await collect(batchesOfCursor(main), execution);
+    for (const write of writes.toReversed()) for await (const _ of write.rows(frameOf(execution))) break;
+    yield* batchesOf(kept, execution);
+  }
+  return cursorOf(rows(), () => main.tag());
+}
+
+/** `declared` has the types that the client gave for the first parameters, and null where it gave none. */
+export function planStatement(node: Node, catalog: Catalog, declared: readonly (SqlType | null)[] | null): Plan {
+  const scope = rootScope(catalog, declared);
+  const writes = bindWith(withClauseOf(node), scope, (write) => {
+    if (withClauseOf(write) !== undefined) throw new UnsupportedError("WITH inside a data-modifying WITH query");
+    return planWrite(write, scope);
+  });
+  const main = planMain(node, scope);
+  const { parameters, failure, writeCommand } = scope.binder;
+  return {
+    parameterTypes: parameters.finish(),
+    columns: main.columns,
+    isReadOnly: writeCommand === null,
+    writeCommand,
+    run(execution) {
+      if (failure !== undefined) throw failure;
+      return writes.length === 0 ? main.run(execution) : finishing(main.run(execution), writes, execution);
+    },
+  };
+}

@@ -1,0 +1,172 @@
+/** Chooses the index for reading a table. There are no statistics: the index that the conditions narrow most wins. */
+import { compareBytes } from "../../kit/byte-string.ts";
+import type { Index } from "../catalog/table.ts";
+import type { Batches, Found } from "../execution.ts";
+import { bindCondition } from "../expressions/bind.ts";
+import { conjunctsOf } from "../expressions/conditionals.ts";
+import {
+  type Comparison,
+  type Expression,
+  evaluateAll,
+  type Frame,
+  isSame,
+  relationsUsed,
+} from "../expressions/expression.ts";
+import { namespaceOf, type Relation, type SortKey } from "../expressions/scope.ts";
+import { keyPart } from "../storage/keys.ts";
+import { scanTable } from "../storage/scan.ts";
+import { TYPES, type Value } from "../types/index.ts";
+
+const MIRRORED: { readonly [operator: string]: string } = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
+
+export const SCORES = { unique: 100, equality: 10, list: 8, bound: 3, order: 2, partial: 4 } as const;
+
+export type Path = {
+  readonly score: number;
+  /** Whether it gives the rows in the order that was asked for. */
+  readonly isOrdered: boolean;
+  /** Whether it looks up values of other relations of its level. */
+  readonly isLookup: boolean;
+  /** The rows are a superset of those that meet the conditions. */
+  scan(frame: Frame, wanted?: number): Batches<Found>;
+};
+
+/** The comparisons among `conditions` of something of `relation` alone, on the left, with something that is known. */
+export function comparisonsOf(
+  relation: Relation,
+  conditions: readonly Expression[],
+  known: ReadonlySet<Relation>,
+): Comparison[] {
+  const used = (side: Expression) => relationsUsed(side, relation.scope);
+  return conditions
+    .flatMap(({ comparison, volatility }) => {
+      if (comparison === undefined || volatility === "volatile") return [];
+      const { operator, left, right, isList } = comparison;
+      if (isList) return [comparison];
+      return [comparison, { operator: MIRRORED[operator]!, left: right, right: left, rightType: left.type, isList }];
+    })
+    .filter(({ left, right }) => {
+      const own = used(left);
+      return own.length === 1 && own[0] === relation && used(right).every((other) => known.has(other));
+    });
+}
+
+/** The position of the column that an expression is, or -1. A cast that keeps the value may still change the order. */
+function positionIn(relation: Relation, { column, type }: Expression): number {
+  if (column?.relation !== relation) return -1;
+  const stored = relation.table!.columns[column.index]!.type;
+  return stored === type || (stored === TYPES.varchar && type === TYPES.text) ? column.index : -1;
+}
+
+/** Whether every row that meets the conditions is in the index. */
+function isCovered(relation: Relation, index: Index, conditions: readonly Expression[]): boolean {
+  if (index.predicate === null) return true;
+  const { scope } = relation;
+  const names = namespaceOf(relation);
+  const { table } = relation;
+  const aliased = { ...names, relations: [{ ...relation, name: table!.name }] };
+  const predicate = scope.seeing(aliased, () => bindCondition(index.predicate!, scope, "index predicates"));
+  const isImplied = (part: Expression, condition: Expression) => {
+    const { comparison } = condition;
+    const isCompared =
+      part.label === "IS NOT NULL" && comparison !== undefined && isSame(part.operands[0]!, comparison.left);
+    return isCompared || isSame(part, condition);
+  };
+  return conjunctsOf(predicate).every((part) => conditions.some((condition) => isImplied(part, condition)));
+}
+
+/** Null if the index does not give this order. `fixed` are the columns that have one value. */
+function directionOf(relation: Relation, index: Index, fixed: readonly number[], order: readonly SortKey[]) {
+  const columns = index.columns.filter((column) => !fixed.includes(column));
+  const keys = order.filter(({ expression }) => !fixed.includes(positionIn(relation, expression)));
+  const isBackward = keys[0]?.isDescending ?? false;
+  const fits = keys.every(({ expression, isDescending, isNullsFirst }, at) => {
+    const column = positionIn(relation, expression);
+    if (column !== columns[at] || isDescending !== isBackward) return false;
+    return isNullsFirst === isBackward || relation.table!.columns[column]!.isNotNull;
+  });
+  return order.length > 0 && fits ? { isBackward } : null;
+}
+
+function pathOf(relation: Relation, index: Index, comparisons: readonly Comparison[], order: readonly SortKey[]): Path {
+  const on = (column: number | undefined) => comparisons.filter(({ left }) => positionIn(relation, left) === column);
+  const equalities: Comparison[] = [];
+  for (const column of index.columns) {
+    const tests = on(column).filter(({ operator }) => operator === "=");
+    // A second list would multiply the number of lookups.
+    const test =
+      tests.find(({ isList }) => !isList) ?? (equalities.some(({ isList }) => isList) ? undefined : tests[0]);
+    if (test === undefined) break;
+    equalities.push(test);
+  }
+  const next = on(index.columns[equalities.length]);
+  const low = next.find(({ operator }) => operator[0] === ">");
+  const high = next.find(({ operator }) => operator[0] === "<");
+  const tests = [...equalities, low, high].filter((test) => test !== undefined);
+  const operands = tests.map(({ right }) => right);
+  const fixed = index.columns.filter((_, at) => equalities[at]?.isList === false);
+  const direction = directionOf(relation, index, fixed, order);
+
+  let score = (tests.length - equalities.length) * SCORES.bound + (direction === null ? 0 : SCORES.order);
+  if (index.isUnique && equalities.length === index.columns.length) score += SCORES.unique;
+  for (const { isList } of equalities) score += isList ? SCORES.list : SCORES.equality;
+  if (index.predicate !== null) score += SCORES.partial;
+
+  const read = (frame: Frame, values: readonly Value[], wanted: number | undefined): Batches<Found> => {
+    let prefixes = values.includes(null) ? [] : [""];
+    for (const [at, { isList, rightType }] of equalities.entries()) {
+      const items = isList ? ((values[at] ?? []) as readonly Value[]).filter((item) => item !== null) : [values[at]!];
+      const parts = items.map((item) => keyPart(rightType, item));
+      const distinct = isList ? [...new Set(parts)].sort(compareBytes) : parts;
+      prefixes = prefixes.flatMap((prefix) => distinct.map((part) => prefix + part));
+    }
+    const bound = (test: Comparison | undefined) =>
+      test === undefined
+        ? null
+        : { part: keyPart(test.rightType, values[tests.indexOf(test)]!), isInclusive: test.operator.endsWith("=") };
+    return scanTable(frame.execution, relation.table!, {
+      index,
+      prefixes,
+      length: equalities.length,
+      low: bound(low),
+      high: bound(high),
+      isBackward: direction?.isBackward ?? false,
+      limitHint: wanted,
+    });
+  };
+  async function* readLater(frame: Frame, values: Promise<Value[]>, wanted: number | undefined): Batches<Found> {
+    yield* read(frame, await values, wanted);
+  }
+  return {
+    score,
+    isOrdered: direction !== null,
+    isLookup: operands.some((operand) => relationsUsed(operand, relation.scope).length > 0),
+    scan(frame, wanted) {
+      const values = evaluateAll(operands, frame);
+      return values instanceof Promise ? readLater(frame, values, wanted) : read(frame, values, wanted);
+    },
+  };
+}
+
+/** `known` are the relations whose rows are in the frame when the table is read. */
+export function choosePath(
+  relation: Relation,
+  conditions: readonly Expression[],
+  known: ReadonlySet<Relation>,
+  order: readonly SortKey[],
+): Path {
+  const table = relation.table!;
+  const comparisons = comparisonsOf(relation, conditions, known);
+  let best: Path = {
+    score: 0,
+    isOrdered: false,
+    isLookup: false,
+    scan: (frame) => scanTable(frame.execution, table, null),
+  };
+  for (const index of table.readableIndexes) {
+    if (!isCovered(relation, index, conditions)) continue;
+    const path = pathOf(relation, index, comparisons, order);
+    if (path.score > best.score) best = path;
+  }
+  return best;
+}

@@ -1,0 +1,133 @@
+/** Operations on streams of batches. */
+import type { Batches, Cursor, Execution, Row } from "../execution.ts";
+import { type Expression, evaluateAll, type Frame } from "../expressions/expression.ts";
+import type { Query } from "../expressions/scope.ts";
+import { sizeOfValue } from "../types/index.ts";
+
+const BATCH_SIZE = 256;
+/** What the objects around a kept row take. */
+const ROW_OVERHEAD = 100;
+
+export function sizeOfRow(row: Row): number {
+  return row.reduce<number>((sum, value) => sum + sizeOfValue(value), ROW_OVERHEAD);
+}
+
+export function sizeOfFrame({ records, aggregates = [], keys = [] }: Frame): number {
+  return records.reduce((sum, found) => sum + (found ? sizeOfRow(found.row) : 0), sizeOfRow([...aggregates, ...keys]));
+}
+
+/** The memory of one run of a query, which it gives back when it ends. */
+export class Memory {
+  readonly execution: Execution;
+  private bytes = 0;
+
+  constructor(execution: Execution) {
+    this.execution = execution;
+  }
+
+  charge(bytes: number): void {
+    this.bytes += bytes;
+    this.execution.charge(bytes);
+  }
+
+  release(): void {
+    if (this.bytes !== 0) this.charge(-this.bytes);
+  }
+}
+
+export async function* batchesOf<Item>(items: Iterable<Item>, execution: Execution): Batches<Item> {
+  let batch: Item[] = [];
+  for (const item of items) {
+    if (batch.push(item) < BATCH_SIZE) continue;
+    await execution.checkpoint();
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}
+
+export async function* batchesOfCursor(cursor: Cursor): Batches<Row> {
+  for (let batch = await cursor.next(); batch !== null; batch = await cursor.next()) yield batch;
+}
+
+/** Reads and charges all rows, or at least `limit`. */
+export async function collect(batches: Batches<Row>, execution: Execution, limit: number = Infinity): Promise<Row[]> {
+  const rows: Row[] = [];
+  for await (const batch of batches) {
+    for (const row of batch) {
+      execution.charge(sizeOfRow(row));
+      rows.push(row);
+    }
+    if (rows.length >= limit) break;
+  }
+  return rows;
+}
+
+/** Whether all conditions are true. It stops at the first that is not. */
+export function passes(conditions: readonly Expression[], frame: Frame, start = 0): boolean | Promise<boolean> {
+  for (let index = start; index < conditions.length; index++) {
+    const value = conditions[index]!.evaluate(frame);
+    if (value instanceof Promise) return value.then((ready) => ready === true && passes(conditions, frame, index + 1));
+    if (value !== true) return false;
+  }
+  return true;
+}
+
+/**
+ * Maps frames, and drops those that give null. Where `expressions` may have side effects or run subqueries, no frame is
+ * mapped before the consumer asks for it.
+ */
+export async function* mapFrames<Item>(
+  frames: Batches<Frame>,
+  expressions: readonly Expression[],
+  map: (frame: Frame) => Item | null | Promise<Item | null>,
+): Batches<Item> {
+  const isSingly = expressions.some(({ isAsync, volatility }) => isAsync || volatility === "volatile");
+  for await (const batch of frames) {
+    const items: Item[] = [];
+    for (const frame of batch) {
+      if (!isSingly) {
+        const item = map(frame) as Item | null;
+        if (item !== null) items.push(item);
+        continue;
+      }
+      await frame.execution.checkpoint();
+      const item = await map(frame);
+      if (item !== null) yield [item];
+    }
+    if (items.length > 0) yield items;
+  }
+}
+
+export function filtered(frames: Batches<Frame>, conditions: readonly Expression[]): Batches<Frame> {
+  if (conditions.length === 0) return frames;
+  return mapFrames(frames, conditions, (frame) => {
+    const result = passes(conditions, frame);
+    return result instanceof Promise ? result.then((isKept) => (isKept ? frame : null)) : result ? frame : null;
+  });
+}
+
+/** The rows of a query. `outputs` are its own, or conversions of them. `outer` is a frame of its parent level. */
+export function rowsOf(query: Query, outputs: readonly Expression[], outer: Frame, wanted?: number): Batches<Row> {
+  return mapFrames<Row>(query.frames(outer, wanted), outputs, (frame) => evaluateAll(outputs, frame));
+}
+
+export async function* sliced<Item>(batches: Batches<Item>, offset: number, limit: number): Batches<Item> {
+  let seen = 0;
+  for await (const batch of batches) {
+    const part = batch.slice(Math.max(offset - seen, 0), offset + limit - seen);
+    seen += batch.length;
+    if (part.length > 0) yield part;
+    if (seen >= offset + limit) return;
+  }
+}
+
+/** Equal for rows that are not distinct. */
+export function keyOfRow(expressions: readonly Expression[], values: Row, start = 0): string {
+  let key = "";
+  for (let index = 0; index < expressions.length; index++) {
+    const value = values[start + index]!;
+    key += value === null ? "\0" : `\x01${expressions[index]!.type.key(value)}`;
+  }
+  return key;
+}

@@ -1,0 +1,109 @@
+/** GROUP BY and aggregates. A group is represented by its first frame, with the values of the aggregates added. */
+import { SqlError } from "../errors.ts";
+import type { Batches } from "../execution.ts";
+import { type Expression, evaluateAll, type Frame, isSame } from "../expressions/expression.ts";
+import type { AggregateCall, Relation, Scope } from "../expressions/scope.ts";
+import type { Value } from "../types/index.ts";
+import { batchesOf, keyOfRow, type Memory, sizeOfFrame, sizeOfRow } from "./batches.ts";
+import { comparatorOf, sort } from "./sorting.ts";
+
+/** Throws unless each expression has one value in a group. */
+export function checkGrouped(expressions: readonly Expression[], groups: readonly Expression[], scope: Scope): void {
+  const hasKeyGrouped = (relation: Relation) =>
+    relation.table?.indexes
+      .find(({ constraint }) => constraint === "primary key")
+      ?.columns.every((at) => groups.some(({ column }) => column?.relation === relation && column.index === at));
+  const check = (expression: Expression, isInSubquery: boolean): void => {
+    const { column, label, operands } = expression;
+    if (label.startsWith("aggregate ") || groups.some((group) => isSame(group, expression))) return;
+    for (const operand of operands) check(operand, isInSubquery || label.startsWith("subquery "));
+    if (column?.relation.scope !== scope || hasKeyGrouped(column.relation)) return;
+    const name = `"${column.relation.name}.${column.relation.columns[column.index]!.column.name}"`;
+    const message = isInSubquery
+      ? `subquery uses ungrouped column ${name} from outer query`
+      : `column ${name} must appear in the GROUP BY clause or be used in an aggregate function`;
+    throw new SqlError("42803", message);
+  };
+  for (const expression of expressions) check(expression, false);
+}
+
+type State = { add(values: Value[]): void; result(): Value | Promise<Value> };
+
+/** What an aggregate reads of each row: its sort keys, then its arguments. */
+function operandsOf({ order, inputs }: AggregateCall): Expression[] {
+  return [...order.map(({ expression }) => expression), ...inputs];
+}
+
+function start({ aggregate, inputs, order, isDistinct, expression }: AggregateCall, memory: Memory): State {
+  const accumulator = aggregate.start();
+  const { execution } = memory;
+  const keepsInputs = expression.label.includes("_agg ");
+  if (order.length === 0 && !isDistinct) {
+    return {
+      add(values) {
+        if (keepsInputs) memory.charge(sizeOfRow(values));
+        accumulator.add(values);
+      },
+      result: () => accumulator.result(),
+    };
+  }
+  const rows: Value[][] = [];
+  const seen = new Set<string>();
+  // Postgres finds distinct values by sorting, and array_agg(DISTINCT x) shows that.
+  const byValue = isDistinct
+    ? inputs.map((input) => ({ expression: input, isDescending: false, isNullsFirst: false }))
+    : [];
+  return {
+    add(values) {
+      if (isDistinct && seen.size === seen.add(keyOfRow(inputs, values, order.length)).size) return;
+      memory.charge(sizeOfRow(values));
+      rows.push(values);
+    },
+    async result() {
+      for (const row of await sort(rows, comparatorOf([...order, ...byValue]), execution))
+        accumulator.add(row.slice(order.length));
+      return accumulator.result();
+    },
+  };
+}
+
+/** `empty` represents the one group of a query without GROUP BY. */
+export async function* grouped(
+  frames: Batches<Frame>,
+  groups: readonly Expression[],
+  calls: readonly AggregateCall[],
+  empty: Frame,
+  memory: Memory,
+): Batches<Frame> {
+  const found = new Map<string, { frame: Frame; states: State[] }>();
+  const open = (key: string, frame: Frame) => {
+    memory.charge(sizeOfFrame(frame) + key.length + calls.length * sizeOfRow([]));
+    const group = { frame, states: calls.map((call) => start(call, memory)) };
+    found.set(key, group);
+    return group;
+  };
+  if (groups.length === 0) open("", empty);
+  const operands = calls.map(operandsOf);
+  for await (const batch of frames) {
+    for (const frame of batch) {
+      const keys = evaluateAll(groups, frame);
+      const key = keyOfRow(groups, keys instanceof Promise ? await keys : keys);
+      const { states } = found.get(key) ?? open(key, frame);
+      for (let index = 0; index < calls.length; index++) {
+        const { filter } = calls[index]!;
+        if (filter !== null && (await filter.evaluate(frame)) !== true) continue;
+        const values = evaluateAll(operands[index]!, frame);
+        states[index]!.add(values instanceof Promise ? await values : values);
+      }
+    }
+  }
+  for await (const batch of batchesOf(found.values(), memory.execution)) {
+    const results: Frame[] = [];
+    for (const { frame, states } of batch) {
+      const aggregates: Value[] = [];
+      for (const state of states) aggregates.push(await state.result());
+      results.push({ ...frame, aggregates });
+    }
+    yield results;
+  }
+}

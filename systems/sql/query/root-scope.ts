@@ -1,0 +1,34 @@
+/** Starts the binding of a statement. */
+import { LimitError } from "../errors.ts";
+import { bindNode } from "../expressions/bind.ts";
+import { MAX_EXPRESSION_NODES } from "../expressions/expression.ts";
+import { Parameters } from "../expressions/parameters.ts";
+import { type Binder, type Catalog, Scope } from "../expressions/scope.ts";
+import type { SqlType } from "../types/index.ts";
+import { planSelect } from "./select.ts";
+
+/** The most levels of expressions, joins and queries inside each other. */
+const MAX_NESTING = 300;
+
+/** The outermost level of a statement. Without `declared`, as in DDL, it has no parameters. */
+export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[] | null = null): Scope {
+  let [depth, nodes] = [0, 0];
+  const binder: Binder = {
+    catalog,
+    parameters: new Parameters(declared),
+    bind: (node, scope) => binder.nested(() => bindNode(node, scope)),
+    plan: (node, parent) => binder.nested(() => planSelect(node, parent)),
+    nested(work) {
+      if (++depth > MAX_NESTING)
+        throw new LimitError(`statement is nested more than ${MAX_NESTING} levels deep`, "54001");
+      if (++nodes > MAX_EXPRESSION_NODES) throw new LimitError("statement is too complex", "54001");
+      const result = work();
+      depth--;
+      return result;
+    },
+    subqueryNames: new Map(),
+    failure: undefined,
+    writeCommand: null,
+  };
+  return new Scope(binder, null);
+}

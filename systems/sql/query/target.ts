@@ -1,0 +1,38 @@
+/** The rows that an UPDATE or DELETE applies to. */
+import type { Node, RangeVar } from "libpg-query";
+import type { Table } from "../catalog/table.ts";
+import type { Batches, Execution, Found } from "../execution.ts";
+import { type Frame, frameBelow, frameOf } from "../expressions/expression.ts";
+import type { Scope } from "../expressions/scope.ts";
+import { Memory } from "./batches.ts";
+import { bindFrom, fromTable, withWhere } from "./from.ts";
+import { planGroup, recheck, withRecord } from "./joins.ts";
+
+export type Target = {
+  readonly table: Table;
+  /** For SET and RETURNING. */
+  readonly scope: Scope;
+  /** The first record of each frame is a row of the table in the snapshot. A join may give a row several times. */
+  matches(execution: Execution): Batches<Frame>;
+  /** The frame with a newer version of the table's row, or null if that does not match. */
+  recheck(frame: Frame, found: Found): Promise<Frame | null>;
+};
+
+type Clauses = {
+  readonly relation: RangeVar;
+  readonly from?: readonly Node[] | undefined;
+  readonly where?: Node | undefined;
+};
+
+/** `parent` is the statement's outermost level. */
+export function planTarget(parent: Scope, { relation, from = [], where }: Clauses): Target {
+  const scope = parent.child();
+  const group = withWhere(bindFrom(from, scope, fromTable(relation, scope)), where, scope);
+  const { open } = planGroup(scope, group, []);
+  return {
+    table: scope.relations[0]!.table!,
+    scope,
+    matches: (execution) => open(new Memory(execution))(frameBelow(frameOf(execution))),
+    recheck: (frame, found) => recheck(group, withRecord(frame, 0, found)),
+  };
+}

@@ -1,0 +1,74 @@
+/** WITH queries. Each runs at most once, and only as far as it is read. */
+import type { CommonTableExpr, Node, WithClause } from "libpg-query";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import type { Batches, Execution, Row, Statement } from "../execution.ts";
+import type { CommonTable, Scope } from "../expressions/scope.ts";
+import { cached } from "../expressions/subqueries.ts";
+import { resultOf } from "../expressions/targets.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { batchesOf, batchesOfCursor, collect, rowsOf, sizeOfRow } from "./batches.ts";
+import { renamed } from "./from.ts";
+
+/** Lets several readers share one stream. */
+function shared(source: Batches<Row>, execution: Execution): Batches<Row> {
+  const iterator = source[Symbol.asyncIterator]();
+  const steps: Promise<IteratorResult<readonly Row[]>>[] = [];
+  const advance = async () => {
+    const step = await iterator.next();
+    if (!step.done) for (const row of step.value) execution.charge(sizeOfRow(row));
+    return step;
+  };
+  return {
+    async *[Symbol.asyncIterator]() {
+      for (let index = 0; ; index++) {
+        const step = await (steps[index] ??= advance());
+        if (step.done) return;
+        await execution.checkpoint();
+        yield step.value;
+      }
+    },
+  };
+}
+
+/** A statement that changes data runs to its end as soon as it is read. */
+function changing(statement: Statement, scope: Scope): CommonTable {
+  const run = cached(scope, [], ({ execution }) => collect(batchesOfCursor(statement.run(execution)), execution));
+  return {
+    columns: statement.columns,
+    outerReferences: [],
+    async *rows(frame) {
+      yield* batchesOf(await run(frame), frame.execution);
+    },
+  };
+}
+
+/** Adds the queries to the scope, and returns those that change data. `planWrite` is given only for the outermost level. */
+export function bindWith(
+  clause: WithClause | undefined,
+  scope: Scope,
+  planWrite?: (node: Node) => Statement,
+): CommonTable[] {
+  if (clause?.recursive) throw new UnsupportedError("WITH RECURSIVE");
+  const writes: CommonTable[] = [];
+  for (const item of clause?.ctes ?? []) {
+    const node = (item as { CommonTableExpr: CommonTableExpr }).CommonTableExpr;
+    refuseOtherFields("WITH", node, ["ctename", "aliascolnames", "ctematerialized", "ctequery"]);
+    const [name, body] = [node.ctename!, node.ctequery!];
+    if (scope.commonTables.has(name)) throw new SqlError("42712", `WITH query name "${name}" specified more than once`);
+    let table: CommonTable;
+    if ("SelectStmt" in body) {
+      const query = scope.binder.plan(body.SelectStmt, scope);
+      const { columns, expressions } = resultOf(query);
+      const { outerReferences } = query.scope;
+      const rows = cached(scope, outerReferences, (frame) =>
+        shared(rowsOf(query, expressions, frame), frame.execution),
+      );
+      table = { columns, outerReferences, rows };
+    } else if (planWrite === undefined) {
+      throw new SqlError("0A000", "WITH clause containing a data-modifying statement must be at the top level");
+    } else writes.push((table = changing(planWrite(body), scope)));
+    const columns = table.columns && renamed(`WITH query "${name}"`, table.columns, node.aliascolnames);
+    scope.commonTables.set(name, { ...table, columns });
+  }
+  return writes;
+}

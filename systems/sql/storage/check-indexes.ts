@@ -1,0 +1,50 @@
+/** Verifies that every index agrees with its table in the statement's snapshot. */
+import type { Bytes } from "../../kit/byte-string.ts";
+import { listTables } from "../catalog/listing.ts";
+import type { Table } from "../catalog/table.ts";
+import type { Execution } from "../execution.ts";
+import type { Catalog } from "../expressions/scope.ts";
+import { rootScope } from "../query/root-scope.ts";
+import { type BoundIndex, bindTable, describeKey, entryOf } from "./bound-table.ts";
+import { scanTable } from "./scan.ts";
+
+/** One line for each kind of problem that an index has. It takes no locks, and its memory use is constant. */
+export async function checkIndexes(execution: Execution, catalog: Catalog): Promise<string[]> {
+  const problems: string[] = [];
+  for (const table of await listTables(execution)) {
+    for (const bound of bindTable(table, rootScope(catalog)).indexes) {
+      const found = await checkIndex(execution, table, bound);
+      problems.push(...found.map((problem) => `index "${bound.index.name}" of table "${table.name}" ${problem}`));
+    }
+  }
+  return problems;
+}
+
+/** If each row has its own entry, any further entry shows in the count. */
+async function checkIndex(execution: Execution, table: Table, bound: BoundIndex): Promise<string[]> {
+  const { reader } = execution;
+  const { isClustered, prefix } = bound.index;
+  let [present, missing, example] = [0, 0, ""];
+  for await (const rows of scanTable(execution, table, null)) {
+    const expected = rows.flatMap(({ key, row }) => {
+      const suffix = key.slice(table.prefix.length);
+      const entry = entryOf(execution, bound, row, suffix);
+      return entry === null ? [] : { key: entry.key, suffix, row };
+    });
+    const keys: Bytes[] = expected.map(({ key }) => key);
+    const suffixes = isClustered ? keys.map((key) => key.slice(prefix.length)) : await reader.getMany(keys);
+    for (const [at, { suffix, row }] of expected.entries()) {
+      if (suffixes[at] === suffix) present += 1;
+      else if (missing++ === 0) example = describeKey(execution, bound, row);
+    }
+  }
+  let extra = -present;
+  for await (const page of reader.pages({ prefix })) {
+    extra += page.length;
+    await execution.checkpoint();
+  }
+  return [
+    ...(missing > 0 ? [`lacks the entries of ${missing} rows, such as ${example}`] : []),
+    ...(extra > 0 ? [`has ${extra} entries that match no row`] : []),
+  ];
+}

@@ -1,0 +1,100 @@
+/** Binds the values that a statement gives to columns: defaults, and the items of SET and VALUES. */
+import type { Node, ResTarget } from "libpg-query";
+import { type Column, positionOf, type Table } from "../catalog/table.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import type { Row } from "../execution.ts";
+import { bindExpression } from "../expressions/bind.ts";
+import { assign } from "../expressions/coerce.ts";
+import { constant, type Expression, evaluateAll, expressionOf, type Frame } from "../expressions/expression.ts";
+import { Scope } from "../expressions/scope.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { TYPES } from "../types/index.ts";
+
+export type Assignments = {
+  /** Whether one of them is to a column that a foreign key could refer to. */
+  readonly touchesKey: boolean;
+  /** The new values of the frame's first record. */
+  apply(frame: Frame): Row | Promise<Row>;
+};
+
+/** It can be evaluated on any frame. */
+export function bindDefault(column: Column, { binder }: Scope): Expression {
+  const { sequence, type } = column;
+  if (column.default !== null) {
+    return assign(
+      bindExpression(column.default, new Scope(binder, null), "DEFAULT expressions"),
+      column,
+      "default expression",
+    );
+  }
+  if (sequence === null) return constant(type, null);
+  return expressionOf({
+    type,
+    label: `nextval ${sequence.id}`,
+    isAsync: true,
+    volatility: "volatile",
+    async evaluate({ execution }) {
+      const value = await execution.tables.database.nextValue(sequence);
+      return type === TYPES.int8 ? value : Number(value);
+    },
+  });
+}
+
+/** Converts to the column's type. A constant that does not fit fails the statement even if it writes no row. */
+export function assignTo(column: Column, expression: Expression, scope: Scope): Expression {
+  const assigned = assign(expression, column);
+  scope.binder.failure ??= assigned.failure;
+  return assigned;
+}
+
+export function targetColumn(table: Table, node: Node): number {
+  const target = (node as { ResTarget: ResTarget }).ResTarget;
+  refuseOtherFields("an assignment", target, ["name", "val"], { indirection: "assignments to a part of a column" });
+  const position = positionOf(table, target.name!);
+  if (position >= 0) return position;
+  const message = `column "${target.name}" of relation "${table.name}" does not exist`;
+  throw new SqlError("42703", message, { position: target.location ?? 0 });
+}
+
+export function alwaysGenerated({ name }: Column, message: string): SqlError {
+  return new SqlError("428C9", message, {
+    detail: `Column "${name}" is an identity column defined as GENERATED ALWAYS.`,
+  });
+}
+
+/** The table is the first relation of `scope`. */
+export function bindAssignments(table: Table, nodes: readonly Node[], scope: Scope): Assignments {
+  const sources = nodes
+    .map(sourceOf)
+    .map((node) => ("SetToDefault" in node ? null : bindExpression(node, scope, "UPDATE")));
+  const given = nodes.map((node, at) => {
+    const position = targetColumn(table, node);
+    const column = table.columns[position]!;
+    return { position, column, value: sources[at] ? assignTo(column, sources[at], scope) : null };
+  });
+  const expressions = scope.relations[0]!.columns.map(({ expression }) => expression);
+  for (const [at, { position, column, value }] of given.entries()) {
+    if (given.findIndex((other) => other.position === position) < at) {
+      throw new SqlError("42601", `multiple assignments to same column "${column.name}"`);
+    }
+    if (value !== null && column.identity === "always") {
+      throw alwaysGenerated(column, `column "${column.name}" can only be updated to DEFAULT`);
+    }
+    expressions[position] = value ?? bindDefault(column, scope);
+  }
+  return {
+    touchesKey: given.some(({ position }) => table.keyColumns.includes(position)),
+    apply: (frame) => evaluateAll(expressions, frame),
+  };
+}
+
+/** In `(a, b) = (1, 2)`, each column has an item that holds the whole row. */
+function sourceOf(node: Node): Node {
+  const source = (node as { ResTarget: ResTarget }).ResTarget.val!;
+  if (!("MultiAssignRef" in source)) return source;
+  const { source: row, colno, ncolumns } = source.MultiAssignRef;
+  if (!("RowExpr" in row!)) throw new UnsupportedError("assigning several columns from a subquery");
+  if (row.RowExpr.args?.length !== ncolumns)
+    throw new SqlError("42601", "number of columns does not match number of values");
+  return row.RowExpr.args![colno! - 1]!;
+}

@@ -1,0 +1,160 @@
+/**
+ * Enforces foreign keys at the end of a statement. A child locks its parent in "key-share", so whoever has deleted a
+ * parent or changed its key has waited for all its children, and finds them among the newest committed rows.
+ */
+import type { ForeignKey, ReferentialAction, RelationName } from "../catalog/definition.ts";
+import { TABLE_LOCKS } from "../catalog/open-tables.ts";
+import { differIn, type Table } from "../catalog/table.ts";
+import type { Execution, Row } from "../execution.ts";
+import type { BoundTable } from "../storage/bound-table.ts";
+import { lockRow } from "../storage/row-locks.ts";
+import type { StoredRow } from "../storage/rows.ts";
+import { castOf, fitterOf } from "../types/index.ts";
+import {
+  endOf,
+  KEY_SHARE,
+  lockParents,
+  matching,
+  missingParent,
+  type Reference,
+  stillReferenced,
+  valuesOf,
+} from "./references.ts";
+import { type Change, RowWriter } from "./row-writer.ts";
+
+/** A parent row that has lost its key: `after` is its new version, or null if it was deleted. */
+type Removal = { readonly before: Row; readonly after: Row | null };
+
+/** `changes` are of one table. Cascades are handled breadth first, as Postgres's triggers are. */
+export async function enforceForeignKeys(
+  execution: Execution,
+  changes: readonly Change[],
+  bind: (table: Table) => BoundTable,
+): Promise<void> {
+  const queue = [changes];
+  for (const wave of queue) {
+    const { table } = wave[0]!;
+    for (const key of table.referencedBy) {
+      for (const isDeletion of [true, false]) {
+        const removals = removalsOf(key, wave, isDeletion);
+        if (removals.length === 0) continue;
+        const action = isDeletion ? key.onDelete : key.onUpdate;
+        const isWrite = action === "cascade" || action === "set null";
+        const child = await open(execution, key.child, isWrite ? "write" : "read");
+        const reference = { key, child: endOf(child, key.childColumns), parent: endOf(table, key.parentColumns) };
+        const caused: Change[] = [];
+        if (!isWrite) await refuseChildren(execution, reference, removals, action);
+        else
+          await followParents(
+            execution,
+            reference,
+            removals,
+            action,
+            new RowWriter(execution, bind(child), caused, true),
+          );
+        if (caused.length > 0) queue.push(caused);
+      }
+    }
+    for (const key of table.foreignKeys) await requireParents(execution, key, wave);
+  }
+}
+
+async function open(execution: Execution, name: RelationName, use: "read" | "write"): Promise<Table> {
+  await execution.tables.lock(name, TABLE_LOCKS[use], execution.waiting);
+  return execution.tables.named(name)!;
+}
+
+function removalsOf(key: ForeignKey, changes: readonly Change[], isDeletion: boolean): Removal[] {
+  const { table, columns } = endOf(changes[0]!.table, key.parentColumns);
+  return changes.flatMap(({ before, after }) => {
+    if (before === null || (after === null) !== isDeletion || columns.some((at) => before[at] === null)) return [];
+    return after === null || differIn(table, columns, before, after.row) ? { before, after: after?.row ?? null } : [];
+  });
+}
+
+async function requireParents(execution: Execution, key: ForeignKey, changes: readonly Change[]): Promise<void> {
+  const child = endOf(changes[0]!.table, key.childColumns);
+  const children = changes.flatMap(({ before, after }) => {
+    if (after === null || child.columns.some((at) => after.row[at] === null)) return [];
+    return before === null || differIn(child.table, child.columns, before, after.row) ? after : [];
+  });
+  if (children.length === 0) return;
+  let parent = await open(execution, key.parent, "read");
+  if (!parent.indexes.some(({ name }) => name === key.index)) {
+    // The transaction has opened the parent before its index was created.
+    execution.tables.forget();
+    parent = await open(execution, key.parent, "read");
+  }
+  const reference = { key, child, parent: endOf(parent, key.parentColumns) };
+  for (const { key: rowKey, row, stored } of await lockParents(execution, reference, children)) {
+    // A cascade of the same statement may have changed or deleted the row since.
+    const reader = execution.transaction.latest();
+    const isUnchanged = (await reader.get(rowKey)) === stored;
+    if (isUnchanged || !(await matching(execution, reader, child, [row], child).next()).done) {
+      throw missingParent(reference, row);
+    }
+  }
+}
+
+/** Each child of a removed key, with its removal. */
+async function* childrenOf(
+  execution: Execution,
+  { parent, child }: Reference,
+  removals: readonly Removal[],
+): AsyncGenerator<[StoredRow, Removal], void> {
+  const byValues = new Map(removals.map((removal) => [valuesOf(parent, removal.before), removal]));
+  const rows = removals.map(({ before }) => before);
+  for await (const found of matching(execution, execution.transaction.latest(), parent, rows, child)) {
+    yield [found, byValues.get(valuesOf(child, found.row))!];
+  }
+}
+
+/** NO ACTION, unlike RESTRICT, accepts that another row has taken over the key. */
+async function refuseChildren(
+  execution: Execution,
+  reference: Reference,
+  removals: readonly Removal[],
+  action: ReferentialAction,
+): Promise<void> {
+  const { parent, child } = reference;
+  for await (const [found, { before }] of childrenOf(execution, reference, removals)) {
+    const successors = matching(execution, execution.transaction.latest(), parent, [before], parent);
+    if (action === "no action" && !(await successors.next()).done) continue;
+    const locked = await lockRow(execution, child.table, found, KEY_SHARE);
+    if (locked !== null && !differIn(child.table, child.columns, found.row, locked.row))
+      throw stillReferenced(reference, before);
+  }
+}
+
+async function followParents(
+  execution: Execution,
+  reference: Reference,
+  removals: readonly Removal[],
+  action: ReferentialAction,
+  writer: RowWriter,
+): Promise<void> {
+  const { table, columns } = reference.child;
+  for await (const [found, { after }] of childrenOf(execution, reference, removals)) {
+    const applies = async ({ row }: StoredRow): Promise<boolean> => !differIn(table, columns, found.row, row);
+    if (action === "cascade" && after === null) await writer.delete(found, applies);
+    else {
+      const parentRow = action === "cascade" ? after : null;
+      await writer.update(found, async (version) =>
+        (await applies(version)) ? pointTo(reference, version.row, parentRow) : null,
+      );
+    }
+  }
+}
+
+/** The child's row with the key of this row of the parent, or with nulls. */
+function pointTo({ child, parent }: Reference, row: Row, parentRow: Row | null): Row {
+  const changed = [...row];
+  child.columns.forEach((position, at) => {
+    const { type, modifier } = child.table.columns[position]!;
+    const source = parent.columns[at]!;
+    const value = parentRow?.[source] ?? null;
+    const cast = value === null ? null : castOf(parent.table.columns[source]!.type, type, "assignment")!(value);
+    changed[position] = cast === null ? null : (fitterOf(type, modifier, false)?.(cast) ?? cast);
+  });
+  return changed;
+}

@@ -1,0 +1,257 @@
+/**
+ * Writes rows with their index entries, and keeps them unique.
+ *
+ * A row's lock also covers its index entries. Only a new unique key is locked itself; whoever finds one taken waits for
+ * the writer of the row that has it.
+ */
+import type { Bytes } from "../../kit/byte-string.ts";
+import { type Locked, TRANSACTION_LIMITS } from "../../transactions/index.ts";
+import { differIn, type Table } from "../catalog/table.ts";
+import { LimitError, SqlError } from "../errors.ts";
+import type { Execution, Row } from "../execution.ts";
+import {
+  type BoundIndex,
+  type BoundTable,
+  checkRow,
+  describeKey,
+  type Entry,
+  entryOf,
+} from "../storage/bound-table.ts";
+import { HIDDEN, movesPrefix } from "../storage/keys.ts";
+import { concurrentUpdate, keepsSnapshot, lockAtOnce, lockKeys, lockRow, type RowLock } from "../storage/row-locks.ts";
+import { decodeRow, encodeRow, hasMoved, rowIdOf, type StoredRow } from "../storage/rows.ts";
+
+/** An insertion has no `before`, and a deletion no `after`. */
+export type Change = { readonly table: Table; readonly before: Row | null; readonly after: StoredRow | null };
+
+/** The row that has a unique key, as last written. */
+export type Holder = Pick<Locked, "isChanged" | "isWrittenByStatement"> & {
+  readonly bound: BoundIndex;
+  readonly key: Bytes;
+  readonly found: StoredRow;
+};
+
+/** A row's key, and its entry in each index. */
+type Placement = { readonly key: Bytes; readonly entries: readonly (Entry | null)[] };
+
+const EXCLUSIVE: RowLock = { mode: "update", isWrite: true };
+const NO_KEY: RowLock = { mode: "no-key-update", isWrite: true };
+const CHANGE_BYTES = 128;
+
+export class RowWriter {
+  readonly #execution: Execution;
+  readonly #bound: BoundTable;
+  readonly #changes: Change[];
+  readonly #seesStatement: boolean;
+  /** Locks that were taken in advance. Each is used once, since a write outdates its value. */
+  readonly #ahead = new Map<Bytes, Locked>();
+
+  /** Changes to tables with foreign keys are added to `changes`. `seesStatement` is that of `RowLock`. */
+  constructor(execution: Execution, bound: BoundTable, changes: Change[], seesStatement: boolean = false) {
+    this.#execution = execution;
+    this.#bound = bound;
+    this.#changes = changes;
+    this.#seesStatement = seesStatement;
+  }
+
+  /** Saves a request for each row if none is locked. A deletion is `isExclusive`; an update that changes no key is not. */
+  async lockAhead(rows: readonly StoredRow[], isExclusive: boolean): Promise<void> {
+    const keys = rows.map(({ key }) => key);
+    await this.#takeAhead(keys, isExclusive ? EXCLUSIVE : NO_KEY, () => true);
+  }
+
+  /** Saves a request for each row that is to be inserted, if all their unique keys are free. */
+  async claimAhead(rows: readonly Row[]): Promise<void> {
+    const unique = this.#bound.indexes.filter(({ index }) => index.isUnique);
+    const entries = rows.flatMap((row) => unique.map((bound) => entryOf(this.#execution, bound, row, "")));
+    const keys = entries.flatMap((entry) => (entry?.isUnique ? entry.key : []));
+    await this.#takeAhead(keys, EXCLUSIVE, ({ value }) => value === null);
+  }
+
+  /** The row has passed `checkRow`. Returns null, with no effect, if its key in one of `arbiters` is taken. */
+  async insert(row: Row, arbiters: readonly BoundIndex[] = []): Promise<StoredRow | null> {
+    const id = this.#execution.tables.database.newRowId();
+    const placement = this.#place(row, this.#bound.table.prefix + HIDDEN + id);
+    if (!(await this.#claimAll(row, null, placement, arbiters))) return null;
+    const written = this.#encode(placement.key, row, id, false);
+    this.#write(null, null, written, placement);
+    return written;
+  }
+
+  /**
+   * `compute` gives the new values for a version of the row, or null if the statement does not apply to it. As in
+   * Postgres, they are computed and checked before any wait, and again if the row has changed by then.
+   */
+  async update(found: StoredRow, compute: (version: StoredRow) => Promise<Row | null>): Promise<StoredRow | null> {
+    const { table } = this.#bound;
+    for (let version: StoredRow | null = found; version !== null; ) {
+      const row = await compute(version);
+      if (row === null) break;
+      await checkRow(this.#execution, this.#bound, row);
+      const newest = await this.#lock(
+        version,
+        differIn(table, table.keyColumns, version.row, row) ? EXCLUSIVE : NO_KEY,
+      );
+      if (newest === version) {
+        const [before, after] = [this.#place(version.row, version.key), this.#place(row, version.key)];
+        await this.#claimAll(row, before, after, []);
+        const isMoved = hasMoved(version.stored) || after.key !== before.key;
+        const written = this.#encode(after.key, row, rowIdOf(version.stored), isMoved);
+        this.#write(version, before, written, after);
+        return written;
+      }
+      version = newest;
+    }
+    return null;
+  }
+
+  /** `applies` is asked if the row has changed. Returns whether the row was deleted. */
+  async delete(found: StoredRow, applies: (version: StoredRow) => Promise<boolean>): Promise<boolean> {
+    const newest = await this.#lock(found, EXCLUSIVE);
+    if (newest === null || (newest !== found && !(await applies(newest)))) return false;
+    this.#write(newest, this.#place(newest.row, newest.key), null, null);
+    return true;
+  }
+
+  /** The row that has this unique key, once no other transaction is writing it. It takes no lock. */
+  async holderOf(bound: BoundIndex, key: Bytes): Promise<Holder | null> {
+    const execution = this.#execution;
+    const { table } = this.#bound;
+    if (this.#ahead.get(key)?.value === null) return null;
+    for (; ; await execution.checkpoint()) {
+      const [entry] = await execution.transaction.inspect([key], execution.waiting);
+      if (entry!.value === null) return null;
+      const rowKey = bound.index.isClustered ? key : table.prefix + entry!.value;
+      const [state] = rowKey === key ? [entry] : await execution.transaction.inspect([rowKey], execution.waiting);
+      const { value, isChanged, isWrittenByStatement } = state!;
+      const found = this.#ifHolding(bound, key, rowKey, value);
+      if (found !== null) return { bound, key, found, isChanged, isWrittenByStatement };
+    }
+  }
+
+  /** Locks the row and returns its newest version. Null, and no lock, if it has lost the key by then. */
+  async lockHolder({ bound, key, found }: Holder, lock: RowLock): Promise<StoredRow | null> {
+    const locked = (await lockKeys(this.#execution, [found.key], lock))[0]!;
+    if (locked.isChanged && keepsSnapshot(this.#execution)) throw concurrentUpdate();
+    const newest = this.#ifHolding(bound, key, found.key, locked.value);
+    if (newest === null) locked.release();
+    else if (lock.isWrite) this.#ahead.set(found.key, locked);
+    return newest;
+  }
+
+  #ifHolding(bound: BoundIndex, key: Bytes, rowKey: Bytes, stored: Bytes | null): StoredRow | null {
+    const found = stored === null ? null : decodeRow(this.#bound.table, rowKey, stored);
+    return found !== null && entryOf(this.#execution, bound, found.row, "")?.key === key ? found : null;
+  }
+
+  async #takeAhead(keys: readonly Bytes[], lock: RowLock, isWanted: (locked: Locked) => boolean): Promise<void> {
+    const distinct = [...new Set(keys)];
+    this.#ahead.clear();
+    const all = distinct.length > 1 ? await lockAtOnce(this.#execution, distinct, lock, isWanted) : null;
+    for (const [at, locked] of (all ?? []).entries()) this.#ahead.set(distinct[at]!, locked);
+  }
+
+  #useAhead(key: Bytes): Locked | undefined {
+    const locked = this.#ahead.get(key);
+    this.#ahead.delete(key);
+    return locked;
+  }
+
+  #lock(found: StoredRow, lock: RowLock): Promise<StoredRow | null> {
+    const own = this.#seesStatement ? { ...lock, seesStatement: true } : lock;
+    return lockRow(this.#execution, this.#bound.table, found, own, this.#useAhead(found.key));
+  }
+
+  /** `ownKey` is the row's key unless the table is stored by its primary key. That index is always the first. */
+  #place(row: Row, ownKey: Bytes): Placement {
+    const { table, indexes } = this.#bound;
+    let key = ownKey;
+    const entries = indexes.map((bound) => {
+      const entry = entryOf(this.#execution, bound, row, key.slice(table.prefix.length));
+      if (bound.index.isClustered) key = entry!.key;
+      return entry;
+    });
+    return { key, entries };
+  }
+
+  /** Locks the unique keys that the row gains. Throws 23505 if one is taken, or returns false if that is an arbiter's. */
+  async #claimAll(
+    row: Row,
+    before: Placement | null,
+    after: Placement,
+    arbiters: readonly BoundIndex[],
+  ): Promise<boolean> {
+    const claims: Locked[] = [];
+    for (const [at, bound] of this.#bound.indexes.entries()) {
+      const entry = after.entries[at];
+      if (!entry?.isUnique || entry.key === before?.entries[at]?.key) continue;
+      const outcome = await this.#claim(bound, entry.key);
+      if (!("found" in outcome)) claims.push(outcome);
+      else if (!arbiters.includes(bound)) throw await this.#violation(row, outcome);
+      else {
+        for (const claim of claims) claim.release();
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Waits for the lock only if the key is free, so never for a mere locker of the row that has it. */
+  async #claim(bound: BoundIndex, key: Bytes): Promise<Locked | Holder> {
+    const execution = this.#execution;
+    for (let wait: RowLock["wait"] = "skip"; ; wait = "wait") {
+      const locked = this.#useAhead(key) ?? (await lockKeys(execution, [key], { ...EXCLUSIVE, wait }))[0];
+      if (locked?.value === null) {
+        // The snapshot would have two rows with one key.
+        const isStale = locked.isChanged && keepsSnapshot(execution);
+        if (isStale && (await execution.reader.get(key)) !== null) throw concurrentUpdate("delete");
+        return locked;
+      }
+      locked?.release();
+      const holder = await this.holderOf(bound, key);
+      if (holder !== null) return holder;
+    }
+  }
+
+  async #violation(row: Row, { bound, key, found, isChanged }: Holder): Promise<SqlError> {
+    const { transaction, reader } = this.#execution;
+    // A serializable transaction that has seen the key absent must retry: in no serial order would it meet a duplicate.
+    const hasLooked = isChanged && (transaction.hasRead(key) || transaction.hasRead(found.key));
+    if (hasLooked && (await reader.get(key)) === null) {
+      return new SqlError("40001", "could not serialize access due to read/write dependencies among transactions");
+    }
+    return new SqlError("23505", `duplicate key value violates unique constraint "${bound.index.name}"`, {
+      detail: `${describeKey(this.#execution, bound, row)} already exists.`,
+      table: this.#bound.table.name,
+      constraint: bound.index.name,
+    });
+  }
+
+  #encode(key: Bytes, row: Row, id: Bytes, isMoved: boolean): StoredRow {
+    const stored = encodeRow(this.#bound.table, row, id, isMoved);
+    if (stored.length <= TRANSACTION_LIMITS.valueBytes) return { key, row, stored };
+    throw new LimitError(`row is too big: size ${stored.length}, maximum size ${TRANSACTION_LIMITS.valueBytes}`);
+  }
+
+  #write(old: StoredRow | null, before: Placement | null, next: StoredRow | null, after: Placement | null): void {
+    const { transaction } = this.#execution;
+    const { table } = this.#bound;
+    const isSameKey = old?.key === next?.key;
+    if (old !== null && !isSameKey) {
+      transaction.delete(old.key);
+      const move = movesPrefix(table.id) + rowIdOf(old.stored);
+      if (next !== null) transaction.put(move, next.key);
+      else if (hasMoved(old.stored)) transaction.delete(move);
+    }
+    if (next !== null) transaction.put(next.key, next.stored);
+    table.indexes.forEach(({ isClustered }, at) => {
+      if (isClustered) return;
+      const [from, to] = [before?.entries[at]?.key, after?.entries[at]?.key];
+      if (from !== undefined && from !== to) transaction.delete(from);
+      if (to !== undefined && (from !== to || !isSameKey)) transaction.put(to, next!.key.slice(table.prefix.length));
+    });
+    if ((old === null || table.referencedBy.length === 0) && (next === null || table.foreignKeys.length === 0)) return;
+    this.#execution.charge(CHANGE_BYTES + (old?.stored.length ?? 0) + (next?.stored.length ?? 0));
+    this.#changes.push({ table, before: old?.row ?? null, after: next });
+  }
+}

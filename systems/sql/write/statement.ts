@@ -1,0 +1,73 @@
+/** What INSERT, UPDATE and DELETE share: RETURNING, the count of rows, and the foreign keys at the end. */
+import type { ReturningClause } from "libpg-query";
+import type { Table } from "../catalog/table.ts";
+import type { Execution, Row, Statement } from "../execution.ts";
+import { evaluateAll, type Frame } from "../expressions/expression.ts";
+import { Scope } from "../expressions/scope.ts";
+import { bindTargets } from "../expressions/targets.ts";
+import { sizeOfRow } from "../query/batches.ts";
+import { type BoundTable, bindTable } from "../storage/bound-table.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { enforceForeignKeys } from "./foreign-keys.ts";
+import { type Change, RowWriter } from "./row-writer.ts";
+
+/** Writes the rows, and reports each with a frame for RETURNING. */
+export type Body = (execution: Execution, writer: RowWriter, report: (frame: Frame) => Promise<void>) => Promise<void>;
+
+export type Returning = ReturnType<typeof bindTargets> | null;
+
+const BATCH_SIZE = 256;
+
+export function bindReturning(clause: ReturningClause | undefined, scope: Scope): Returning {
+  if (clause === undefined) return null;
+  refuseOtherFields("RETURNING", clause, ["exprs"], { options: "RETURNING WITH" });
+  return bindTargets(clause.exprs!, scope, "RETURNING");
+}
+
+export function bindWritten(table: Table, { binder }: Scope): BoundTable {
+  return bindTable(table, new Scope(binder, null));
+}
+
+/** It runs to its end before it returns a row. `tag` is followed by the count. */
+export function writeStatement(
+  tag: string,
+  bound: BoundTable,
+  scope: Scope,
+  returning: Returning,
+  body: Body,
+): Statement {
+  const cascaded = new WeakMap([[bound.table, bound]]);
+  const bind = (table: Table): BoundTable => {
+    if (!cascaded.has(table)) cascaded.set(table, bindWritten(table, scope));
+    return cascaded.get(table)!;
+  };
+  return {
+    columns: returning?.columns ?? null,
+    run(execution) {
+      const rows: Row[] = [];
+      let count = 0;
+      /** Of the rows that have been returned; null before the statement has run. */
+      let sent: number | null = null;
+      const report = async (frame: Frame): Promise<void> => {
+        count += 1;
+        if (returning === null) return;
+        const row = await evaluateAll(returning.expressions, frame);
+        execution.charge(sizeOfRow(row));
+        rows.push(row);
+      };
+      return {
+        async next() {
+          if (sent === null) {
+            sent = 0;
+            const changes: Change[] = [];
+            await body(execution, new RowWriter(execution, bound, changes), report);
+            if (changes.length > 0) await enforceForeignKeys(execution, changes, bind);
+          }
+          return sent < rows.length ? rows.slice(sent, (sent += BATCH_SIZE)) : null;
+        },
+        close: async () => {},
+        tag: () => `${tag} ${count}`,
+      };
+    },
+  };
+}

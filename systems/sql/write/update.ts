@@ -1,0 +1,40 @@
+/** UPDATE. */
+import type { UpdateStmt } from "libpg-query";
+import type { Statement } from "../execution.ts";
+import type { Frame } from "../expressions/expression.ts";
+import type { Scope } from "../expressions/scope.ts";
+import { withRecord } from "../query/joins.ts";
+import { planTarget } from "../query/target.ts";
+import type { StoredRow } from "../storage/rows.ts";
+import { refuseOtherFields } from "../syntax.ts";
+import { bindAssignments } from "./assignments.ts";
+import { bindReturning, bindWritten, writeStatement } from "./statement.ts";
+
+export function planUpdate(node: UpdateStmt, parent: Scope): Statement {
+  refuseOtherFields("UPDATE", node, [
+    "relation",
+    "targetList",
+    "whereClause",
+    "fromClause",
+    "returningClause",
+    "withClause",
+  ]);
+  const target = planTarget(parent, { relation: node.relation!, from: node.fromClause, where: node.whereClause });
+  const { table, scope } = target;
+  const returning = bindReturning(node.returningClause, scope);
+  const assignments = bindAssignments(table, node.targetList!, scope);
+  return writeStatement("UPDATE", bindWritten(table, scope), scope, returning, async (execution, writer, report) => {
+    for await (const matches of target.matches(execution)) {
+      const rows = matches.map(({ records }) => records[0] as StoredRow);
+      if (rows.length > 1 && !assignments.touchesKey) await writer.lockAhead(rows, false);
+      for (const [at, found] of rows.entries()) {
+        let frame: Frame | null = matches[at]!;
+        const written = await writer.update(found, async (version) => {
+          if (version !== found) frame = await target.recheck(matches[at]!, version);
+          return frame && assignments.apply(frame);
+        });
+        if (written !== null) await report(withRecord(frame, 0, written));
+      }
+    }
+  });
+}
