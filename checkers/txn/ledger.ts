@@ -5,6 +5,8 @@ export type Known = {
   readonly id: string;
   readonly isolation: IsolationRecord;
   readonly priority: number;
+  /** It is a session's, and its locks guard its writes. */
+  readonly isLocking: boolean;
   /** The timestamp of its snapshot, and the reads that the coordinator has accepted. */
   timestamp: number;
   readonly reads: { readonly span: SpanRecord; readonly timestamp: number }[];
@@ -28,11 +30,12 @@ export type Known = {
 /** Notes that `rule` is broken unless the condition holds. */
 export type Demand = (condition: boolean, rule: string, message: () => string) => void;
 
-export function newTransaction(id: string, isolation: IsolationRecord, priority: number): Known {
+export function newTransaction(id: string, isolation: IsolationRecord, priority: number, isLocking = false): Known {
   return {
     id,
     isolation,
     priority,
+    isLocking,
     timestamp: 0,
     reads: [],
     writes: null,

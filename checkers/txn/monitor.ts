@@ -45,7 +45,8 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
 
   #coordinator(record: CoordinatorRecord): void {
     const { txn } = record;
-    if (record.kind === "begin") this.#transactions.set(txn, newTransaction(txn, record.isolation, record.priority));
+    if (record.kind === "begin")
+      this.#transactions.set(txn, newTransaction(txn, record.isolation, record.priority, record.isLocking));
     const known = this.#known(txn);
     if (record.kind === "snapshot") this.#versions.snapshot(txn, record.limit);
     if (record.kind === "snapshot" || record.kind === "advance") known.timestamp = record.timestamp;

@@ -28,7 +28,7 @@ export function checkRecord(demand: Demand, known: Known, step: RecordStep, by: 
     });
   }
   if (step.status === "pending" && step.timestamp > before.timestamp) {
-    const mustRefresh = known.isolation === "serializable" && known.reads.length > 0;
+    const mustRefresh = known.isLocking || (known.isolation === "serializable" && known.reads.length > 0);
     demand(by !== undefined && (!mustRefresh || isOlder(by, known)), "justified-abort", () => {
       return `${id} was pushed to ${step.timestamp}, though not by an older transaction, and has reads to refresh.`;
     });

@@ -9,13 +9,26 @@ export type TxnRecords = {
   readonly "txn.applied": AppliedRecord;
 };
 
+export type LockRecords = {
+  readonly "txn.locker": LockerStep & { readonly session: string };
+  readonly "txn.lock-table": LockTableRecord & { readonly host: string };
+};
+
 export type IsolationRecord = "serializable" | "snapshot" | "read-committed";
 export type SpanRecord = { readonly start: string; readonly end: string | null };
 export type WriteRecord = { readonly key: string; readonly value: string | null };
 
 /** A step of a coordinator, which runs in the client. */
-export type CoordinatorRecord = { readonly txn: string } & (
-  | { readonly kind: "begin"; readonly isolation: IsolationRecord; readonly priority: number }
+export type CoordinatorRecord = {
+  readonly txn: string;
+} & /** With `isLocking` it is a session's, whose application decides about keys that changed after its snapshot. */
+(
+  | {
+      readonly kind: "begin";
+      readonly isolation: IsolationRecord;
+      readonly priority: number;
+      readonly isLocking?: true;
+    }
   /** It takes a snapshot: once, or for each read under read committed. `limit` ends the uncertainty interval. */
   | { readonly kind: "snapshot"; readonly timestamp: number; readonly limit: number }
   /** It has accepted a range's answer to a read. */
@@ -90,3 +103,33 @@ export type AppliedRecord = {
   readonly at: number;
   readonly steps: readonly TxnStep[];
 };
+
+export type ModeRecord = "key-share" | "share" | "no-key-update" | "update";
+
+/** What a session believes of its locks. Each has a number within the session, and `txn` is empty for the session's own. */
+export type LockerStep =
+  | {
+      readonly kind: "granted";
+      readonly number: number;
+      readonly txn: string;
+      readonly key: string;
+      readonly mode: ModeRecord;
+      readonly isWrite: boolean;
+      /** The key's newest committed value, as the session was told. */
+      readonly value: string | null;
+    }
+  | { readonly kind: "released"; readonly numbers: readonly number[] }
+  /** It was told that it must wait. With a mode of null it waits only for writers. */
+  | { readonly kind: "waiting"; readonly key: string; readonly mode: ModeRecord | null }
+  /** It tells the application of a deadlock. `resumed` follows, as at the end of every wait. */
+  | { readonly kind: "deadlock" | "resumed" }
+  /** It tells the application of a lost lock: on `key`, or (null) on some key. `isUnconfirmed`: no leaseholder answers. */
+  | { readonly kind: "lost"; readonly key: string | null; readonly isUnconfirmed: boolean };
+
+/** The session was silent, another node may have served the key, or the transaction `by` wrote it without waiting. */
+export type LockLoss = { readonly cause: "expired" | "tenure" } | { readonly cause: "written"; readonly by: string };
+
+export type LockTableRecord =
+  /** `inspect` returns the keys that have a holder or a waiter. */
+  | { readonly kind: "table"; readonly inspect: () => readonly string[] }
+  | ({ readonly kind: "lost"; readonly session: string; readonly key: string } & LockLoss);

@@ -86,9 +86,13 @@ export class VersionRules {
       this.#demand(!isAbove(timestamp - 1), "versions-ascend", () => {
         return `${txn} committed ${quoted(key)} at ${timestamp}, after ${newest!.txn} had done so at ${newest!.timestamp}.`;
       });
-      this.#demand(isolation !== "snapshot" || !isAbove(known.timestamp), "first-committer-wins", () => {
-        return `${txn}, with a snapshot at ${known.timestamp}, replaced what ${newest!.txn} wrote to ${quoted(key)} at ${newest!.timestamp}.`;
-      });
+      this.#demand(
+        isolation !== "snapshot" || known.isLocking || !isAbove(known.timestamp),
+        "first-committer-wins",
+        () => {
+          return `${txn}, with a snapshot at ${known.timestamp}, replaced what ${newest!.txn} wrote to ${quoted(key)} at ${newest!.timestamp}.`;
+        },
+      );
       versions.push({ txn, timestamp, value, order: this.#commits });
       this.#versions.set(key, versions);
     }

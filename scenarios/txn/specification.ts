@@ -33,13 +33,16 @@ export const COMMIT_SPECIFICATION: Specification = {
   },
   observe: (control, _context, tell) => {
     const isolations = new Map<string, IsolationRecord>();
+    const begun = new Set<string>();
     const commands = new AppliedCommands();
     tell({ event: "start" });
     listenTo<TxnRecords>(control, {
       "txn.coordinator": (record) => {
-        if (record.kind === "begin") isolations.set(record.txn, record.isolation);
+        if (record.kind === "begin") isolations.set(record.txn, levelOf(record));
         const step = coordinatorStep(record, isolations.get(record.txn)!);
-        if (step !== null) tell(step);
+        if (step?.event === "Begin") begun.add(record.txn);
+        // A session's transaction may be rolled back before it takes its snapshot.
+        if (step !== null && begun.has(record.txn)) tell(step);
       },
       "txn.served": (record) => {
         const { txn } = record;
@@ -62,6 +65,11 @@ function action(event: string, ...args: PlainValue[]): Observation {
 
 function keysOf(writes: readonly WriteRecord[]): PlainValue {
   return new Set(writes.map(({ key }) => keyValue(key)));
+}
+
+/** With locks, the application decides whether the first committer wins, so the commit does not depend on the snapshot. */
+function levelOf({ isolation, isLocking }: Extract<CoordinatorRecord, { kind: "begin" }>): IsolationRecord {
+  return isLocking && isolation === "snapshot" ? "read-committed" : isolation;
 }
 
 /** Under read committed each read has a snapshot of its own, on which the commit does not depend. */

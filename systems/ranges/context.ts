@@ -3,6 +3,7 @@ import type { RangeReadRecord, RangeStateRecord, RangeWriteRecord } from "../../
 import type { Channel, Host } from "../../sim/host.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { RaftOptions } from "../raft/options.ts";
+import type { Custody } from "./custody.ts";
 import type { RangeLimits } from "./options.ts";
 import type { NodeStatus } from "./protocols.ts";
 import type { RangeRouter } from "./router.ts";
@@ -21,6 +22,7 @@ export type NodeContext = {
   readonly clock: HybridClock;
   readonly router: RangeRouter;
   readonly wire: Wire;
+  readonly custody: Custody;
   readonly reads: Channel<RangeReadRecord>;
   readonly writes: Channel<RangeWriteRecord>;
   readonly states: Channel<RangeStateRecord>;

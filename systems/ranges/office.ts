@@ -52,7 +52,8 @@ export class Office {
     this.#report();
     const handler: Handler<ControlRequest, unknown> = { handle: (request, call) => control(request, call.key) };
     this.#desks.set(CONTROL.prefix, { protocol: CONTROL, handler, isTicking: false });
-    const base = { context, state, latches: this.latches, isOpen: () => this.#isOpen, propose };
+    const inherited = context.custody.open(state);
+    const base = { context, state, inherited, latches: this.latches, isOpen: () => this.#isOpen, propose };
     for (const service of services.values()) {
       if (!overlaps(state.descriptor, wholeSpan(service.prefix, { start: "", end: null }))) continue;
       const handler = service.open(new ServiceTenure(base, service));

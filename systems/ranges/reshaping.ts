@@ -59,6 +59,7 @@ export class Reshaping {
     if (response.kind !== "id" || response.id > RANGE_ID_MAX || !isPossible()) return false;
     const closing = this.#holder.closeWith({ kind: "split", key, right: response.id });
     if (closing === null) return false;
+    context.custody.noteSplit(state, key, response.id);
     context.host.mark("ranges.split-proposed");
     return closing;
   }
@@ -97,7 +98,10 @@ export class Reshaping {
     if (state.descriptor.generation > (right.freeze?.leftGeneration ?? Infinity))
       return state.next !== right.descriptor.id;
     const closing = canMerge(state, right) ? this.#holder.closeWith({ kind: "merge", right: bytes }) : null;
-    if (closing !== null) context.host.mark("ranges.merge-proposed");
+    if (closing !== null) {
+      context.custody.noteMerge(state, right);
+      context.host.mark("ranges.merge-proposed");
+    }
     if (!(await closing)) throw new RetryError("The merge is not decided.");
     context.host.mark("ranges.merged");
     return true;

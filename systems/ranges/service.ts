@@ -63,6 +63,10 @@ export type Call = { readonly key: Bytes; readonly id: string; readonly issued: 
 export type Tenure<Row, Response, Command> = {
   readonly range: number;
   readonly bounds: Span;
+  /** The part of `bounds` that this node, in this boot, was the last to serve. Null if there is none, or in doubt. */
+  readonly inherited: Span | null;
+  /** How many requests the range handles at a time. Those that wait must leave room for others. */
+  readonly requestsMax: number;
   /** At or above every timestamp at which an earlier tenure, of any range, has read these keys or built a write. */
   readonly floor: Timestamp;
   /** The node's clock. It is at or above `floor`. Requests do not move it: use `read` or `update`. */

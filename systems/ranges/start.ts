@@ -4,6 +4,7 @@ import type { Address, Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { NodeContext } from "./context.ts";
+import { Custody } from "./custody.ts";
 import { DATA_START } from "./descriptor.ts";
 import { dispatch, dispatchRequest } from "./dispatch.ts";
 import { firstRanges } from "./first-ranges.ts";
@@ -72,6 +73,7 @@ export async function bootNode(
     clock: router.clock,
     router,
     wire: isSole ? NO_WIRE : openWire(host, addressOf(name, options).port, options, onMessage),
+    custody: new Custody(),
     reads: host.channel("ranges.read"),
     writes: host.channel("ranges.write"),
     states: host.channel("ranges.state"),

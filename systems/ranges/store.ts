@@ -107,6 +107,7 @@ export class Store implements Neighbourhood {
   async #destroy(replica: Replica, fate: "removed" | "retired"): Promise<void> {
     const { range, member, folder } = replica;
     this.replicas.delete(range);
+    this.#context.custody.forget(range);
     await replica.stop();
     this.#registry.holdings.delete(range);
     this.#registry.tombstones.set(range, member);

@@ -5,7 +5,7 @@ import { encode } from "../kit/shape.ts";
 import type { Write } from "./command.ts";
 import type { NodeContext } from "./context.ts";
 import { RangesError, RetryError } from "./errors.ts";
-import { covers, hullOf, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
+import { covers, overlaps, hullOf, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
 import type { Claim, Latches } from "./latches.ts";
 import type { Outcome } from "./machine.ts";
 import { type AnyService, type Call, MESSAGE_BYTES_MAX, type ReadRows, type Router, type Tenure } from "./service.ts";
@@ -16,6 +16,8 @@ import type { RangeState } from "./state.ts";
 export type TenureBase = {
   readonly context: NodeContext;
   readonly state: RangeState;
+  /** In whole keys. */
+  readonly inherited: Span | null;
   readonly latches: Latches;
   isOpen(): boolean;
   /** Null if Raft takes no command now. */
@@ -33,6 +35,8 @@ type Build = Parameters<Tenure<unknown, unknown, unknown>["write"]>[1];
 export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
   readonly range: number;
   readonly bounds: Span;
+  readonly inherited: Span | null;
+  readonly requestsMax: number;
   readonly floor: Timestamp;
   readonly clock: HybridClock;
   readonly host: Host;
@@ -42,9 +46,12 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
   readonly #service: AnyService;
 
   constructor(base: TenureBase, service: AnyService) {
-    const { context, state } = base;
+    const { context, state, inherited } = base;
     this.range = state.descriptor.id;
     this.bounds = serviceSpan(service.prefix, state.descriptor);
+    const isHeir = inherited !== null && overlaps(inherited, wholeSpan(service.prefix, this.bounds));
+    this.inherited = isHeir ? serviceSpan(service.prefix, inherited) : null;
+    this.requestsMax = context.limits.requestsMax;
     this.floor = state.floor;
     this.clock = context.clock;
     this.host = context.host;

@@ -4,9 +4,11 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
 import { backOff } from "./coordinator.ts";
 import type { Encoding } from "./encoding.ts";
-import { TransactionRetryError, TransactionUsageError } from "./errors.ts";
+import { TransactionRetryError } from "./errors.ts";
+import type { Session, SessionOptions } from "./locking.ts";
 import { type ClientLimits, clientLimitsOf } from "./options.ts";
-import { Attempt, type Isolation, type Operations, type Transaction } from "./transaction.ts";
+import { LockingSession } from "./session.ts";
+import { Attempt, type Isolation, isolationOf, type Operations, type Transaction } from "./transaction.ts";
 
 export type TransactionClientOptions = Partial<ClientLimits> & {
   /** How keys and values become bytes. Default: "utf8". */
@@ -26,9 +28,9 @@ export type TransactionClient = {
    * times, so `body` should have no other effects. Any other error is passed on, AmbiguousCommitError included.
    */
   run<T>(body: (transaction: Operations) => T | Promise<T>, options?: TransactionOptions): Promise<T>;
+  /** For transactions that lock keys. Sends nothing. */
+  session(options?: SessionOptions): Session;
 };
-
-const ISOLATIONS: readonly Isolation[] = ["serializable", "snapshot", "read-committed"];
 
 /** The client coordinates its transactions, so its clock must keep the offset bound. Throws RangeError for bad options. */
 export function transactionClient(
@@ -39,11 +41,11 @@ export function transactionClient(
   const { encoding = "utf8", ...given } = options;
   if (encoding !== "utf8" && encoding !== "latin1") throw new RangeError('encoding must be "utf8" or "latin1".');
   const limits = clientLimitsOf(given);
-  const begin = (wanted: TransactionOptions, priority: Timestamp): Transaction => {
-    const id = `${router.clock.now().toString(36)}.${host.random.uint32().toString(36)}`;
-    return new Attempt({ host, router, limits, self: { id, priority } }, isolationOf(wanted), encoding);
-  };
+  const newId = (): string => `${router.clock.now().toString(36)}.${host.random.uint32().toString(36)}`;
+  const begin = (wanted: TransactionOptions, priority: Timestamp): Transaction =>
+    new Attempt({ host, router, limits, self: { id: newId(), priority } }, isolationOf(wanted), encoding);
   return {
+    session: (wanted = {}) => new LockingSession({ host, router, limits }, newId(), encoding, wanted),
     begin: (wanted = {}) => begin(wanted, router.clock.now()),
     run: async (body, wanted = {}) => {
       // Every attempt has the age of the first, so it wins its conflicts in the end.
@@ -62,10 +64,4 @@ export function transactionClient(
       }
     },
   };
-}
-
-function isolationOf(options: TransactionOptions): Isolation {
-  const { isolation = "serializable", ...others } = options;
-  if (Object.keys(others).length === 0 && ISOLATIONS.includes(isolation)) return isolation;
-  throw new TransactionUsageError(`The only option of a transaction is isolation: ${ISOLATIONS.join(", ")}.`);
 }

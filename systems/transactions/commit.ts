@@ -3,7 +3,8 @@ import type { Timer } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError } from "../ranges/errors.ts";
-import { contains } from "../ranges/keys.ts";
+import { contains, type Span } from "../ranges/keys.ts";
+import type { CommitLocks } from "./commit-locks.ts";
 import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
 import { AmbiguousCommitError, TransactionRetryError } from "./errors.ts";
 import { ANCHOR_BYTES_MAX, type Blocker, type GuardedWrite, type Owner, PROTOCOL, recordKeyOf } from "./protocol.ts";
@@ -26,23 +27,27 @@ export type Committing = {
   readonly timestamp: Timestamp;
   /** Its reads must still hold at the timestamp of the commit. */
   readonly snapshot: Snapshot | null;
+  /** So must the locks of a session's transaction. */
+  readonly locks?: CommitLocks;
 };
 
 export class Commit {
   readonly #coordinator: Coordinator;
   readonly #writes: readonly GuardedWrite[];
   readonly #snapshot: Snapshot | null;
+  readonly #locks: CommitLocks | undefined;
   #patience: Patience;
   #timestamp: Timestamp;
   #heartbeat: Timer | null = null;
   /** It has failed, or a heartbeat has found its record aborted: no further intent is worth writing. */
   #isLost = false;
 
-  constructor(coordinator: Coordinator, { writes, timestamp, snapshot }: Committing) {
+  constructor(coordinator: Coordinator, { writes, timestamp, snapshot, locks }: Committing) {
     this.#coordinator = coordinator;
     this.#writes = writes;
     this.#timestamp = timestamp;
     this.#snapshot = snapshot;
+    this.#locks = locks;
     this.#patience = new Patience(coordinator);
   }
 
@@ -51,17 +56,18 @@ export class Commit {
     const batches = batchesOf(this.#writes, sizeOfWrite, this.#coordinator.limits.requestBytesMax);
     if (batches.length > 1) return this.#inTwoPhases(batches);
     const bounds = await this.#coordinator.router.boundsOf(PROTOCOL.prefix, this.#writes[0]!.key);
-    const timestamp = contains(bounds, this.#writes.at(-1)!.key) ? await this.#inOnePhase() : null;
+    const timestamp = contains(bounds, this.#writes.at(-1)!.key) ? await this.#inOnePhase(bounds) : null;
     return timestamp ?? this.#inTwoPhases(batches);
   }
 
   /** Null if the range declines. */
-  async #inOnePhase(): Promise<Timestamp | null> {
+  async #inOnePhase(bounds: Span): Promise<Timestamp | null> {
     const writes = this.#writes;
     const reads = this.#snapshot?.spans() ?? [];
     const txn = this.#coordinator.self.id;
+    const locking = this.#locks && (await this.#locks.forOnePhase(bounds, this.#timestamp));
     for (; ; this.#patience.check()) {
-      const request = { kind: "one-phase", txn, timestamp: this.#timestamp, writes, reads } as const;
+      const request = { kind: "one-phase", txn, timestamp: this.#timestamp, writes, reads, locking } as const;
       const response = await this.#sendDeciding(writes[0]!.key, request);
       if (response.kind === "declined") return null;
       if (response.kind === "refused") throw new TransactionRetryError(response.reason);
@@ -74,7 +80,8 @@ export class Commit {
     const { host, router, self } = this.#coordinator;
     const footprint = footprintOf(batches);
     const anchor = this.#writes[0]!.key.slice(0, ANCHOR_BYTES_MAX);
-    const owner = { ...self, anchor, expires: this.#expiry(), isPushable: this.#snapshot === null };
+    const isPushable = this.#snapshot === null && this.#locks === undefined;
+    const owner = { ...self, anchor, expires: this.#expiry(), isPushable };
     observeStep(this.#coordinator, { kind: "prepare", expires: owner.expires });
     this.#keepAlive(owner);
     try {
@@ -125,6 +132,7 @@ export class Commit {
     for (let timestamp = this.#timestamp; ; this.#patience.check()) {
       if (this.#snapshot !== null && this.#snapshot.timestamp < timestamp)
         await this.#snapshot.advance(timestamp, this.#patience);
+      if (this.#locks !== undefined) await this.#locks.forRecord(timestamp);
       const response = await this.#sendDeciding(recordKeyOf(owner), { kind: "commit", owner, timestamp, ...footprint });
       const record = expected(response, "status");
       if (record.status === "committed") return record.timestamp;

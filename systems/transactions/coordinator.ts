@@ -34,7 +34,7 @@ export class Patience {
   readonly #untilUs: number;
   #pauses = 0;
 
-  constructor({ host, limits }: Coordinator) {
+  constructor({ host, limits }: Pick<Coordinator, "host" | "limits">) {
     this.#host = host;
     this.#untilUs = host.clock.monotonicUs() + limits.timeoutUs;
   }

@@ -1,4 +1,5 @@
 /** How a transaction can fail. */
+import { RangesError } from "../ranges/errors.ts";
 
 /**
  * - `conflict`: another transaction changed a key that this one read or wrote.
@@ -71,4 +72,9 @@ export class LockError extends Error {
     this.name = "LockError";
     this.reason = reason;
   }
+}
+
+/** An unanswered request that cannot commit the transaction only aborts it. */
+export function asFailure(error: unknown): unknown {
+  return error instanceof RangesError && error.code !== "invalid" ? new TransactionRetryError("unavailable") : error;
 }

@@ -6,6 +6,7 @@ import { RangesError, RetryError } from "../ranges/errors.ts";
 import { contains } from "../ranges/keys.ts";
 import type { Tenure } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
+import type { LockTable } from "./lock-table.ts";
 import type { ServiceLimits } from "./options.ts";
 import type { Response } from "./protocol.ts";
 import type { Row } from "./rows.ts";
@@ -17,6 +18,10 @@ export type Leaseholder = {
   readonly cache: TimestampCache;
   /** Names the node's clock. */
   readonly node: number;
+  /** That of the node. */
+  readonly locks: LockTable;
+  /** Requests that wait for a lock. */
+  waitingRequests: number;
 };
 
 /** Of one response. */

@@ -18,7 +18,7 @@ export type Waiting = {
   readonly deadlockUs?: number;
   /** Marks the lock as a writer's, for which `inspect` waits. */
   readonly isWrite?: boolean;
-  /** The lock is granted whenever no holder conflicts, ahead of earlier waiters. */
+  /** It waits only for holders, not behind other waiters. */
   readonly isOvertaking?: boolean;
 };
 
@@ -29,7 +29,7 @@ export type Locked = {
   readonly isChanged: boolean;
   /** The transaction has written the key since its latest statement began. */
   readonly isWrittenByStatement: boolean;
-  /** Undoes this call's grant. */
+  /** Undoes this call's lock on the key. Locks of other calls stay. */
   release(): void;
 };
 
@@ -47,24 +47,24 @@ export type Reader = {
 };
 
 /** Valid until the transaction ends or is rolled back to an earlier one. */
-export type Savepoint = { readonly sequence: number };
+export type Savepoint = { readonly txn: string; readonly epoch: number; readonly lock: number };
 
 export type LockingTransaction = {
   readonly isolation: Isolation;
   /**
    * Locks keys until the transaction ends. They need not exist. The results are in the order of `keys`, and null for a
-   * skipped one. LockError and cancellation fail only the call, which may have locked some of its keys.
+   * skipped one. A call that fails has locked nothing, and the transaction goes on.
    */
   lock(keys: readonly string[], mode: LockMode, waiting?: Waiting): Promise<(Locked | null)[]>;
+  /** As `lock`, but it takes no lock, and waits only while another session holds a key with `isWrite`. */
+  inspect(keys: readonly string[], waiting?: Waiting): Promise<Locked[]>;
   /** Under read committed each statement takes a snapshot. At the other levels the first takes the transaction's. */
   statement(): Reader;
-  /** A new snapshot at every level, with all own writes. It does not count as read. */
+  /** A new snapshot at every level, under all its writes so far. It is no statement, and its reads are not refreshed. */
   latest(): Reader;
-  /** Waits while another session holds a writer's lock. It takes no lock. */
-  inspect(keys: readonly string[], waiting?: Waiting): Promise<Locked[]>;
-  /** Whether a serializable transaction has read the key. */
+  /** Whether it is serializable, and its statements may have read the key. */
   hasRead(key: string): boolean;
-  /** Writes stay in the client until the commit. They take no lock. */
+  /** Writes stay in the client until the commit. They take no lock, and replace whatever was committed in between. */
   put(key: string, value: string): void;
   delete(key: string): void;
   savepoint(): Savepoint;
@@ -81,8 +81,10 @@ export type SessionOptions = {
   readonly onLockLost?: (key: string) => void;
 };
 
-/** One locker: its locks never conflict with each other. It runs one transaction, and one call of `lock`, at a time. */
+/** One locker: its locks never conflict with each other. It runs one transaction, and one call for locks, at a time. */
 export type Session = {
+  /** Whether a call is in the queue of a key. */
+  readonly isWaiting: boolean;
   /** Sends nothing. The default level is "serializable". */
   begin(options?: { readonly isolation?: Isolation }): LockingTransaction;
   /** Locks a key beyond the end of transactions, until as many calls of `unlock`. False if it was skipped. */

@@ -10,6 +10,8 @@ export type ServiceLimits = {
   readonly cacheEntriesMax: number;
   /** Writes to a key are refused while its versions exceed this size. Default: 16 MiB. */
   readonly historyBytesMax: number;
+  /** The locks that one node holds at a time. Default: 2,097,152. */
+  readonly locksMax: number;
 };
 
 export type ClientLimits = {
@@ -30,6 +32,7 @@ const SERVICE_LIMITS: ServiceLimits = {
   sweepUs: 5_000_000,
   cacheEntriesMax: 8_192,
   historyBytesMax: 16_777_216,
+  locksMax: 2_097_152,
 };
 
 const CLIENT_LIMITS: ClientLimits = {

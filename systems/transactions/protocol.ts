@@ -4,9 +4,16 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { bytesUpTo, FLAG, listOf, nullable, oneOf, type Shape, struct, trailing, UINT, union } from "../kit/shape.ts";
 import { KEY, PREFIXES, SPAN, type Span } from "../ranges/keys.ts";
 import type { Protocol } from "../ranges/service.ts";
+import { HELD_LOCKS, type HeldLock, LOCK_REQUESTS, LOCK_RESPONSES, LOCKER } from "./lock-messages.ts";
+import type { LockerState, LockRequest, LockResponse } from "./lock-messages.ts";
 
-/** In bytes. A transaction's writes count with their keys, their values and 16 bytes each. */
-export const TRANSACTION_LIMITS = { keyBytes: 1_024, valueBytes: 262_144, writtenBytes: 67_108_864 } as const;
+/** A transaction's writes count with their keys, their values and 16 bytes each. `locks` are those of one session. */
+export const TRANSACTION_LIMITS = {
+  keyBytes: 1_024,
+  valueBytes: 262_144,
+  writtenBytes: 67_108_864,
+  locks: 1_048_576,
+} as const;
 
 /** The part of a transaction's first key that places its record. */
 export const ANCHOR_BYTES_MAX = 256;
@@ -25,7 +32,7 @@ export type Owner = Contender & {
 
 /** A value of null deletes the key. */
 export type Write = { readonly key: Bytes; readonly value: Bytes | null };
-/** It fails if the key has a version above `since`. */
+/** It fails if the key has a version above `since`. For a session, it fails unless the lock granted at `since` is held. */
 export type GuardedWrite = Write & { readonly since: Timestamp | null };
 /** Where a transaction's intents are. A large one has `spans` in place of its keys. */
 export type Footprint = { readonly keys: readonly Bytes[]; readonly spans?: readonly Span[] | undefined };
@@ -35,7 +42,16 @@ export type Blocker = { readonly key: Bytes; readonly timestamp: Timestamp; read
 /** A node's clock at some time after a snapshot was taken. `node` differs from boot to boot. */
 export type Observation = { readonly node: number; readonly timestamp: Timestamp };
 export type Status = "pending" | "committed" | "aborted";
-export type Refusal = "conflict" | "too-old" | "overloaded";
+export type Refusal = "conflict" | "too-old" | "overloaded" | "lock-lost";
+/**
+ * The locks of a commit in one phase. It checks `locks`, and `locker` takes effect once it has committed. With
+ * `hasOthers`, further locks were verified at the request's timestamp, so the commit must not go above that.
+ */
+export type Locking = {
+  readonly locker: LockerState;
+  readonly locks: readonly HeldLock[];
+  readonly hasOthers: boolean;
+};
 
 /** Lists of keys, writes and spans ascend, and a request is routed by the first. A range handles those that it holds. */
 export type Request =
@@ -67,6 +83,7 @@ export type Request =
       readonly timestamp: Timestamp;
       readonly writes: readonly GuardedWrite[];
       readonly reads: readonly Span[];
+      readonly locking?: Locking | undefined;
     }
   | {
       readonly kind: "intents";
@@ -92,7 +109,8 @@ export type Request =
       readonly keys: readonly Bytes[];
     }
   /** The same for the intents in the first part of a span. */
-  | { readonly kind: "resolve-span"; readonly txn: Bytes; readonly timestamp: Timestamp | null; readonly span: Span };
+  | { readonly kind: "resolve-span"; readonly txn: Bytes; readonly timestamp: Timestamp | null; readonly span: Span }
+  | LockRequest;
 
 export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 
@@ -111,8 +129,9 @@ export type Response =
   /** The request is done for all keys below `end`. `timestamp` is that of the intents, if it wrote any. */
   | { readonly kind: "done"; readonly end: Bytes | null; readonly timestamp: Timestamp }
   | { readonly kind: "status"; readonly status: Status; readonly timestamp: Timestamp }
-  /** A commit in one phase needs keys of another range. */
-  | { readonly kind: "declined" };
+  /** A commit in one phase needs keys of another range, or a request for locks is outdated. */
+  | { readonly kind: "declined" }
+  | LockResponse;
 
 export const ID: Shape<Bytes> = bytesUpTo(32);
 export const USER_KEY: Shape<Bytes> = bytesUpTo(TRANSACTION_LIMITS.keyBytes);
@@ -129,6 +148,7 @@ export const OWNER: Shape<Owner> = struct<Owner>({
 });
 const WRITES = listOf(struct<GuardedWrite>({ key: USER_KEY, value: VALUE, since: nullable(UINT) }));
 const FOOTPRINT = { keys: USER_KEYS, spans: trailing(listOf(SPAN)) };
+const LOCKING = struct<Locking>({ locker: LOCKER, locks: HELD_LOCKS, hasOthers: FLAG });
 const OBSERVATION = struct<Observation>({ node: UINT, timestamp: UINT });
 
 export const PROTOCOL: Protocol<Request, Response> = {
@@ -145,7 +165,7 @@ export const PROTOCOL: Protocol<Request, Response> = {
       isBackward: FLAG,
     },
     refresh: { txn: ID, spans: listOf(SPAN), from: UINT, timestamp: UINT, skipped: listOf(ID) },
-    "one-phase": { txn: ID, timestamp: UINT, writes: WRITES, reads: listOf(SPAN) },
+    "one-phase": { txn: ID, timestamp: UINT, writes: WRITES, reads: listOf(SPAN), locking: trailing(LOCKING) },
     intents: { owner: OWNER, timestamp: UINT, writes: WRITES },
     heartbeat: { owner: OWNER, expires: UINT },
     commit: { owner: OWNER, timestamp: UINT, ...FOOTPRINT },
@@ -153,6 +173,7 @@ export const PROTOCOL: Protocol<Request, Response> = {
     push: { owner: OWNER, by: nullable(struct<Contender>({ id: ID, priority: UINT })), timestamp: nullable(UINT) },
     resolve: { txn: ID, timestamp: nullable(UINT), keys: USER_KEYS },
     "resolve-span": { txn: ID, timestamp: nullable(UINT), span: SPAN },
+    ...LOCK_REQUESTS,
   }),
   response: union<Response>({
     entries: {
@@ -162,10 +183,11 @@ export const PROTOCOL: Protocol<Request, Response> = {
     },
     uncertain: { timestamp: UINT, observation: OBSERVATION },
     blocked: { blockers: listOf(struct<Blocker>({ key: USER_KEY, timestamp: UINT, owner: OWNER })) },
-    refused: { reason: oneOf(["conflict", "too-old", "overloaded"]) },
+    refused: { reason: oneOf(["conflict", "too-old", "overloaded", "lock-lost"]) },
     done: { end: nullable(KEY), timestamp: UINT },
     status: { status: STATUS, timestamp: UINT },
     declined: {},
+    ...LOCK_RESPONSES,
   }),
 };
 

@@ -5,8 +5,10 @@ import { covers, spanOf } from "../ranges/keys.ts";
 import type { Call, ReadRows } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
 import { admit, BLOCKERS_MAX, demandNearExpiry, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
+import { sessionOf } from "./lock-table.ts";
 import type { Blocker, GuardedWrite, RequestOf, Response, Write } from "./protocol.ts";
 import { EMPTY_ROW, type Row } from "./rows.ts";
+import { checkLocks } from "./serve-locks.ts";
 import { refresh } from "./serve-reads.ts";
 
 type Writing = { readonly txn: Bytes; readonly timestamp: Timestamp; readonly writes: readonly GuardedWrite[] };
@@ -29,6 +31,7 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
       if (writes.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp } };
       const placed = place(holder, rows, { txn: owner.id, timestamp, writes });
       if (typeof placed !== "number") return { response: noteBlockers(holder, owner.id, placed) };
+      holder.locks.noteWrites(owner.id, writes);
       return { command: { kind: "intents", owner, timestamp: placed, writes: writes.map(unguarded) } };
     },
   );
@@ -50,6 +53,9 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
     const decided = decide(rows);
     if (typeof decided !== "number")
       return { command: { kind: "answer", response: noteBlockers(holder, txn, decided) } };
+    const refusal = checkLocks(holder, request, decided);
+    if (refusal !== null) return { command: { kind: "answer", response: refusal } };
+    holder.locks.noteWrites(txn, writes);
     return { command: { kind: "one-phase", txn, timestamp: decided, writes: writes.map(unguarded) } };
   };
   return holder.tenure.write([...heldWrites.map(({ key }) => spanOf(key)), ...heldReads], build, call);
@@ -69,12 +75,17 @@ export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">)
 /** The lowest timestamp for the writes that is above the versions and the reads of their keys, or why there is none. */
 function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing): Timestamp | Response {
   const blockers: Blocker[] = [];
+  const session = sessionOf(writing.txn);
   let timestamp = Math.max(writing.timestamp, rows.threshold + 1);
   for (const { key, since } of writing.writes) {
     const { history, intent } = rows.get(key) ?? EMPTY_ROW;
     const newest = history?.timestamp ?? 0;
-    if (since !== null && since < rows.threshold) return { kind: "refused", reason: "too-old" };
-    if (since !== null && since < newest) return { kind: "refused", reason: "conflict" };
+    if (since !== null && session !== "") {
+      if (!holder.locks.isHeld(session, { key, since })) return { kind: "refused", reason: "lock-lost" };
+    } else if (since !== null) {
+      if (since < rows.threshold) return { kind: "refused", reason: "too-old" };
+      if (since < newest) return { kind: "refused", reason: "conflict" };
+    }
     if ((history?.bytes ?? 0) > holder.limits.historyBytesMax) return { kind: "refused", reason: "overloaded" };
     if (intent !== null) blockers.push({ key, timestamp: intent.timestamp, owner: intent.owner });
     timestamp = Math.max(timestamp, newest + 1, holder.cache.highestRead(key, writing.txn) + 1);

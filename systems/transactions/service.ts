@@ -3,10 +3,13 @@ import type { HybridClock } from "../kit/hybrid-clock.ts";
 import { contains } from "../ranges/keys.ts";
 import type { AnyService, Call, Service } from "../ranges/service.ts";
 import { applyCommand, COMMAND, type Command } from "./commands.ts";
+import { DeadlockDetector } from "./deadlocks.ts";
 import { demand, demandAscending, type Leaseholder } from "./leaseholder.ts";
+import { LockTable } from "./lock-table.ts";
 import { type ServiceLimits, serviceLimitsOf } from "./options.ts";
 import { PROTOCOL, type Request, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
 import { ROW, type Row } from "./rows.ts";
+import { releasing, serveKeep, serveLock, serveVerify } from "./serve-locks.ts";
 import { serveRead, serveRefresh } from "./serve-reads.ts";
 import { serveCommit, serveHeartbeat, servePush, serveRollback } from "./serve-records.ts";
 import { serveResolveSpan } from "./serve-spans.ts";
@@ -19,6 +22,7 @@ export function transactionService(options: Partial<ServiceLimits> = {}): AnySer
   const limits = serviceLimitsOf(options);
   /** A random name for the clock of each running node. Host names would not tell two processes apart. */
   const nodes = new WeakMap<HybridClock, number>();
+  const tables = new WeakMap<HybridClock, LockTable>();
   const service: Service<Row, Request, Response, Command> = {
     ...PROTOCOL,
     row: ROW,
@@ -28,22 +32,36 @@ export function transactionService(options: Partial<ServiceLimits> = {}): AnySer
       const { clock, host } = tenure;
       const node = nodes.get(clock) ?? host.random.uint32() * 0x10_0000 + host.random.below(0x10_0000);
       nodes.set(clock, node);
-      const holder = { tenure, limits, node, cache: new TimestampCache(tenure.floor, limits.cacheEntriesMax) };
+      const locks = tables.get(clock) ?? new LockTable(host, clock, limits.locksMax);
+      tables.set(clock, locks);
+      locks.open(tenure.bounds, tenure.inherited);
+      const cache = new TimestampCache(tenure.floor, limits.cacheEntriesMax);
+      const holder = { tenure, limits, node, cache, locks, waitingRequests: 0 };
       const sweeper = new Sweeper(holder);
-      return { handle: async (request, call) => serve(holder, sweeper, request, call), tick: () => sweeper.tick() };
+      const detector = new DeadlockDetector(holder);
+      return {
+        handle: async (request, call) =>
+          request.kind === "report" ? detector.serve(request) : serve(holder, sweeper, request, call),
+        tick: () => sweeper.tick(),
+      };
     },
   };
   return service;
 }
 
-function serve(holder: Leaseholder, sweeper: Sweeper, request: Request, call: Call): Promise<Response> {
+function serve(
+  holder: Leaseholder,
+  sweeper: Sweeper,
+  request: Exclude<Request, { kind: "report" }>,
+  call: Call,
+): Promise<Response> {
   switch (request.kind) {
     case "read":
       return serveRead(holder, request, call);
     case "refresh":
       return serveRefresh(holder, request);
     case "one-phase":
-      return serveOnePhase(holder, request, call);
+      return releasing(holder, request, serveOnePhase(holder, request, call));
     case "intents":
       return serveIntents(holder, request);
     case "resolve":
@@ -54,6 +72,12 @@ function serve(holder: Leaseholder, sweeper: Sweeper, request: Request, call: Ca
       return serveHeartbeat(holder, request);
     case "push":
       return servePush(holder, request);
+    case "lock":
+      return serveLock(holder, request);
+    case "keep":
+      return serveKeep(holder, request);
+    case "verify":
+      return serveVerify(holder, request);
     case "commit":
     case "rollback":
       return serveEnd(holder, sweeper, request, call);

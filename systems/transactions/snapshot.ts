@@ -14,6 +14,8 @@ import { expected, scatter, send } from "./scatter.ts";
 
 export type Reading = { readonly span: Span; readonly entriesMax: number; readonly isBackward: boolean };
 
+export type Page = Extract<Response, { kind: "entries" }>;
+
 /** Of the nodes and of the pending transactions that a snapshot remembers. Forgetting one costs only time. */
 const REMEMBERED_MAX = 1_024;
 
@@ -49,13 +51,12 @@ export class Snapshot {
   /** Reads a span that is not empty, range after range. Several reads may run at once. */
   async read({ span, entriesMax, isBackward }: Reading, patience: Patience): Promise<Entry[]> {
     const entries: Entry[] = [];
-    for (let rest = span; ; ) {
-      const page = await this.#readPage({ span: rest, entriesMax: entriesMax - entries.length, isBackward }, patience);
+    for (let rest: Span | null = span; rest !== null && entries.length < entriesMax; ) {
+      const page = await this.readPage({ span: rest, entriesMax: entriesMax - entries.length, isBackward }, patience);
       entries.push(...page.entries);
-      const { start, end } = page.span;
-      if (entries.length >= entriesMax || (isBackward ? start === span.start : end === span.end)) return entries;
-      rest = isBackward ? { start: span.start, end: start } : { start: end!, end: span.end };
+      rest = restOf(rest, page.span, isBackward);
     }
+    return entries;
   }
 
   /** Moves the snapshot up. Rejects with TransactionRetryError if anything that it has read differs there. */
@@ -72,7 +73,8 @@ export class Snapshot {
     observeStep(this.#coordinator, { kind: "advance", timestamp });
   }
 
-  async #readPage(reading: Reading, patience: Patience): Promise<Extract<Response, { kind: "entries" }>> {
+  /** Reads the first part of a span that is not empty. */
+  async readPage(reading: Reading, patience: Patience): Promise<Page> {
     const { router, self } = this.#coordinator;
     for (; ; patience.check()) {
       while (this.#advancing !== null) await this.#advancing;
@@ -96,7 +98,7 @@ export class Snapshot {
     }
   }
 
-  #accept<Page extends { readonly span: Span }>(page: Page): Page {
+  #accept(page: Page): Page {
     this.#reads.add(page.span);
     observeStep(this.#coordinator, { kind: "read", span: page.span, timestamp: this.#timestamp });
     return page;
@@ -146,6 +148,12 @@ export class Snapshot {
     const known = this.#observations;
     if (known.length < REMEMBERED_MAX && !known.some(({ node }) => node === observation.node)) known.push(observation);
   }
+}
+
+/** What is left of a span after its first part has been read, if anything. */
+export function restOf(span: Span, read: Span, isBackward: boolean): Span | null {
+  if (isBackward) return read.start === span.start ? null : { start: span.start, end: read.start };
+  return read.end === span.end ? null : { start: read.end!, end: span.end };
 }
 
 function firstKeyOf({ span, isBackward }: Reading): Bytes {

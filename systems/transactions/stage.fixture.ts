@@ -132,8 +132,9 @@ export class Stage {
       timers: { after, sleep: (delayUs: number) => this.sleep(delayUs) },
       random: this.#random,
       spawn: (_: string, task: () => Promise<void>) => void task().catch(this.#fail),
-      observe: (kind: string, data: () => unknown) => listens[kind]!(data()),
+      observe: (kind: string, data: () => unknown) => listens[kind]?.(data()),
       mark: () => {},
+      name: "stage",
     } as unknown as Host;
     return { host, clock: new HybridClock(host, OFFSET_US) };
   }
@@ -165,9 +166,12 @@ export class Stage {
       return clock.now();
     };
     clock.update(floor);
+    const inherited = range.node === node ? bounds : null;
     range.node = node;
     range.handler = this.#service.open({
       ...{ range: range.id, bounds, floor, clock, host, rows, isOpen: () => true },
+      inherited,
+      requestsMax: 1_024,
       router: this.#router(node, (request, deliver) => this.nodeTap(request, deliver)),
       read: async (spans, timestamp, query) => {
         enter(spans, timestamp);

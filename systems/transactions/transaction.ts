@@ -1,15 +1,14 @@
 /** One attempt of a transaction, as the application sees it. The isolation levels differ only here. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { RangesError } from "../ranges/errors.ts";
 import { spanOf } from "../ranges/keys.ts";
 import { Commit } from "./commit.ts";
 import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, encodeValue, type ScanOptions, spanOfScan } from "./encoding.ts";
-import { AmbiguousCommitError, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import type { Entry } from "./protocol.ts";
 import { type Reading, Snapshot } from "./snapshot.ts";
-import { overlaid, WriteBuffer } from "./write-buffer.ts";
+import { ALL_KEYS, overlaid, WriteBuffer } from "./write-buffer.ts";
 
 /**
  * - `serializable`: as if the transactions ran one at a time.
@@ -44,7 +43,7 @@ export type Transaction = Operations & {
   rollback(): void;
 };
 
-const ALL_KEYS = { start: "", end: null };
+const ISOLATIONS: readonly Isolation[] = ["serializable", "snapshot", "read-committed"];
 
 export class Attempt implements Transaction {
   readonly isolation: Isolation;
@@ -182,7 +181,9 @@ export class Attempt implements Transaction {
   }
 }
 
-/** An unanswered request that cannot commit the transaction only aborts it. */
-function asFailure(error: unknown): unknown {
-  return error instanceof RangesError && error.code !== "invalid" ? new TransactionRetryError("unavailable") : error;
+/** Throws TransactionUsageError for other options. */
+export function isolationOf(options: { readonly isolation?: Isolation }): Isolation {
+  const { isolation = "serializable", ...others } = options;
+  if (Object.keys(others).length === 0 && ISOLATIONS.includes(isolation)) return isolation;
+  throw new TransactionUsageError(`The only option of a transaction is isolation: ${ISOLATIONS.join(", ")}.`);
 }

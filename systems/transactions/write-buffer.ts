@@ -1,34 +1,87 @@
-/** A transaction's writes, which stay in its client until the commit. */
+/** A transaction's writes, which stay in its client until the commit. Statements and savepoints divide them into epochs. */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span } from "../ranges/keys.ts";
+import { countBefore } from "../ranges/sorted-rows.ts";
 import { TransactionLimitError } from "./errors.ts";
 import { type Entry, type GuardedWrite, TRANSACTION_LIMITS, type Write } from "./protocol.ts";
 
+/** The last write of a key in one epoch. */
+export type Buffered = GuardedWrite & { readonly epoch: number; readonly older: Buffered | undefined };
+
+export const ALL_KEYS: Span = { start: "", end: null };
 const BYTES_PER_WRITE = 16;
+const UNSORTED_MIN = 32;
 
 export class WriteBuffer {
-  readonly #writes = new Map<Bytes, GuardedWrite>();
+  readonly #writes = new Map<Bytes, Buffered>();
+  /** The key of each `Buffered`, oldest first. */
+  readonly #log: Bytes[] = [];
+  /** Every key is in one of the two. The newer ones are searched one by one, until sorting them in is cheaper. */
+  #sorted: Bytes[] = [];
+  #unsorted: Bytes[] = [];
+  #epoch = 0;
   #bytes = 0;
 
-  get(key: Bytes): Write | undefined {
-    return this.#writes.get(key);
+  /** Begins an epoch, and returns it. */
+  mark(): number {
+    return ++this.#epoch;
+  }
+
+  /** The last write before an epoch. */
+  get(key: Bytes, epoch: number = Infinity): Buffered | undefined {
+    let write = this.#writes.get(key);
+    while (write !== undefined && write.epoch >= epoch) write = write.older;
+    return write;
   }
 
   /** The `since` of a key's first write stays. Throws TransactionLimitError if the transaction would be too large. */
   set(key: Bytes, value: Bytes | null, since: Timestamp | null): void {
     const before = this.#writes.get(key);
-    const write = { key, value, since: before === undefined ? since : before.since };
-    const bytes = this.#bytes + sizeOf(write) - (before === undefined ? 0 : sizeOf(before));
+    const replaced = before?.epoch === this.#epoch ? before : undefined;
+    const older = replaced === undefined ? before : replaced.older;
+    const write = { key, value, since: before === undefined ? since : before.since, epoch: this.#epoch, older };
+    const bytes = this.#bytes + sizeOf(write) - (replaced === undefined ? 0 : sizeOf(replaced));
     if (bytes > TRANSACTION_LIMITS.writtenBytes)
       throw new TransactionLimitError(`A transaction can write at most ${TRANSACTION_LIMITS.writtenBytes} bytes.`);
     this.#writes.set(key, write);
     this.#bytes = bytes;
+    if (replaced === undefined) this.#log.push(key);
+    if (before === undefined) this.#unsorted.push(key);
   }
 
-  /** In ascending order. */
-  within(span: Span): GuardedWrite[] {
-    return [...this.#writes.values()].filter(({ key }) => contains(span, key)).sort(byKey);
+  /** Undoes the writes from an epoch on. */
+  rollBack(epoch: number): void {
+    for (let key = this.#log.at(-1); key !== undefined; key = this.#log.at(-1)) {
+      const write = this.#writes.get(key)!;
+      if (write.epoch < epoch) break;
+      this.#log.pop();
+      this.#bytes -= sizeOf(write);
+      if (write.older !== undefined) this.#writes.set(key, write.older);
+      else {
+        this.#writes.delete(key);
+        this.#unsorted.pop();
+      }
+    }
+    if (this.#sorted.length > this.#writes.size) this.#sorted = this.#sorted.filter((key) => this.#writes.has(key));
+  }
+
+  /** The last writes before an epoch, in ascending order. */
+  within(span: Span, epoch: number = Infinity): Buffered[] {
+    if (this.#unsorted.length > Math.max(UNSORTED_MIN, Math.sqrt(this.#sorted.length))) {
+      this.#sorted = this.#sorted.concat(this.#unsorted).sort(compareBytes);
+      this.#unsorted = [];
+    }
+    const { start, end } = span;
+    const first = countBefore(this.#sorted, (key) => key < start);
+    const keys = this.#sorted.slice(
+      first,
+      countBefore(this.#sorted, (key) => end === null || key < end),
+    );
+    const sortedCount = keys.length;
+    for (const key of this.#unsorted) if (contains(span, key)) keys.push(key);
+    if (keys.length > sortedCount) keys.sort(compareBytes);
+    return keys.map((key) => this.get(key, epoch)).filter((write) => write !== undefined);
   }
 }
 

@@ -1,0 +1,176 @@
+/** One call for locks. It takes its keys in ascending order, waits for one at a time, and on failure gives all of them back. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { Patience } from "./coordinator.ts";
+import { asFailure, LockError, TransactionLimitError, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+import { type Granted, LOCK_KEYS_MAX, RANKS } from "./lock-messages.ts";
+import { LockWait } from "./lock-wait.ts";
+import type { Grant, Locker } from "./locker.ts";
+import type { LockMode, Waiting } from "./locking.ts";
+import type { Blocker, RequestOf, Response } from "./protocol.ts";
+import { obstaclesOf, push } from "./recovery.ts";
+import { expected, send } from "./scatter.ts";
+
+export type Wanted = {
+  /** Empty for a lock of the session. */
+  readonly txn: Bytes;
+  /** Ascending. A key with a grant is only read. */
+  readonly keys: readonly { readonly key: Bytes; readonly grant: Grant | undefined }[];
+  /** Null takes no lock, and waits only for writers. */
+  readonly mode: LockMode | null;
+  readonly waiting: Waiting;
+};
+
+/** Null for a skipped key. */
+export type Answer = (Granted & { readonly grant: Grant | undefined }) | null;
+
+const WAITING_OPTIONS = ["wait", "signal", "timeoutUs", "deadlockUs", "isWrite", "isOvertaking"];
+const WAITS = [undefined, "wait", "nowait", "skip"];
+
+/** Throws TransactionUsageError. */
+export function checkWaiting(mode: LockMode | null, waiting: Waiting): void {
+  if (mode !== null && !Object.hasOwn(RANKS, mode))
+    throw new TransactionUsageError(`The modes of a lock are ${Object.keys(RANKS).join(", ")}.`);
+  for (const name in waiting)
+    if (!WAITING_OPTIONS.includes(name)) throw new TransactionUsageError(`A lock has no option ${name}.`);
+  if (!WAITS.includes(waiting.wait)) throw new TransactionUsageError('wait must be "wait", "nowait" or "skip".');
+  const { timeoutUs = 1, deadlockUs = 1 } = waiting;
+  if (!(timeoutUs > 0 && deadlockUs > 0)) throw new TransactionUsageError("timeoutUs and deadlockUs must be positive.");
+}
+
+export class LockCall {
+  /** In the order of the keys. */
+  readonly answers: Promise<readonly Answer[]>;
+  readonly txn: Bytes;
+  readonly #locker: Locker;
+  readonly #wanted: Wanted;
+  /** The number of the first key. */
+  readonly #first: number;
+  readonly #answers: Answer[] = [];
+  #wait: LockWait | null = null;
+  /** Set once intents have held up the next key. */
+  #delay: { readonly cutoff: Timestamp; readonly patience: Patience } | null = null;
+  #stopListening: (() => void) | undefined;
+  #reject: ((error: unknown) => void) | null = null;
+
+  constructor(locker: Locker, wanted: Wanted) {
+    const { signal } = wanted.waiting;
+    this.txn = wanted.txn;
+    this.#locker = locker;
+    this.#wanted = wanted;
+    this.#first = locker.next;
+    locker.next += wanted.keys.length;
+    this.#stopListening = signal?.onCancel(() => this.fail(signal.reason));
+    this.answers = new Promise((resolve, reject) => {
+      this.#reject = reject;
+      this.#run(resolve).catch((error) => this.fail(asFailure(error)));
+    });
+  }
+
+  get isRunning(): boolean {
+    return this.#reject !== null;
+  }
+
+  get isWaiting(): boolean {
+    return this.#wait !== null;
+  }
+
+  /** Rejects at once, also while a request is under way. */
+  fail(error: unknown): void {
+    if (this.#reject === null) return;
+    this.#reject(error);
+    const isNew = ({ number }: { readonly number: number }): boolean => number >= this.#first;
+    const granted = this.#answers.flatMap((answer) => answer?.grant ?? []);
+    const asked = this.#nextKeys().map((item) => ({ ...item, node: null }));
+    this.#end();
+    this.#locker.release([...granted, ...asked].filter(isNew));
+  }
+
+  #end(): void {
+    this.#reject = null;
+    this.#stopListening?.();
+    this.#stopWaiting();
+    this.#locker.answered = this.#first + this.#wanted.keys.length - 1;
+  }
+
+  #stopWaiting(): void {
+    this.#wait?.end();
+    this.#wait = null;
+  }
+
+  async #run(resolve: (answers: readonly Answer[]) => void): Promise<void> {
+    const { txn, mode, waiting } = this.#wanted;
+    const { client } = this.#locker;
+    const mayWait = (waiting.wait ?? "wait") === "wait";
+    while (this.isRunning && this.#answers.length < this.#wanted.keys.length) {
+      const keys = this.#nextKeys();
+      const response = await send(client.router, keys[0]!.key, {
+        kind: "lock",
+        locker: this.#locker.state(),
+        txn,
+        keys,
+        mode,
+        isWrite: waiting.isWrite === true,
+        isOvertaking: waiting.isOvertaking === true || this.#wait?.mayOvertake === true,
+        waitUs: mayWait ? (this.#wait?.nextUs() ?? 0) : null,
+        cutoff: this.#delay?.cutoff ?? null,
+      });
+      if (!this.isRunning) return;
+      if (response.kind === "refused") throw refusalOf(response.reason);
+      if (response.kind === "blocked") await this.#getPast(response.blockers);
+      else if (response.kind !== "waiting") this.#accept(expected(response, "granted"));
+      else if (this.#wait === null) this.#wait = new LockWait(this.#locker, keys[0]!, mode, waiting);
+      else await this.#wait.goOn(response);
+    }
+    if (!this.isRunning) return;
+    this.#end();
+    resolve(this.#answers);
+  }
+
+  #nextKeys(): RequestOf<"lock">["keys"] {
+    const done = this.#answers.length;
+    const keys = this.#wanted.keys.slice(done, done + LOCK_KEYS_MAX);
+    return keys.map(({ key, grant }, i) => ({ key, number: grant?.number ?? this.#first + done + i }));
+  }
+
+  #accept({ node, grants }: Extract<Response, { kind: "granted" }>): void {
+    const locker = this.#locker;
+    const { txn, keys, mode, waiting } = this.#wanted;
+    if (waiting.wait === "nowait" && grants.includes(null)) throw new LockError("nowait");
+    this.#stopWaiting();
+    this.#delay = null;
+    for (const granted of grants) {
+      const number = this.#first + this.#answers.length;
+      const { key, grant: known } = keys[this.#answers.length]!;
+      locker.answered = number;
+      if (granted === null) {
+        this.#answers.push(null);
+        continue;
+      }
+      const { since, value, version } = granted;
+      const isWrite = waiting.isWrite === true;
+      const grant = known ?? (mode === null ? undefined : { key, number, node, since, txn, mode, isWrite });
+      if (grant !== undefined && known === undefined) {
+        locker.add(grant);
+        locker.observe(() => ({ kind: "granted", ...grant, value }));
+      }
+      this.#answers.push({ since, value, version, grant });
+    }
+  }
+
+  /** Their owners are committing, and so wait for no lock. */
+  async #getPast(blockers: readonly Blocker[]): Promise<void> {
+    const { client } = this.#locker;
+    const { router } = client;
+    const { patience } = (this.#delay ??= { cutoff: router.clock.now(), patience: new Patience(client) });
+    client.host.mark("txn.lock-meets-intent");
+    const pending = await Promise.all(obstaclesOf(blockers).map((obstacle) => push(router, obstacle, null, null)));
+    if (pending.some((lowest) => lowest !== null)) await patience.pause();
+    patience.check();
+  }
+}
+
+function refusalOf(reason: Extract<Response, { kind: "refused" }>["reason"]): Error {
+  if (reason !== "overloaded") return new TransactionRetryError(reason);
+  return new TransactionLimitError("A node holds as many locks or sessions as it can.");
+}

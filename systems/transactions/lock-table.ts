@@ -1,0 +1,248 @@
+/**
+ * The locks of all ranges that a node serves. They are only in its memory, and outlast a tenure as far as the next one
+ * inherits its keys. A lock that is lost never comes back with the same `since`, so a commit can tell.
+ */
+import type { LockLoss, LockTableRecord } from "../../checkers/txn/record.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Bytes } from "../kit/byte-string.ts";
+import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";
+import { contains, covers, type Span } from "../ranges/keys.ts";
+import type { HeldLock, LockerState } from "./lock-messages.ts";
+import { type Claim, conflicts, LockQueue } from "./lock-queue.ts";
+import type { Write } from "./protocol.ts";
+
+const SESSIONS_MAX = 65_536;
+/** A session without locks is remembered for at most this long, to refuse its late requests. */
+const IDLE_US_MAX = 5_000_000;
+/** Silence is counted in steps of at most this, and of a quarter of the session's life. */
+const STEP_US_MAX = 1_000_000;
+
+export type LockHolder = {
+  state: LockerState;
+  /** By ascending number. */
+  readonly transactionLocks: Map<number, Claim>;
+  readonly sessionLocks: Map<number, Claim>;
+  /** The last claim that had to wait. It has left its queue if it has a `since`. */
+  waiter: Claim | null;
+  wake: (() => void) | null;
+  silentUs: number;
+};
+
+export class LockTable {
+  readonly #host: Host;
+  readonly #clock: HybridClock;
+  readonly #locksMax: number;
+  readonly #queues = new Map<Bytes, LockQueue>();
+  readonly #sessions = new Map<Bytes, LockHolder>();
+  #count = 0;
+
+  constructor(host: Host, clock: HybridClock, locksMax: number) {
+    this.#host = host;
+    this.#clock = clock;
+    this.#locksMax = locksMax;
+  }
+
+  get isFull(): boolean {
+    return this.#count >= this.#locksMax;
+  }
+
+  /** Renews a session, and takes in what it has given up. Null if it is unknown and there is no room for it. */
+  hear(state: LockerState, released: readonly number[] = []): LockHolder | null {
+    const holder = this.#sessions.get(state.session) ?? this.#enter(state);
+    if (holder === null) return null;
+    const known = holder.state;
+    holder.silentUs = 0;
+    holder.state = {
+      session: known.session,
+      lifeUs: known.lifeUs,
+      answered: Math.max(known.answered, state.answered),
+      transactionFloor: Math.max(known.transactionFloor, state.transactionFloor),
+      sessionFloor: Math.max(known.sessionFloor, state.sessionFloor),
+    };
+    if (holder.waiter !== null && holder.waiter.number <= state.answered) this.#stopWaiting(holder);
+    this.#releaseBelow(holder.transactionLocks, state.transactionFloor);
+    this.#releaseBelow(holder.sessionLocks, state.sessionFloor);
+    for (const number of released) {
+      const claim = lockOf(holder, number);
+      if (claim !== undefined) this.#release(claim);
+    }
+    return holder;
+  }
+
+  /** The claim with this number once it is granted, at `now` or earlier. Otherwise null. */
+  take(holder: LockHolder, claim: Claim, now: Timestamp): Claim | null {
+    const queue = this.#queues.get(claim.key);
+    const { waiter } = holder;
+    if (waiter?.number === claim.number && waiter.since === 0) {
+      if (claim.isOvertaking && !waiter.isOvertaking) {
+        waiter.isOvertaking = true;
+        this.#advance(waiter.key);
+      }
+      return waiter.since === 0 ? null : waiter;
+    }
+    if (waiter?.number === claim.number && waiter.mode === null) return waiter;
+    const held = lockOf(holder, claim.number);
+    if (held !== undefined) return held;
+    if (queue !== undefined && !queue.admits(claim)) return null;
+    this.#grant(claim, now);
+    return claim;
+  }
+
+  /** Queues a claim that `take` has not granted, unless it is queued. Returns whom it waits for. */
+  queue(holder: LockHolder, claim: Claim): ReturnType<LockQueue["blockersOf"]> {
+    if (holder.waiter?.number !== claim.number || holder.waiter.since !== 0) {
+      this.#stopWaiting(holder);
+      holder.waiter = claim;
+      this.#queueOf(claim.key).join(claim);
+    }
+    return this.#queueOf(holder.waiter.key).blockersOf(holder.waiter);
+  }
+
+  /** Resolves when the session's waiter leaves its queue, and at the latest after `waitUs`. */
+  turnOf(holder: LockHolder, waitUs: number): Promise<void> {
+    holder.wake?.();
+    if (holder.waiter?.since !== 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        holder.wake = null;
+        resolve();
+      };
+      const timer = this.#host.timers.after(waitUs, wake);
+      holder.wake = wake;
+    });
+  }
+
+  isHeld(session: Bytes, { key, since }: HeldLock): boolean {
+    return this.#queues.get(key)?.holders.some((claim) => claim.since === since && claim.session === session) ?? false;
+  }
+
+  /** A write does not wait for locks. It breaks those of others that conflict with the lock that it should have. */
+  noteWrites(txn: Bytes, writes: readonly Write[]): void {
+    for (const { key, value } of writes) {
+      const holders = this.#queues.get(key)?.holders;
+      if (holders === undefined) continue;
+      const mode = value === null ? "update" : "no-key-update";
+      const isOwn = (claim: Claim): boolean =>
+        claim.txn === "" ? claim.session === sessionOf(txn) : claim.txn === txn;
+      const broken = holders.filter((claim) => !isOwn(claim) && conflicts(claim.mode, mode));
+      for (const claim of broken) this.#lose(claim, { cause: "written", by: txn });
+    }
+  }
+
+  /** A tenure begins. Another node may have granted locks on the keys that it does not inherit. */
+  open(bounds: Span, inherited: Span | null): void {
+    if (inherited !== null && covers(inherited, bounds)) return;
+    for (const [key, queue] of this.#queues) {
+      if (!contains(bounds, key) || (inherited !== null && contains(inherited, key))) continue;
+      this.#queues.delete(key);
+      for (const { session } of queue.waiters) this.#stopWaiting(this.#sessions.get(session)!);
+      for (const claim of queue.holders) this.#lose(claim, { cause: "tenure" });
+    }
+  }
+
+  #enter(state: LockerState): LockHolder | null {
+    if (this.#sessions.size >= SESSIONS_MAX) return null;
+    const holder: LockHolder = {
+      state,
+      transactionLocks: new Map(),
+      sessionLocks: new Map(),
+      waiter: null,
+      wake: null,
+      silentUs: 0,
+    };
+    this.#sessions.set(state.session, holder);
+    this.#watch(holder);
+    if (this.#sessions.size === 1) this.#observe({ kind: "table", inspect: () => [...this.#queues.keys()] });
+    return holder;
+  }
+
+  /** It counts the firings of a timer, not the time, so that a pause of this process expires no lock. */
+  #watch(holder: LockHolder): void {
+    const { session, lifeUs } = holder.state;
+    const stepUs = Math.min(Math.ceil(lifeUs / 4), STEP_US_MAX);
+    this.#host.timers.after(stepUs, () => {
+      const { transactionLocks, sessionLocks, waiter } = holder;
+      const isIdle = transactionLocks.size + sessionLocks.size === 0 && waiter?.since !== 0;
+      if (holder.silentUs < (isIdle ? Math.min(lifeUs, IDLE_US_MAX) : lifeUs)) {
+        holder.silentUs += stepUs;
+        return this.#watch(holder);
+      }
+      this.#stopWaiting(holder);
+      for (const claim of [...transactionLocks.values(), ...sessionLocks.values()])
+        this.#lose(claim, { cause: "expired" });
+      this.#sessions.delete(session);
+    });
+  }
+
+  #grant(claim: Claim, now: Timestamp): void {
+    claim.since = now;
+    if (claim.mode === null) return;
+    this.#queueOf(claim.key).holders.push(claim);
+    this.#locksOf(claim).set(claim.number, claim);
+    this.#count += 1;
+  }
+
+  #releaseBelow(locks: Map<number, Claim>, floor: number): void {
+    for (const claim of locks.values()) {
+      if (claim.number >= floor) return;
+      this.#release(claim);
+    }
+  }
+
+  #lose(claim: Claim, loss: LockLoss): void {
+    this.#observe({ kind: "lost", session: claim.session, key: claim.key, ...loss });
+    this.#release(claim);
+  }
+
+  #release(claim: Claim): void {
+    this.#locksOf(claim).delete(claim.number);
+    this.#count -= 1;
+    this.#leave(claim);
+  }
+
+  #stopWaiting(holder: LockHolder): void {
+    const { waiter } = holder;
+    holder.waiter = null;
+    holder.wake?.();
+    if (waiter?.since === 0) this.#leave(waiter);
+  }
+
+  #leave(claim: Claim): void {
+    this.#queues.get(claim.key)?.remove(claim);
+    this.#advance(claim.key);
+  }
+
+  #advance(key: Bytes): void {
+    const queue = this.#queues.get(key);
+    queue?.advance((claim) => {
+      this.#grant(claim, this.#clock.now());
+      this.#sessions.get(claim.session)!.wake?.();
+    });
+    if (queue?.isEmpty) this.#queues.delete(key);
+  }
+
+  #queueOf(key: Bytes): LockQueue {
+    let queue = this.#queues.get(key);
+    if (queue === undefined) this.#queues.set(key, (queue = new LockQueue()));
+    return queue;
+  }
+
+  #locksOf({ session, txn }: Claim): Map<number, Claim> {
+    const holder = this.#sessions.get(session)!;
+    return txn === "" ? holder.sessionLocks : holder.transactionLocks;
+  }
+
+  #observe(record: LockTableRecord): void {
+    this.#host.observe("txn.lock-table", () => ({ ...record, host: this.#host.name }));
+  }
+}
+
+export function lockOf(holder: LockHolder, number: number): Claim | undefined {
+  return holder.transactionLocks.get(number) ?? holder.sessionLocks.get(number);
+}
+
+/** The id of a session's transaction is the session's id, a slash and a number. */
+export function sessionOf(txn: Bytes): Bytes {
+  return txn.slice(0, Math.max(0, txn.indexOf("/")));
+}

@@ -1,0 +1,220 @@
+/** A transaction of a session. Its locks, not its snapshot, guard its writes. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { contains } from "../ranges/keys.ts";
+import { Commit, type Committing } from "./commit.ts";
+import { CommitLocks } from "./commit-locks.ts";
+import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
+import { decodeText, type Encoding, encodeKey, encodeValue } from "./encoding.ts";
+import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
+import { HeldKeys } from "./held-keys.ts";
+import { type Answer, checkWaiting } from "./lock-call.ts";
+import type { Grant } from "./locker.ts";
+import type { Locked, LockingTransaction, LockMode, Reader, Savepoint, Waiting } from "./locking.ts";
+import type { LockingSession } from "./session.ts";
+import { Snapshot } from "./snapshot.ts";
+import { type Reads, Statement } from "./statement.ts";
+import type { Isolation } from "./transaction.ts";
+import { ALL_KEYS, WriteBuffer } from "./write-buffer.ts";
+
+export class LockingAttempt implements LockingTransaction, Reads {
+  readonly isolation: Isolation;
+  readonly coordinator: Coordinator;
+  readonly encoding: Encoding;
+  readonly writes: WriteBuffer = new WriteBuffer();
+  /** It has ended, and its commit is not under way. */
+  isOver = false;
+  readonly #session: LockingSession;
+  readonly #held: HeldKeys;
+  #statement: Statement | null = null;
+  /** Reads for `latest`, under another id so that they are not part of the transaction's snapshot. */
+  #aside: Coordinator | null = null;
+  /** The commit must not precede what it has seen outside its snapshot: through locks, and through `latest`. */
+  #seen: Timestamp = 0;
+  #latest: Snapshot | null = null;
+  #isOpen = true;
+  /** Why it has ended, if a read has failed. */
+  #failure: unknown = null;
+
+  constructor(session: LockingSession, id: Bytes, isolation: Isolation) {
+    const { host, router, limits } = session.locker.client;
+    const priority = router.clock.now();
+    this.isolation = isolation;
+    this.coordinator = { host, router, limits, self: { id, priority } };
+    this.encoding = session.encoding;
+    this.#session = session;
+    this.#held = new HeldKeys(session.locker);
+    observeStep(this.coordinator, { kind: "begin", isolation, priority, isLocking: true });
+  }
+
+  lock(keys: readonly string[], mode: LockMode, waiting: Waiting = {}): Promise<(Locked | null)[]> {
+    return this.#lock(keys, mode, waiting);
+  }
+
+  async inspect(keys: readonly string[], waiting: Waiting = {}): Promise<Locked[]> {
+    if (waiting.wait === "skip" || waiting.isWrite) throw new TransactionUsageError("inspect neither skips nor locks.");
+    return (await this.#lock(keys, null, waiting)) as Locked[];
+  }
+
+  statement(): Reader {
+    this.demandOpen();
+    const kept = this.isolation === "read-committed" ? undefined : this.#statement?.snapshot;
+    this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator));
+    return this.#statement;
+  }
+
+  latest(): Reader {
+    this.demandOpen();
+    if (this.#aside === null) {
+      const { id, priority } = this.coordinator.self;
+      this.#aside = { ...this.coordinator, self: { id: `${id}+`, priority } };
+      observeStep(this.#aside, { kind: "begin", isolation: "read-committed", priority, isLocking: true });
+    }
+    this.#latest = new Snapshot(this.#aside);
+    return new Statement(this, this.#latest);
+  }
+
+  hasRead(text: string): boolean {
+    const key = encodeKey(text, this.encoding);
+    const spans = this.isolation === "serializable" ? this.#statement?.snapshot.spans() : undefined;
+    return spans?.some((span) => contains(span, key)) ?? false;
+  }
+
+  put(key: string, value: string): void {
+    this.demandOpen();
+    this.writes.set(encodeKey(key, this.encoding), encodeValue(value, this.encoding), null);
+  }
+
+  delete(key: string): void {
+    this.demandOpen();
+    this.writes.set(encodeKey(key, this.encoding), null, null);
+  }
+
+  savepoint(): Savepoint {
+    this.demandOpen();
+    return { txn: this.coordinator.self.id, epoch: this.writes.mark(), lock: this.#session.locker.next };
+  }
+
+  rollbackTo({ txn, epoch, lock }: Savepoint): void {
+    this.demandOpen();
+    if (txn !== this.coordinator.self.id) throw new TransactionUsageError("The savepoint is another transaction's.");
+    this.#session.interrupt(txn);
+    this.writes.rollBack(epoch);
+    this.#held.releaseFrom(lock);
+  }
+
+  async commit(): Promise<Timestamp> {
+    this.demandOpen();
+    this.#session.demandNoCall();
+    const { snapshot } = this.#statement ?? (this.statement() as Statement);
+    this.#isOpen = false;
+    const { locker } = this.#session;
+    const unwritten = new Set(locker.transactionLocks.values());
+    const writes = this.writes.within(ALL_KEYS).map(({ key, value }) => {
+      const grant = this.#held.covering(key, "no-key-update", false);
+      if (grant !== undefined) unwritten.delete(grant);
+      return { key, value, since: grant?.since ?? null };
+    });
+    // The session's own locks may be what its writes rely on.
+    const grants = writes.length === 0 ? [...unwritten] : [...unwritten, ...locker.sessionLocks.values()];
+    const locks = new CommitLocks(locker, this.coordinator.self.id, grants);
+    try {
+      if (writes.length === 0) await locks.forReads();
+      observeStep(this.coordinator, { kind: "commit", writes });
+      const timestamp = writes.length === 0 ? snapshot.timestamp : await this.#commitWrites(writes, snapshot, locks);
+      this.coordinator.router.clock.update(timestamp);
+      this.#end("committed", timestamp, locks.isReleased);
+      return timestamp;
+    } catch (error) {
+      this.#noteLoss(error);
+      this.#end(error instanceof AmbiguousCommitError ? "ambiguous" : "aborted", 0, false);
+      throw asFailure(error);
+    }
+  }
+
+  rollback(): void {
+    if (!this.#isOpen) return;
+    this.#session.interrupt(this.coordinator.self.id);
+    this.#end("aborted", 0, false);
+  }
+
+  demandOpen(): void {
+    if (!this.#isOpen) throw this.#failure ?? new TransactionUsageError("The transaction has ended.");
+  }
+
+  fail(error: unknown): unknown {
+    if (this.isolation === "read-committed" || !this.#isOpen) return asFailure(error);
+    this.#failure = asFailure(error);
+    this.rollback();
+    return this.#failure;
+  }
+
+  /** A serializable transaction stays at its snapshot if it can, since its reads need no refresh there. */
+  async #commitWrites(writes: Committing["writes"], snapshot: Snapshot, locks: CommitLocks): Promise<Timestamp> {
+    const { coordinator } = this;
+    if (this.isolation !== "serializable" || snapshot.spans().length === 0)
+      return new Commit(coordinator, {
+        writes,
+        timestamp: coordinator.router.clock.now(),
+        snapshot: null,
+        locks,
+      }).run();
+    const seen = Math.max(this.#seen, this.#latest?.timestamp ?? 0);
+    if (seen > snapshot.timestamp) await snapshot.advance(seen, new Patience(coordinator));
+    return new Commit(coordinator, { writes, timestamp: snapshot.timestamp, snapshot, locks }).run();
+  }
+
+  #end(outcome: "committed" | "aborted" | "ambiguous", timestamp: Timestamp, isReleased: boolean): void {
+    this.#isOpen = false;
+    this.isOver = true;
+    observeStep(this.coordinator, { kind: "outcome", outcome, timestamp });
+    this.#session.locker.endTransaction(isReleased);
+  }
+
+  async #lock(texts: readonly string[], mode: LockMode | null, waiting: Waiting): Promise<(Locked | null)[]> {
+    this.demandOpen();
+    checkWaiting(mode, waiting);
+    const all = texts.map((text) => encodeKey(text, this.encoding));
+    const results = new Map<Bytes, Locked | null>();
+    const keys: { readonly key: Bytes; readonly grant: Grant | undefined }[] = [];
+    for (const key of all.length > 1 ? [...new Set(all)].sort() : all) {
+      const grant = this.#held.covering(key, mode ?? "no-key-update", mode !== null && waiting.isWrite === true);
+      // Its own write is the value, so there is nothing to ask.
+      const isKnown = grant !== undefined && this.writes.get(key) !== undefined;
+      const shared = mode === null ? undefined : grant;
+      if (isKnown) results.set(key, this.#locked(key, null, shared));
+      else keys.push({ key, grant: shared });
+    }
+    if (keys.length > 0) {
+      try {
+        const answers = await this.#session.acquire({ txn: this.coordinator.self.id, keys, mode, waiting });
+        this.demandOpen();
+        for (const [i, answer] of answers.entries())
+          results.set(keys[i]!.key, answer === null ? null : this.#locked(keys[i]!.key, answer, answer.grant));
+      } catch (error) {
+        this.#noteLoss(error);
+        throw error;
+      }
+    }
+    return all.map((key) => results.get(key)!);
+  }
+
+  #locked(key: Bytes, answer: Answer, grant: Grant | undefined): Locked {
+    const statement = this.#statement;
+    const own = this.writes.get(key);
+    const { value } = own ?? answer!;
+    const version = answer?.version ?? 0;
+    this.#seen = Math.max(this.#seen, version);
+    return {
+      value: value === null ? null : decodeText(value, this.encoding),
+      isChanged: own === undefined && statement !== null && version > statement.snapshot.timestamp,
+      isWrittenByStatement: own !== undefined && own.epoch >= (statement?.epoch ?? 0),
+      release: this.#held.use(grant),
+    };
+  }
+
+  #noteLoss(error: unknown): void {
+    if (error instanceof TransactionRetryError && error.reason === "lock-lost")
+      this.#session.locker.observe(() => ({ kind: "lost", key: null, isUnconfirmed: false }));
+  }
+}

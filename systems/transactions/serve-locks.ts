@@ -1,0 +1,158 @@
+/** A leaseholder's part in locks: it grants them with their keys' newest values, and verifies them for commits. */
+import type { Bytes } from "../kit/byte-string.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { contains, type Span, spanOf } from "../ranges/keys.ts";
+import type { ReadRows } from "../ranges/service.ts";
+import { BLOCKERS_MAX, demand, heldItems, type Leaseholder } from "./leaseholder.ts";
+import { EDGES_MAX, type Granted, type HeldLock, LOCK_KEYS_MAX, type LockerState } from "./lock-messages.ts";
+import { WAIT_US_MAX } from "./lock-messages.ts";
+import type { Claim } from "./lock-queue.ts";
+import { type LockHolder, lockOf } from "./lock-table.ts";
+import { type Blocker, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
+import { EMPTY_ROW, type Row } from "./rows.ts";
+
+/** A response ends after this many bytes of values. */
+const PAGE_BYTES = 262_144;
+/** More keys take one latch from the first to the last, since latches are compared pairwise. */
+const LATCHES_MAX = 16;
+const LIFE_US_MAX = 600_000_000;
+
+type Keys = RequestOf<"lock">["keys"];
+
+/** A waiter keeps its place between requests. The answer after a wait is given under the lease, like any other. */
+export async function serveLock(holder: Leaseholder, request: RequestOf<"lock">): Promise<Response> {
+  const { tenure, locks } = holder;
+  const { locker, waitUs } = request;
+  demandLife(locker);
+  demand(request.keys.length <= LOCK_KEYS_MAX, `A request can lock at most ${LOCK_KEYS_MAX} keys.`);
+  demand((waitUs ?? 0) <= WAIT_US_MAX, "A request would wait for too long.");
+  const keys = heldItems(holder, request.keys, ({ key }) => key);
+  demand(
+    keys.every(({ key }) => key.length <= TRANSACTION_LIMITS.keyBytes),
+    "A key is too long.",
+  );
+  const spans: Span[] =
+    keys.length > LATCHES_MAX
+      ? [{ start: keys[0]!.key, end: `${keys.at(-1)!.key}\0` }]
+      : keys.map(({ key }) => spanOf(key));
+  const attempt = (rows: ReadRows<Row>): Response => answer(holder, rows, request, keys);
+  const response = await tenure.read(spans, null, attempt);
+  if (response.kind !== "waiting" || waitUs === 0) return response;
+  if (2 * (holder.waitingRequests + 1) > tenure.requestsMax) return { ...response, isPostponed: true };
+  const session = locks.hear(locker);
+  holder.waitingRequests += 1;
+  if (session !== null) await locks.turnOf(session, waitUs!);
+  holder.waitingRequests -= 1;
+  return tenure.read(spans, null, attempt);
+}
+
+function answer(holder: Leaseholder, rows: ReadRows<Row>, request: RequestOf<"lock">, keys: Keys): Response {
+  const { locks, tenure, node } = holder;
+  const { locker, txn, mode, isWrite, isOvertaking, waitUs, cutoff } = request;
+  const session = locks.hear(locker);
+  if (session === null) return { kind: "refused", reason: "overloaded" };
+  if (session.state.answered > locker.answered) return { kind: "declined" };
+  const now = tenure.clock.now();
+  const grants: (Granted | null)[] = [];
+  let bytes = 0;
+  for (const { key, number } of keys) {
+    const claim: Claim = { session: locker.session, number, key, txn, mode, isWrite, isOvertaking, since: 0 };
+    const isKnown = lockOf(session, number) !== undefined;
+    if (!isKnown && number <= locker.answered) return { kind: "refused", reason: "lock-lost" };
+    if (!isKnown && mode !== null && locks.isFull) return { kind: "refused", reason: "overloaded" };
+    const since = locks.take(session, claim, now)?.since;
+    if (since === undefined && waitUs === null) {
+      grants.push(null);
+      continue;
+    }
+    if (since === undefined)
+      return grants.length > 0 ? { kind: "granted", node, grants } : wait(holder, session, claim);
+    const { history, intent } = rows.get(key) ?? EMPTY_ROW;
+    // Its owner may have committed, or may still do so with a lock that it has lost since.
+    if (intent !== null && (cutoff === null || intent.written <= Math.max(cutoff, since)))
+      return grants.length > 0 ? { kind: "granted", node, grants } : blocked(rows, keys);
+    const value = history?.value ?? null;
+    grants.push({ since, value, version: history?.timestamp ?? rows.threshold });
+    bytes += value?.length ?? 0;
+    if (bytes >= PAGE_BYTES) break;
+  }
+  return { kind: "granted", node, grants };
+}
+
+function wait({ locks }: Leaseholder, session: LockHolder, claim: Claim): Response {
+  const { blockers, isQueued } = locks.queue(session, claim);
+  const names = blockers.slice(0, EDGES_MAX).map(({ session, number }) => ({ session, number }));
+  return { kind: "waiting", blockers: names, isQueued, isPostponed: false };
+}
+
+function blocked(rows: ReadRows<Row>, keys: Keys): Response {
+  const blockers = keys.flatMap(({ key }): Blocker[] => {
+    const { intent } = rows.get(key) ?? EMPTY_ROW;
+    return intent === null ? [] : [{ key, timestamp: intent.timestamp, owner: intent.owner }];
+  });
+  return { kind: "blocked", blockers: blockers.slice(0, BLOCKERS_MAX) };
+}
+
+/** It needs no lease, and concerns all ranges of the node. */
+export async function serveKeep({ locks, node }: Leaseholder, request: RequestOf<"keep">): Promise<Response> {
+  demandLife(request.locker);
+  locks.hear(request.locker, request.released);
+  return { kind: "kept", node };
+}
+
+export function serveVerify(holder: Leaseholder, request: RequestOf<"verify">): Promise<Response> {
+  const { tenure, locks } = holder;
+  const { locker, txn, timestamp } = request;
+  demandLife(locker);
+  const held = request.locks.filter(({ key }) => contains(tenure.bounds, key));
+  demand(
+    held.every((lock, place) => lock === request.locks[place]),
+    "The locks of the range must come first.",
+  );
+  return tenure.read([], timestamp, (): Response => {
+    const lost = held.flatMap((lock, place) => (locks.isHeld(locker.session, lock) ? [] : [place]));
+    if (timestamp !== null && lost.length === 0) protect(holder, txn, held, timestamp);
+    if (held.length === request.locks.length) locks.hear(locker);
+    return { kind: "verified", end: tenure.bounds.end, lost };
+  });
+}
+
+/** Why a commit in one phase cannot take place at `timestamp` with its locks, or null. */
+export function checkLocks(
+  holder: Leaseholder,
+  request: RequestOf<"one-phase">,
+  timestamp: Timestamp,
+): Response | null {
+  const { locking } = request;
+  if (locking === undefined) return null;
+  const { locker, locks, hasOthers } = locking;
+  demandLife(locker);
+  if (hasOthers && timestamp > request.timestamp) return { kind: "declined" };
+  if (!locks.every(({ key }) => contains(holder.tenure.bounds, key))) return { kind: "declined" };
+  if (!locks.every((lock) => holder.locks.isHeld(locker.session, lock)))
+    return { kind: "refused", reason: "lock-lost" };
+  protect(holder, request.txn, locks, timestamp);
+  return null;
+}
+
+/** A commit in one phase releases its transaction's locks on this node. */
+export function releasing(
+  holder: Leaseholder,
+  { locking }: RequestOf<"one-phase">,
+  outcome: Promise<Response>,
+): Promise<Response> {
+  if (locking === undefined) return outcome;
+  return outcome.then((response) => {
+    if (response.kind === "status") holder.locks.hear(locking.locker);
+    return response;
+  });
+}
+
+/** Writers that take no locks must not change these keys below the commit. */
+function protect({ cache }: Leaseholder, txn: Bytes, locks: readonly HeldLock[], timestamp: Timestamp): void {
+  for (const { key } of locks) cache.add(spanOf(key), timestamp, txn);
+}
+
+function demandLife({ lifeUs }: LockerState): void {
+  demand(lifeUs > 0 && lifeUs <= LIFE_US_MAX, "A session must expire within ten minutes.");
+}

@@ -1,0 +1,137 @@
+/** A session: one locker, with one transaction at a time, and locks of its own that outlast them. */
+import type { Bytes } from "../kit/byte-string.ts";
+import { ignoreExpected } from "../ranges/errors.ts";
+import { decodeText, type Encoding, encodeKey } from "./encoding.ts";
+import { TransactionLimitError, TransactionUsageError } from "./errors.ts";
+import { type Answer, checkWaiting, LockCall, type Wanted } from "./lock-call.ts";
+import { type Client, type Grant, LOCK_HEARTBEATS_MISSED_MAX, Locker } from "./locker.ts";
+import type { LockingTransaction, LockMode, Session, SessionOptions, Waiting } from "./locking.ts";
+import { LockingAttempt } from "./locking-transaction.ts";
+import { TRANSACTION_LIMITS } from "./protocol.ts";
+import { type Isolation, isolationOf } from "./transaction.ts";
+
+/** `missed` counts the heartbeats since a leaseholder last confirmed it. */
+type Kept = { readonly grant: Grant; count: number; missed: number };
+
+export class LockingSession implements Session {
+  readonly locker: Locker;
+  readonly encoding: Encoding;
+  readonly #onLockLost: SessionOptions["onLockLost"];
+  /** By key, one for each mode. */
+  readonly #kept = new Map<Bytes, Kept[]>();
+  #transaction: LockingAttempt | null = null;
+  #transactions = 0;
+  #call: LockCall | null = null;
+  #isClosed = false;
+
+  constructor(client: Client, id: Bytes, encoding: Encoding, { onLockLost, ...others }: SessionOptions) {
+    if (Object.keys(others).length > 0) throw new TransactionUsageError("The only option of a session is onLockLost.");
+    this.locker = new Locker(client, id, () => this.#confirm());
+    this.encoding = encoding;
+    this.#onLockLost = onLockLost;
+  }
+
+  get isWaiting(): boolean {
+    return this.#call?.isWaiting ?? false;
+  }
+
+  begin(options: { readonly isolation?: Isolation } = {}): LockingTransaction {
+    this.#demandOpen();
+    if (this.#transaction?.isOver === false)
+      throw new TransactionUsageError("The session's transaction has not ended.");
+    const isolation = isolationOf(options);
+    this.#transaction = new LockingAttempt(this, `${this.locker.id}/${(++this.#transactions).toString(36)}`, isolation);
+    return this.#transaction;
+  }
+
+  async lock(text: string, mode: LockMode, waiting: Waiting = {}): Promise<boolean> {
+    this.#demandOpen();
+    checkWaiting(mode, waiting);
+    const key = encodeKey(text, this.encoding);
+    const known = this.#find(key, mode);
+    if (known !== undefined) {
+      known.count += 1;
+      return true;
+    }
+    const [answer] = await this.acquire({ txn: "", keys: [{ key, grant: undefined }], mode, waiting });
+    this.#demandOpen();
+    if (!answer) return false;
+    this.#kept.set(key, [...(this.#kept.get(key) ?? []), { grant: answer.grant!, count: 1, missed: 0 }]);
+    return true;
+  }
+
+  unlock(text: string, mode: LockMode): boolean {
+    const key = encodeKey(text, this.encoding);
+    const kept = this.#find(key, mode);
+    if (kept === undefined) return false;
+    if (--kept.count > 0) return true;
+    const others = this.#kept.get(key)!.filter((other) => other !== kept);
+    if (others.length > 0) this.#kept.set(key, others);
+    else this.#kept.delete(key);
+    this.locker.release([kept.grant]);
+    return true;
+  }
+
+  unlockAll(): void {
+    this.locker.release([...this.#kept.values()].flat().map(({ grant }) => grant));
+    this.#kept.clear();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#call?.fail(new TransactionUsageError("The session is closed."));
+    this.#transaction?.rollback();
+    this.#kept.clear();
+    this.locker.release([...this.locker.sessionLocks.values()]);
+    // A commit that is under way needs its heartbeats. They stop when it has released its locks.
+    if (this.#transaction?.isOver !== false) this.locker.close();
+  }
+
+  /** Starts the session's one call for locks. */
+  acquire(wanted: Wanted): Promise<readonly Answer[]> {
+    const { transactionLocks, sessionLocks } = this.locker;
+    this.demandNoCall();
+    wanted.waiting.signal?.check();
+    if (transactionLocks.size + sessionLocks.size + wanted.keys.length > TRANSACTION_LIMITS.locks)
+      throw new TransactionLimitError(`A session can hold at most ${TRANSACTION_LIMITS.locks} locks.`);
+    this.#call = new LockCall(this.locker, wanted);
+    return this.#call.answers;
+  }
+
+  demandNoCall(): void {
+    if (this.#call?.isRunning) throw new TransactionUsageError("Await the session's last call for locks.");
+  }
+
+  /** Fails the running call, if it is one of this transaction. */
+  interrupt(txn: Bytes): void {
+    if (this.#call?.isRunning && this.#call.txn === txn)
+      this.#call.fail(new TransactionUsageError("The transaction was rolled back."));
+  }
+
+  /** A lock counts as lost once its leaseholder says so, or has been silent for as long as it would keep the lock. */
+  async #confirm(): Promise<void> {
+    const all = [...this.#kept.values()].flat();
+    for (const kept of all) if (++kept.missed > LOCK_HEARTBEATS_MISSED_MAX) this.#lose(kept.grant, true);
+    const grants = all.map(({ grant }) => grant);
+    const verified = await this.locker.verify("", grants, null).catch(ignoreExpected);
+    if (verified === undefined) return;
+    for (const kept of all) kept.missed = 0;
+    for (const grant of verified.lost) this.#lose(grant, false);
+  }
+
+  #lose({ key, number }: Grant, isUnconfirmed: boolean): void {
+    if (!this.locker.holds(number)) return;
+    this.locker.observe(() => ({ kind: "lost", key, isUnconfirmed }));
+    this.locker.release(this.#kept.get(key)!.map(({ grant }) => grant));
+    this.#kept.delete(key);
+    this.#onLockLost?.(decodeText(key, this.encoding));
+  }
+
+  #find(key: Bytes, mode: LockMode): Kept | undefined {
+    return this.#kept.get(key)?.find(({ grant }) => grant.mode === mode);
+  }
+
+  #demandOpen(): void {
+    if (this.#isClosed) throw new TransactionUsageError("The session is closed.");
+  }
+}
