@@ -31,7 +31,7 @@ const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign
 /** A serving process loads nothing of the simulator. */
 const SERVE_IMPORTS = [
   ...["sim/host.ts", "systems", "runtime", "runtime/real"],
-  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway", "supervisor"].map(
+  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway", "supervisor", "sql"].map(
     (system) => `systems/${system}/node`,
   ),
 ];
@@ -63,6 +63,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("ranges", "systems/kit/node"),
   nodeLayerOf("supervisor", "systems/kit/node", "systems/etcd/node"),
   nodeLayerOf("mysql", "runtime/packages.ts"),
+  nodeLayerOf("sql", "systems/ranges/node/defaults.ts"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),
@@ -159,6 +160,8 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/ranges": "systems/ranges",
   "seedbed/ranges/client": "systems/ranges/node",
   "seedbed/transactions": "systems/transactions",
+  "seedbed/sql": "systems/sql",
+  "seedbed/sql/node": "systems/sql/node",
   "seedbed/supervisor": "systems/supervisor",
   "seedbed/mysql": "systems/mysql",
   "seedbed/mysql/node": "systems/mysql/node",

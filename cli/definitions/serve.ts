@@ -7,6 +7,7 @@ import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
 import { SERVE_SUPERVISOR } from "./serve-supervisor.ts";
 import { SERVE_GATEWAY } from "./serve-gateway.ts";
 import { SERVE_RANGES } from "./serve-ranges.ts";
+import { SERVE_SQL } from "./serve-sql.ts";
 
 const JOIN = list("the advertised address of a node to join, or several with commas");
 
@@ -54,6 +55,7 @@ export const SERVING: CommandGroup = {
         SERVE_ETCD,
         SERVE_SUPERVISOR,
         SERVE_RANGES,
+        SERVE_SQL,
         SERVE_MEMBERSHIP,
         SERVE_BALANCER,
         SERVE_CRDT_STORE,

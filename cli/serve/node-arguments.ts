@@ -16,17 +16,19 @@ const EVERY_ADDRESS = "0.0.0.0";
 
 export function serverOptions(system: HttpSystem, args: NodeArguments): ServerOptions {
   const ports = SERVER_PORTS[system];
-  const { dataDir: directory = `${system}-data`, advertisePeer, clusterName: cluster = "seedbed" } = args;
+  const { dataDir: directory = `${system}-data`, advertisePeer } = args;
   const http = addressOf("listen-http", args.listenHttp ?? String(ports.http));
   const peer = addressOf("listen-peer", args.listenPeer ?? String(ports.peer));
   if (peer.host === EVERY_ADDRESS && advertisePeer === undefined)
     throw new UsageError(`--listen-peer ${addressText(peer)} needs --advertise-peer, the address for the other nodes.`);
-  if (!/^[\w.-]{1,63}$/.test(cluster))
-    throw new UsageError(
-      `--cluster-name: expected up to 63 letters, digits, ".", "_" or "-", found ${quoted(cluster)}.`,
-    );
+  const cluster = clusterOf(args.clusterName);
   const name = addressText(advertisePeer === undefined ? peer : destinationOf("advertise-peer", advertisePeer));
   return { directory, http, tls: readTls(args), peer, name, cluster };
+}
+
+export function clusterOf(name = "seedbed"): string {
+  if (/^[\w.-]{1,63}$/.test(name)) return name;
+  throw new UsageError(`--cluster-name: expected up to 63 letters, digits, ".", "_" or "-", found ${quoted(name)}.`);
 }
 
 /** The names of the nodes in a repeatable flag, without duplicates. */
@@ -60,4 +62,10 @@ export function microsecondsOf(flag: string, text: string | undefined): number |
   const us = 1_000 * (parseDuration(text) ?? 0);
   if (us > 0 && Number.isSafeInteger(us)) return us;
   throw new UsageError(`--${flag}: expected a positive duration, such as 500ms or 30s, found ${quoted(text)}.`);
+}
+
+export function integerOf(flag: string, text: string | undefined, min: number, max: number): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw new UsageError(`--${flag}: expected an integer from ${min} to ${max}, found ${quoted(text)}.`);
 }

@@ -4,7 +4,7 @@ import { runServer, type ServerOptions } from "../../systems/kit/node/server.ts"
 import { OFFSET_US_MAX } from "../../systems/ranges/node/defaults.ts";
 import { hasNodeData, rangesSystem } from "../../systems/ranges/node/server.ts";
 import { RANGE_LIMITS } from "../../systems/ranges/options.ts";
-import { microsecondsOf, type NodeArguments, nodesOf, serverOptions } from "./node-arguments.ts";
+import { integerOf, microsecondsOf, type NodeArguments, nodesOf, serverOptions } from "./node-arguments.ts";
 
 export type RangesArguments = NodeArguments & { readonly join: readonly string[]; readonly init: boolean } & Readonly<
     Record<"replicas" | "splitBytes" | "maxOffset" | "deadAfter", string | undefined>
@@ -42,10 +42,4 @@ function isFounder(hasInit: boolean, contacts: readonly string[], { directory, p
   throw new UsageError(
     `${quoted(directory)} has no data. Give --join to join a cluster, or --init to found a new one.`,
   );
-}
-
-function integerOf(flag: string, text: string | undefined, min: number, max: number): number | undefined {
-  if (text === undefined) return undefined;
-  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-  throw new UsageError(`--${flag}: expected an integer from ${min} to ${max}, found ${quoted(text)}.`);
 }

@@ -4,7 +4,7 @@ import { StartError } from "./errors.ts";
 import { assemble, type OpenHost } from "./host.ts";
 import type { Ending } from "./life.ts";
 import { type LogRecord, logLine } from "./log.ts";
-import type { HostOptions } from "./options.ts";
+import { type AnyHostOptions, type HostOptions, NO_DIRECTORY } from "./options.ts";
 
 export type ProgramOptions = HostOptions & {
   /** How long a program may take to stop after its `onStop` handler has returned true. Default: 10 s. */
@@ -29,7 +29,19 @@ function printRecord(record: LogRecord): void {
  * Boots a program on real sockets, files and clocks, and exits the process when the boot ends. Resolves once the
  * program has been called. Rejects with StartError if it cannot start. Log lines go to stderr unless `onLog` is given.
  */
-export async function runProgram(program: Program, options: ProgramOptions): Promise<RunningProgram> {
+export function runProgram(program: Program, options: ProgramOptions): Promise<RunningProgram> {
+  return run(program, options);
+}
+
+/** Like `runProgram`, for a program that keeps nothing between its boots. It has no disk. */
+export function runStateless(program: Program, options: Omit<ProgramOptions, "directory">): Promise<RunningProgram> {
+  return run(program, { ...options, directory: NO_DIRECTORY });
+}
+
+async function run(
+  program: Program,
+  options: AnyHostOptions & Omit<ProgramOptions, "directory">,
+): Promise<RunningProgram> {
   const { stopTimeoutUs = 10_000_000, onLog = printRecord, onEnd = (_ending, code) => process.exit(code) } = options;
   if (!Number.isSafeInteger(stopTimeoutUs) || stopTimeoutUs < 0)
     throw new StartError("options", `The option stopTimeoutUs must be an integer from 0, not ${stopTimeoutUs}.`);
@@ -68,7 +80,8 @@ export async function runProgram(program: Program, options: ProgramOptions): Pro
   });
 
   const running = { ...opened, host: { ...host, exit }, stop };
-  log("info", "started", { ...host.boot, directory: options.directory, pid: process.pid });
+  const directory = options.directory === NO_DIRECTORY ? undefined : options.directory;
+  log("info", "started", { ...host.boot, directory, pid: process.pid });
   life.call(program, running.host);
   return running;
 }

@@ -15,7 +15,7 @@ import { freePort } from "../ports.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
-import { libraryExamples, serveExample, serveRangesExample, supervisorExample } from "./servers.ts";
+import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
 
 export type Feature = (project: Project) => Promise<void>;
 
@@ -77,6 +77,7 @@ export type FeatureName =
   | "supervisor"
   | "mysql"
   | "serveRanges"
+  | "serveSql"
   | "serveSupervisor"
   | "gateway"
   | "mariadb"
@@ -189,6 +190,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   serve: serveExample,
   serveRanges: serveRangesExample,
+  serveSql: serveSqlExample,
   serveSupervisor: supervisorExample,
   gateway: gatewayExample,
   mariadb: mysqlExample,

@@ -167,6 +167,8 @@ test("the example of ranges.md runs, and finds its data again", () => FEATURES.r
 
 test("the example of serve-ranges.md runs", () => FEATURES.serveRanges(project));
 
+test("the example of serve-sql.md runs", () => FEATURES.serveSql(project));
+
 test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));
 
 test("the pages are in the package, so that links and messages lead somewhere", () => {

@@ -17,6 +17,10 @@ export async function serveRangesExample(project: Project): Promise<void> {
   expect(await runExample(project, "serve-ranges", "shop.mjs")).toContain("hello");
 }
 
+export async function serveSqlExample(project: Project): Promise<void> {
+  expect(await runExample(project, "serve-sql")).toContain("apple");
+}
+
 /** Lines that end in "&" start servers. The comment is the output of the line before it. Returns the last output. */
 async function runExample(project: Project, name: string, program?: string): Promise<string> {
   let page = readPage(`docs/${name}.md`);

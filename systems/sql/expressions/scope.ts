@@ -10,6 +10,7 @@ import type { Parameters } from "./parameters.ts";
 
 /** A relation of the system catalogue. It may have only some of Postgres's columns: other names are refused with 0A000. */
 export type VirtualTable = {
+  readonly hasAllColumns?: boolean;
   readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
   rows(execution: Execution): Promise<readonly Row[]> | readonly Row[];
 };
@@ -64,7 +65,7 @@ export type Relation = {
   readonly columns: readonly NamedColumn[];
   readonly table: Table | null;
   /** "rows" are those of a function, a WITH query, VALUES or a set operation. */
-  readonly kind: "table" | "virtual" | "subquery" | "rows";
+  readonly kind: "table" | "virtual" | "whole-virtual" | "subquery" | "rows";
 };
 
 export type NamedColumn = { readonly column: ResultColumn; readonly expression: Expression };
@@ -202,7 +203,7 @@ export class Scope {
     if (qualifier.length > 2) throw new UnsupportedError("column names with a database name");
     const name = qualifier.at(-1)!;
     const relation = this.findRelation(name);
-    if (qualifier.length === 2 && relation?.kind === "virtual") return relation;
+    if (qualifier.length === 2 && relation?.kind.endsWith("virtual")) return relation;
     const isPlain = relation?.table?.name === name && relation.table.schema === qualifier[0];
     if (relation !== undefined && (qualifier.length === 1 || isPlain)) return relation;
     const isHidden = this.levels().some(({ relations }) =>

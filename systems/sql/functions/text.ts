@@ -92,13 +92,22 @@ function concatenation(types: readonly SqlType[]): Call {
   return (args) => joined(args.map((value, index) => casts[index]!(value) as string));
 }
 
+/** Catalogue queries use regular expressions that are plain text with optional anchors. */
+function matchesLiteral(text: string, pattern: string): boolean {
+  const [, start, literal, end] = /^(\^?)([\w ]*)(\$?)$/.exec(pattern) ?? [];
+  if (literal === undefined) throw new UnsupportedError("regular expressions");
+  if (start && end) return text === literal;
+  return start ? text.startsWith(literal) : end ? text.endsWith(literal) : text.includes(literal);
+}
+
 export const TEXT: readonly Overload[] = [
   ...["text", "bpchar", "name"].flatMap((type) => [
     define("~~", `${type} text -> bool`, isLike),
     define("!~~", `${type} text -> bool`, (text, pattern) => !isLike(text, pattern)),
     define("~~*", `${type} text -> bool`, (text, pattern) => isLike(lower(text), lower(pattern))),
     define("!~~*", `${type} text -> bool`, (text, pattern) => !isLike(lower(text), lower(pattern))),
-    missing("~", `${type} text`),
+    define("~", `${type} text -> bool`, matchesLiteral),
+    define("!~", `${type} text -> bool`, (text, pattern) => !matchesLiteral(text, pattern)),
   ]),
   ...["text", "bytea"].flatMap((type) => [
     define("||", `${type} ${type} -> ${type}`, (a, b) => joined([a, b])),

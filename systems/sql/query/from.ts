@@ -65,7 +65,7 @@ type Derived = {
   readonly columns: readonly ResultColumn[];
   /** What its rows depend on. */
   readonly references?: readonly Expression[];
-  readonly kind?: "virtual" | "subquery";
+  readonly kind?: "virtual" | "whole-virtual" | "subquery";
   rows(frame: Frame, wanted?: number): Batches<Row>;
 };
 
@@ -106,7 +106,7 @@ function bindName(node: RangeVar, scope: Scope): From {
   return fromRows(scope, node.alias, {
     name,
     columns: virtual.columns.map((column) => ({ ...column, modifier: -1 })),
-    kind: "virtual",
+    kind: virtual.hasAllColumns ? "whole-virtual" : "virtual",
     async *rows({ execution }) {
       yield* batchesOf(await virtual.rows(execution), execution);
     },

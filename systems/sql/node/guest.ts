@@ -1,0 +1,52 @@
+/** What `seedbed serve sql` runs, as the program of a simulated host. It asks for a password only if one is set. */
+import { channel } from "node:diagnostics_channel";
+import { parseArgs } from "node:util";
+import { StartError } from "../../../runtime/real/errors.ts";
+import type { Ending } from "../../../runtime/real/life.ts";
+import { readAddress } from "../../kit/single-port.ts";
+import { CLUSTER, OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
+import { SQL_CHANNELS } from "../records.ts";
+import { PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
+
+/** As `seedbed serve`. */
+const EXIT_CANNOT_START = 69;
+
+/** An exit would only restart the host. An uncaught error fails the run. */
+function onEnd({ kind, error }: Ending, exitCode: number): void {
+  if (kind === "crashed" || kind === "violated") throw error;
+  process.exit(exitCode);
+}
+
+/** Those that the scenario asks for with the guest's option `channels`. */
+const channels = new Map(SQL_CHANNELS.map((name) => [name as string, channel(name)]));
+const onObserve = (kind: string, record: unknown): void => channels.get(kind)?.publish(record);
+const isObserved = [...channels.values()].some(({ hasSubscribers }) => hasSubscribers);
+
+const { values } = parseArgs({
+  options: {
+    listen: { type: "string", default: "127.0.0.1:5432" },
+    "data-dir": { type: "string", default: "sqldata" },
+    join: { type: "string" },
+    "cluster-name": { type: "string", default: CLUSTER },
+    "max-offset-us": { type: "string", default: String(OFFSET_US_MAX) },
+    sql: { type: "string" },
+    set: { type: "string", short: "c", multiple: true, default: [] },
+  },
+});
+const listen = readAddress(values.listen);
+if (listen === null) throw new RangeError(`--listen: expected host:port, found ${values.listen}.`);
+const store =
+  values.join === undefined
+    ? { directory: values["data-dir"] }
+    : { nodes: values.join.split(","), cluster: values["cluster-name"], offsetUsMax: Number(values["max-offset-us"]) };
+const settings = values.set.map((text) => [text.split("=")[0]!, text.slice(text.indexOf("=") + 1)] as const);
+const password = process.env[PASSWORD_VARIABLE] ?? null;
+
+runFrontEnd(
+  { listen, store, password, settings, script: values.sql },
+  isObserved ? { onEnd, onObserve } : { onEnd },
+).catch((error: unknown) => {
+  if (!(error instanceof StartError) || error.code === "options") throw error;
+  console.error(error.message);
+  process.exit(EXIT_CANNOT_START);
+});

@@ -1,0 +1,93 @@
+/** Runs a front end as a process: with a store of its own, or on a cluster of `seedbed serve ranges`. */
+import { randomUUID } from "node:crypto";
+import { isIPv4 } from "node:net";
+import { type ProgramOptions, runProgram, runStateless } from "../../../runtime/real/run-program.ts";
+import type { Address, Host } from "../../../sim/host.ts";
+import { addressText, readAddress } from "../../kit/single-port.ts";
+import { adminOf, openRouter, RangesError } from "../../ranges/index.ts";
+import { startEmbeddedStore, type TransactionClient, transactionClient } from "../../transactions/index.ts";
+import { type SqlEngineOptions, sqlEngine } from "../session/engine.ts";
+import { serveSql } from "../wire/server.ts";
+import { loadParser } from "./parser.ts";
+import { scramAuthenticator } from "./scram.ts";
+
+type Cluster = { readonly nodes: readonly string[]; readonly cluster: string; readonly offsetUsMax: number };
+
+export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
+  readonly listen: Address;
+  readonly store: { readonly directory: string } | Cluster;
+  /** Null accepts every client. */
+  readonly password: string | null;
+  /** Statements to run before the first client is accepted. */
+  readonly script?: string | undefined;
+};
+
+export const PASSWORD_VARIABLE = "SEEDBED_SQL_PASSWORD";
+const FORMAT = { name: "sql", version: 1 };
+const JOIN_PAUSE_US = 200_000;
+
+/** A DNS name does not count: it may resolve to any address. */
+export function isLoopback(host: string): boolean {
+  return isIPv4(host) && host.startsWith("127.");
+}
+
+/** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
+export async function runFrontEnd(
+  { listen, store, password, script, ...options }: FrontEndOptions,
+  hooks: Pick<ProgramOptions, "onEnd" | "onObserve"> = {},
+): Promise<void> {
+  const parse = await loadParser();
+  const authenticator = password === null ? undefined : scramAuthenticator(password);
+  const program = async (host: Host): Promise<void> => {
+    const db = await ("directory" in store ? openStore(host) : joinCluster(host, store));
+    if (db === null) return;
+    const engine = sqlEngine(host, db, { ...options, parse });
+    if (script !== undefined) {
+      const session = engine.connect();
+      await session.query(script).finally(() => session.close());
+    }
+    const server = serveSql(host, engine, { port: listen.port, authenticator });
+    host.onStop(() => {
+      host.spawn("drain", () => server.close().then(() => host.exit("asked to stop")));
+      return true;
+    });
+    host.log("serving", () => ({ url: `postgres://${addressText(listen)}` }));
+  };
+  const common = { ...hooks, ports: { tcp: [{ port: listen.port, address: listen.host }] } };
+  if ("directory" in store) {
+    await runProgram(program, { ...common, directory: store.directory, format: FORMAT });
+    return;
+  }
+  // The socket for the cluster's replies does not follow the address for SQL.
+  const address = store.nodes.every((node) => isLoopback(readAddress(node)!.host)) ? "127.0.0.1" : "0.0.0.0";
+  await runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
+}
+
+async function openStore(host: Host): Promise<TransactionClient | null> {
+  try {
+    return (await startEmbeddedStore(host, { encoding: "latin1" })).db;
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    host.exit(error.message);
+    return null;
+  }
+}
+
+/** Waits until the cluster answers. Ends the boot if it refuses this client. */
+async function joinCluster(host: Host, options: Cluster): Promise<TransactionClient | null> {
+  const router = openRouter(host, options);
+  for (;;) {
+    try {
+      await adminOf(router).nodes();
+      return transactionClient(host, router, { encoding: "latin1" });
+    } catch (error) {
+      if (!(error instanceof RangesError)) throw error;
+      if (error.code === "invalid") {
+        host.exit(error.message);
+        return null;
+      }
+      host.log("waiting for the cluster", () => options);
+      await host.timers.sleep(JOIN_PAUSE_US);
+    }
+  }
+}

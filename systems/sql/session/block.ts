@@ -1,0 +1,135 @@
+/** One transaction of a session, explicit or implicit, with its savepoints. */
+import type { Isolation, LockingTransaction, Savepoint } from "../../transactions/index.ts";
+import { OpenTables } from "../catalog/open-tables.ts";
+import { LimitError, SqlError } from "../errors.ts";
+import type { Context } from "./context.ts";
+import type { SettingsState } from "./settings.ts";
+
+export type Started = { readonly transaction: LockingTransaction; readonly tables: OpenTables };
+
+type Mark = {
+  readonly name: string;
+  readonly savepoint: Savepoint;
+  readonly settings: SettingsState;
+  readonly isReadOnly: boolean;
+  readonly portalsBound: number;
+};
+
+const ISOLATIONS: { readonly [level: string]: Isolation } = {
+  "read uncommitted": "read-committed",
+  "read committed": "read-committed",
+  "repeatable read": "snapshot",
+  serializable: "serializable",
+};
+
+export class Block {
+  readonly number: number;
+  readonly startUs: bigint;
+  /** It lasts until COMMIT or ROLLBACK. */
+  isExplicit = false;
+  /** Only the end of the block or ROLLBACK TO can follow. */
+  isFailed = false;
+  level: string;
+  isReadOnly: boolean;
+  readonly #context: Context;
+  readonly #settings: SettingsState;
+  readonly #marks: Mark[] = [];
+  #started: Started | null = null;
+  /** The store has ended the transaction, so no savepoint can save it. */
+  #loss: SqlError | null = null;
+
+  constructor(context: Context) {
+    const { settings, shared } = context;
+    this.#context = context;
+    this.#settings = settings.state;
+    this.number = ++shared.transactions;
+    this.startUs = BigInt(shared.host.clock.wallUs());
+    this.level = settings.get("default_transaction_isolation");
+    this.isReadOnly = settings.get("default_transaction_read_only") === "on";
+  }
+
+  /** The store's transaction begins at its first use, which fixes the level. */
+  start(): Started {
+    if (this.#loss !== null) throw this.#loss;
+    if (this.#started !== null) return this.#started;
+    const transaction = this.#context.locker.begin({ isolation: ISOLATIONS[this.level]! });
+    this.#started = { transaction, tables: new OpenTables(this.#context.shared.database, transaction) };
+    return this.#started;
+  }
+
+  setLevel(level: string): void {
+    if (level !== this.level && this.#started !== null)
+      throw new SqlError("25001", "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+    this.level = level;
+  }
+
+  setReadOnly(isReadOnly: boolean): void {
+    if (this.isReadOnly && !isReadOnly && this.#started !== null)
+      throw new SqlError("25001", "transaction read-write mode must be set before any query");
+    this.isReadOnly = isReadOnly;
+  }
+
+  savepoint(name: string): void {
+    const { settings, portals, shared } = this.#context;
+    if (this.#marks.length >= shared.limits.savepointsMax)
+      throw new LimitError(`a transaction can have at most ${shared.limits.savepointsMax} savepoints`);
+    const savepoint = this.start().transaction.savepoint();
+    const { isReadOnly } = this;
+    this.#marks.push({ name, savepoint, isReadOnly, settings: settings.state, portalsBound: portals.bound });
+  }
+
+  release(name: string): void {
+    this.isReadOnly = this.#marks.splice(this.#indexOf(name))[0]!.isReadOnly;
+  }
+
+  rollbackTo(name: string): void {
+    this.#marks.length = this.#indexOf(name) + 1;
+    this.#undo(this.#marks.at(-1)!);
+    this.isFailed = false;
+  }
+
+  /** As in Postgres, the locks since the last savepoint are released at once, which lets a deadlock end. */
+  fail(error: SqlError, isLost: boolean): void {
+    this.isFailed = true;
+    const mark = this.#marks.at(-1);
+    if (mark === undefined || isLost) {
+      this.#loss ??= error;
+      this.#started?.transaction.rollback();
+    }
+    if (mark !== undefined) this.#undo(mark);
+  }
+
+  async commit(): Promise<void> {
+    this.#context.portals.closeAfter(0);
+    try {
+      if (this.#loss !== null) throw this.#loss;
+      await this.#started?.transaction.commit();
+    } catch (error) {
+      this.rollback();
+      throw error;
+    }
+    this.#context.settings.commit();
+  }
+
+  rollback(): void {
+    this.#context.portals.closeAfter(0);
+    this.#started?.transaction.rollback();
+    this.#context.settings.state = this.#settings;
+  }
+
+  #undo({ savepoint, settings, isReadOnly, portalsBound }: Mark): void {
+    this.#context.portals.closeAfter(portalsBound);
+    this.#context.settings.state = settings;
+    this.isReadOnly = isReadOnly;
+    if (this.#loss !== null) return;
+    const { transaction, tables } = this.start();
+    transaction.rollbackTo(savepoint);
+    tables.forget();
+  }
+
+  #indexOf(name: string): number {
+    const index = this.#marks.findLastIndex((mark) => mark.name === name);
+    if (index < 0) throw new SqlError("3B001", `savepoint "${name}" does not exist`);
+    return index;
+  }
+}

@@ -1,0 +1,143 @@
+/** The state of one session, as its statements see it. */
+import type { Host } from "../../../sim/host.ts";
+import type { Cancellation, Session as Locker, TransactionClient, Waiting } from "../../transactions/index.ts";
+import type { Database } from "../catalog/database.ts";
+import { SqlError } from "../errors.ts";
+import type { Execution } from "../execution.ts";
+import type { Environment } from "../functions/index.ts";
+import type { SqlLimits } from "../limits.ts";
+import { Block } from "./block.ts";
+import { MESSAGE_LEVELS, parameterOf } from "./parameters.ts";
+import { Portals } from "./portals.ts";
+import { type Assignments, Settings } from "./settings.ts";
+import type { Statements } from "./statements.ts";
+
+/** What the sessions of a front end share. */
+export type Shared = {
+  readonly host: Host;
+  readonly db: TransactionClient;
+  readonly database: Database;
+  readonly limits: SqlLimits;
+  readonly statements: Statements;
+  readonly settings: Assignments;
+  readonly sessions: Map<number, { cancel(): void }>;
+  transactions: number;
+};
+
+export type ConnectOptions = {
+  /** Default: "postgres". Neither name selects anything. */
+  readonly user?: string;
+  readonly database?: string;
+  /** The client's "host:port". */
+  readonly client?: string;
+  /** Pairs of a parameter's name and its value. */
+  readonly settings?: Assignments;
+  readonly onNotice?: (severity: "NOTICE" | "WARNING", notice: SqlError) => void;
+};
+
+/** After `onFatal` the session cannot go on, and must be closed. */
+export type BackendOptions = ConnectOptions & { readonly onFatal: (reason: SqlError) => void };
+
+/** Plans are shared by sessions, so a function finds its session here. */
+export type SessionExecution = Execution & { readonly context: Context };
+
+const ID_MAX = 0x7fff_ffff;
+const CHECKPOINTS_PER_TURN = 16;
+/** What a turn costs on a clock that stands still during work, as a simulated one does. Timeouts need time to pass. */
+const TURN_US = 100;
+
+export class Context {
+  readonly shared: Shared;
+  readonly options: BackendOptions;
+  /** Postgres's process id. It is random, so that the sessions of different front ends differ. */
+  readonly id: number;
+  readonly settings: Settings;
+  readonly portals: Portals;
+  readonly locker: Locker;
+  block: Block | null = null;
+  /** A Query message with several statements is running. */
+  isScript = false;
+  /** Counts the changes of session-level advisory locks, which no rollback undoes. */
+  advisoryChanges = 0;
+  #checkpoints = 0;
+  #turnUs = -1;
+
+  constructor(shared: Shared, options: BackendOptions, onLockLost: () => void) {
+    const { host, sessions, limits } = shared;
+    this.shared = shared;
+    this.options = options;
+    do this.id = host.random.between(1, ID_MAX);
+    while (sessions.has(this.id));
+    this.settings = new Settings([...shared.settings, ...(options.settings ?? [])], limits.connectionsMax);
+    this.portals = new Portals(limits);
+    this.locker = shared.db.session({ onLockLost });
+  }
+
+  /** The current transaction, or a new implicit one. */
+  open(): Block {
+    this.block ??= new Block(this);
+    return this.block;
+  }
+
+  async commit(): Promise<void> {
+    const { block } = this;
+    this.block = null;
+    await block?.commit();
+  }
+
+  rollback(): void {
+    this.block?.rollback();
+    this.block = null;
+  }
+
+  waiting(signal: Cancellation): Waiting {
+    const [timeoutUs, deadlockUs] = [
+      this.settings.durationUs("lock_timeout"),
+      this.settings.durationUs("deadlock_timeout"),
+    ];
+    return timeoutUs === 0 ? { signal, deadlockUs } : { signal, deadlockUs, timeoutUs };
+  }
+
+  /** For a statement that starts now. */
+  environment(): Environment {
+    const { clock, random } = this.shared.host;
+    const { user = "postgres", database = user } = this.options;
+    const clockUs = (): bigint => BigInt(clock.wallUs());
+    const transactionUs = this.open().startUs;
+    return { transactionUs, statementUs: clockUs(), clockUs, random, user, database, backendPid: this.id };
+  }
+
+  /** Throws if the statement is cancelled. From time to time it lets sockets, timers and other sessions run. */
+  checkpoint(signal: Cancellation): Promise<void> | undefined {
+    signal.check();
+    if (++this.#checkpoints % CHECKPOINTS_PER_TURN !== 0) return undefined;
+    const { clock, timers } = this.shared.host;
+    return timers.sleep(clock.monotonicUs() === this.#turnUs ? TURN_US : 0).then(() => {
+      this.#turnUs = clock.monotonicUs();
+      signal.check();
+    });
+  }
+
+  notice(severity: "NOTICE" | "WARNING", code: string, message: string): void {
+    const least = MESSAGE_LEVELS.indexOf(this.settings.get("client_min_messages"));
+    if (MESSAGE_LEVELS.indexOf(severity.toLowerCase()) >= least)
+      this.options.onNotice?.(severity, new SqlError(code, message));
+  }
+
+  /** Null for a custom parameter that has not been set. */
+  setting(given: string): string | null {
+    const { name } = parameterOf(given);
+    if (name === "transaction_isolation") return this.open().level;
+    if (name === "transaction_read_only") return this.open().isReadOnly ? "on" : "off";
+    return this.settings.find(name);
+  }
+
+  /** Null restores the default. */
+  set(given: string, text: string | null, isLocal: boolean): void {
+    const { name, initial, read } = parameterOf(given);
+    const block = this.open();
+    if (name === "transaction_isolation") block.setLevel(read!(text ?? initial, name));
+    else if (name === "transaction_read_only") block.setReadOnly(read!(text ?? initial, name) === "on");
+    else this.settings.set(name, text, isLocal);
+  }
+}

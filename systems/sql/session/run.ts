@@ -1,0 +1,171 @@
+/** One run of a portal: starts its statement, and hands out its rows in as many parts as the client asks for. */
+import { Cancellation, TransactionRetryError, type Waiting } from "../../transactions/index.ts";
+import { runDdl } from "../ddl/index.ts";
+import { LimitError, SqlError } from "../errors.ts";
+import type { Cursor, ResultColumn, Row } from "../execution.ts";
+import type { Plan } from "../plan.ts";
+import { sizeOfValue } from "../types/index.ts";
+import type { Started } from "./block.ts";
+import type { Context, SessionExecution } from "./context.ts";
+import { catalogOf, compile, isCurrent, openTables } from "./planning.ts";
+import type { Portal } from "./portals.ts";
+import type { Statement } from "./statements.ts";
+
+/** Receives the results of statements. */
+export type Sink = {
+  /** Called before the rows, once the statement has started. */
+  columns?(columns: readonly ResultColumn[]): void;
+  /** The statement waits for the promise. */
+  rows(rows: readonly Row[], columns: readonly ResultColumn[], isBinary: readonly boolean[]): Promise<void> | void;
+  /** The tag of an empty query is "". */
+  end(tag: string): void;
+};
+
+/** How often a statement at READ COMMITTED is started before the loss of its snapshot is reported. */
+const ATTEMPTS_MAX = 20;
+const RECORDED_ROWS = 5;
+
+export class Run {
+  readonly signal: Cancellation;
+  /** The first rows, for the record of the statement. */
+  firstRows: readonly Row[] = [];
+  readonly #context: Context;
+  readonly #portal: Portal;
+  #isStarted = false;
+  #cursor: Cursor | null = null;
+  /** Rows that were computed and not yet handed out. */
+  #rows: readonly Row[] = [];
+  #tag = "";
+
+  constructor(context: Context, portal: Portal, signal: Cancellation = new Cancellation()) {
+    this.#context = context;
+    this.#portal = portal;
+    this.signal = signal;
+  }
+
+  /** Resolves with the command tag, or with null if it has stopped after `rowsMax` rows. */
+  async fetch(rowsMax: number, sink: Sink): Promise<string | null> {
+    const { prepared, isBinary } = this.#portal;
+    const isFirst = !this.#isStarted;
+    this.#isStarted = true;
+    if (isFirst) await this.#start(prepared.statement!, rowsMax);
+    else if (prepared.columns === null) throw new SqlError("55000", "portal cannot be run");
+    if (isFirst && prepared.columns !== null) sink.columns?.(prepared.columns);
+    let count = 0;
+    while (count < rowsMax && (this.#rows.length > 0 || this.#cursor !== null)) {
+      if (this.#rows.length === 0) this.#take(await this.#cursor!.next());
+      const rows = this.#rows.length <= rowsMax - count ? this.#rows : this.#rows.slice(0, rowsMax - count);
+      this.#rows = this.#rows.slice(rows.length);
+      if (rows.length === 0 || prepared.columns === null) continue;
+      if (count === 0) this.firstRows = rows.slice(0, RECORDED_ROWS);
+      count += rows.length;
+      await sink.rows(rows, prepared.columns, isBinary);
+      if (this.#cursor !== null) this.signal.check();
+    }
+    if (count === rowsMax) return null;
+    return isFirst ? this.#tag : this.#tag.replace(/\d+$/, String(count));
+  }
+
+  #take(rows: readonly Row[] | null): void {
+    this.#rows = rows ?? [];
+    if (rows !== null) return;
+    this.#tag = this.#cursor!.tag();
+    this.#cursor = null;
+  }
+
+  async #start(statement: Statement, rowsMax: number): Promise<void> {
+    const context = this.#context;
+    if (statement.command !== null) {
+      ({ tag: this.#tag, rows: this.#rows = [] } = await statement.command.run(context));
+      return;
+    }
+    const started = context.open().start();
+    const { transaction, tables } = started;
+    const { advisoryChanges } = context;
+    const waiting = context.waiting(this.signal);
+    const { ddlTag } = statement;
+    for (let attempts = 1; ; attempts++) {
+      const savepoint = transaction.isolation === "read-committed" ? transaction.savepoint() : null;
+      try {
+        if (ddlTag !== null) return await this.#define(statement, ddlTag, this.#execution(started, waiting));
+        const opening = openTables(statement, tables, waiting);
+        if (opening !== undefined) await opening;
+        const plan = this.#plan(statement, started);
+        const execution = this.#execution(started, waiting);
+        this.#cursor = plan.run(execution);
+        this.#take(await this.#cursor.next());
+        if (rowsMax !== Infinity && plan.writeCommand !== null) await this.#finish(execution);
+        return;
+      } catch (error) {
+        const isRestartable = error instanceof TransactionRetryError && error.reason === "conflict";
+        if (!isRestartable || savepoint === null || attempts === ATTEMPTS_MAX) throw error;
+        if (context.advisoryChanges !== advisoryChanges) throw error;
+        context.shared.host.mark("sql.statement-restarted");
+        transaction.rollbackTo(savepoint);
+        tables.forget();
+      }
+    }
+  }
+
+  async #define({ node }: Statement, tag: string, execution: SessionExecution): Promise<void> {
+    this.#requireWritable(tag);
+    await runDdl(node, execution, catalogOf(execution.tables));
+    this.#tag = tag;
+  }
+
+  #plan(statement: Statement, { tables }: Started): Plan {
+    const { prepared } = this.#portal;
+    if (!isCurrent(prepared.compiled!, statement, tables)) {
+      const compiled = compile(statement, tables, prepared.parameterTypes);
+      if (shapeOf(compiled.plan.columns) !== shapeOf(prepared.columns))
+        throw new SqlError("0A000", "cached plan must not change result type");
+      prepared.compiled = compiled;
+    }
+    const { plan } = prepared.compiled!;
+    if (plan.writeCommand !== null) this.#requireWritable(plan.writeCommand);
+    return plan;
+  }
+
+  #requireWritable(command: string): void {
+    if (this.#context.open().isReadOnly)
+      throw new SqlError("25006", `cannot execute ${command} in a read-only transaction`);
+  }
+
+  /** A write must not stay half done in a suspended portal. */
+  async #finish(execution: SessionExecution): Promise<void> {
+    const all: Row[] = [];
+    for (; this.#cursor !== null; this.#take(await this.#cursor.next())) {
+      for (const row of this.#rows) execution.charge(sizeOfValue(row));
+      for (const row of this.#rows) all.push(row);
+    }
+    this.#rows = all;
+  }
+
+  #execution({ transaction, tables }: Started, waiting: Waiting): SessionExecution {
+    const context = this.#context;
+    const { signal } = this;
+    const { memoryBytesMax } = context.shared.limits;
+    let charged = 0;
+    return {
+      context,
+      transaction,
+      tables,
+      signal,
+      waiting,
+      reader: transaction.statement(),
+      parameters: this.#portal.parameters,
+      environment: context.environment(),
+      checkpoint: () => context.checkpoint(signal),
+      charge: (bytes) => {
+        charged += bytes;
+        if (charged > memoryBytesMax)
+          throw new LimitError(`the statement needs more than ${memoryBytesMax} bytes of memory`);
+      },
+      notice: (code, message) => context.notice("NOTICE", code, message),
+    };
+  }
+}
+
+function shapeOf(columns: readonly ResultColumn[] | null): string {
+  return JSON.stringify(columns?.map(({ name, type, modifier }) => [name, type.oid, modifier]));
+}

@@ -1,0 +1,101 @@
+/** One client's socket as a source of messages and a buffer for replies, with flow control in both directions. */
+import type { Connection, ConnectionHandlers } from "../../../sim/host.ts";
+import { SqlError } from "../errors.ts";
+import { type Message, MessageReader } from "./input.ts";
+import { Output } from "./output.ts";
+
+/** While a statement runs, the socket is not read beyond this. */
+const UNREAD_BYTES_MAX = 1 << 20;
+/** Replies are written early once they have this size. */
+export const BATCH_BYTES = 65_536;
+
+export class Link {
+  readonly output: Output = new Output();
+  readonly handlers: ConnectionHandlers;
+  /** Why the connection must end, once it must. */
+  ending: SqlError | null = null;
+  /** Called when `ending` is set. */
+  onEnding: (reason: SqlError) => void = () => {};
+  readonly #connection: Connection;
+  readonly #reader = new MessageReader();
+  #wake: (() => void) | null = null;
+  #isStarved = false;
+  #isPaused = false;
+  #isFull = false;
+  #hasEnded = false;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.handlers = {
+      onData: (bytes) => {
+        this.#reader.push(bytes);
+        if (this.#isStarved) this.#wake?.();
+        else if (this.#reader.unread > UNREAD_BYTES_MAX) this.#setPaused(true);
+      },
+      onDrain: () => {
+        this.#isFull = false;
+        this.#wake?.();
+      },
+      onEnd: () => {
+        this.#hasEnded = true;
+        this.#wake?.();
+      },
+      onClose: () => this.end(connectionLost()),
+    };
+  }
+
+  /** Makes `next` and `drained` throw the reason. */
+  end(reason: SqlError): void {
+    if (this.ending !== null) return;
+    this.ending = reason;
+    this.onEnding(reason);
+    this.#wake?.();
+  }
+
+  /** The next message. Replies are written before it is waited for. */
+  async next(hasType: boolean, bytesMax: number): Promise<Message> {
+    if (this.output.length >= BATCH_BYTES) this.flush();
+    if (this.#isFull) await this.drained();
+    for (;;) {
+      if (this.ending !== null) throw this.ending;
+      const message = this.#reader.take(hasType, bytesMax);
+      if (message !== null) return message;
+      if (this.#hasEnded) throw connectionLost();
+      this.flush();
+      this.#setPaused(false);
+      this.#isStarved = true;
+      await this.#event();
+      this.#isStarved = false;
+    }
+  }
+
+  flush(): void {
+    if (this.output.length > 0) this.#isFull = !this.#connection.write(this.output.take());
+  }
+
+  /** Resolves once the socket takes more. */
+  async drained(): Promise<void> {
+    while (this.#isFull && this.ending === null) await this.#event();
+    if (this.ending !== null) throw this.ending;
+  }
+
+  close(): void {
+    this.flush();
+    this.#connection.close();
+  }
+
+  #event(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve));
+  }
+
+  #setPaused(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#connection.pause();
+    else this.#connection.resume();
+  }
+}
+
+function connectionLost(): SqlError {
+  return new SqlError("08006", "connection to client lost");
+}

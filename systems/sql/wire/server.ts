@@ -1,0 +1,97 @@
+/** Accepts Postgres clients, and gives each a session. */
+import type { Address, Host, KeepAliveOptions } from "../../../sim/host.ts";
+import { addressText } from "../../kit/single-port.ts";
+import { SqlError } from "../errors.ts";
+import type { SqlEngine } from "../session/engine.ts";
+import { reportFailure } from "../session/failures.ts";
+import type { Backend } from "../session/backend.ts";
+import { type Authenticator, authenticate, greet, settingsOf } from "./handshake.ts";
+import { Link } from "./link.ts";
+import { serveQueries } from "./queries.ts";
+
+export type SqlServerOptions = {
+  readonly port: number;
+  /** Without one, every client is accepted. */
+  readonly authenticator?: Authenticator | undefined;
+};
+
+export type SqlServer = {
+  readonly address: Address;
+  /** Ends every session with 57P01. Resolves when their transactions have ended. */
+  close(): Promise<void>;
+};
+
+/** A client that has vanished must not hold its locks for ever. */
+const KEEP_ALIVE: KeepAliveOptions = { idleUs: 60_000_000, intervalUs: 10_000_000, probesMax: 6 };
+/** Connections without a session, which cancel requests need when all sessions are taken. */
+const HANDSHAKES_MAX = 1_024;
+
+/** Throws NetError if the port is taken. */
+export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }: SqlServerOptions): SqlServer {
+  const { limits } = engine;
+  const links = new Map<Link, Promise<void>>();
+  const sessions = new Map<number, { readonly session: Backend; readonly secret: number }>();
+
+  const open = async (link: Link, client: string): Promise<Backend | null> => {
+    const greeting = await greet(link);
+    if (greeting.kind === "cancel") {
+      const target = sessions.get(greeting.session);
+      if (target?.secret === greeting.secret) target.session.cancel();
+      return null;
+    }
+    const { user, parameters } = greeting;
+    await authenticate(link, user, authenticator);
+    return engine.open({
+      user,
+      client,
+      database: parameters.get("database") || user,
+      settings: settingsOf(parameters),
+      onNotice: (severity, notice) => link.output.report(severity, notice, ""),
+      onFatal: (reason) => link.end(reason),
+    });
+  };
+
+  const serve = async (link: Link, client: string): Promise<void> => {
+    const timeOut = (): void => link.end(new SqlError("57014", "canceling authentication due to timeout"));
+    const timer = host.timers.after(limits.authenticationUs, timeOut);
+    const session = await open(link, client).finally(() => timer.cancel());
+    if (session === null) return;
+    const secret = host.random.uint32() | 0;
+    sessions.set(session.context.id, { session, secret });
+    link.onEnding = (reason) => session.terminate(reason);
+    link.output.begin("K").i32(session.context.id).i32(secret).end();
+    try {
+      await serveQueries(link, session, limits.messageBytesMax);
+    } finally {
+      sessions.delete(session.context.id);
+      session.close();
+    }
+  };
+
+  const listener = host.net.listen(port, (connection) => {
+    const link = new Link(connection);
+    if (links.size - sessions.size >= HANDSHAKES_MAX) {
+      connection.reset();
+      return link.handlers;
+    }
+    connection.setKeepAlive(KEEP_ALIVE);
+    const served = serve(link, addressText(connection.remote))
+      .catch((error: unknown) => link.output.report("FATAL", reportFailure(host, error, ""), ""))
+      .finally(() => {
+        links.delete(link);
+        link.close();
+      });
+    links.set(link, served);
+    return link.handlers;
+  });
+
+  return {
+    address: listener.address,
+    close: async () => {
+      listener.close();
+      for (const link of links.keys())
+        link.end(new SqlError("57P01", "terminating connection due to administrator command"));
+      await Promise.all(links.values());
+    },
+  };
+}
