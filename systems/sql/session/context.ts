@@ -20,7 +20,7 @@ export type Shared = {
   readonly limits: SqlLimits;
   readonly statements: Statements;
   readonly settings: Assignments;
-  readonly sessions: Map<number, { cancel(): void }>;
+  readonly sessions: Map<number, { readonly context: Context; cancel(): void }>;
   transactions: number;
 };
 

@@ -1,6 +1,7 @@
 /** The SQL functions that act on the session: advisory locks, settings, sleeping and cancelling. */
 import type { LockMode } from "../../transactions/index.ts";
 import { SqlError } from "../errors.ts";
+import { checkIndexes } from "../storage/check-indexes.ts";
 import { type Routines, routine, routineLookup } from "../system-tables/routines.ts";
 import type { Value } from "../types/index.ts";
 import { unrecognized } from "./commands.ts";
@@ -74,6 +75,10 @@ const cancelBackend: Call = ([id], { context }) => {
   return session !== undefined;
 };
 
+/** Whether a session of this front end is queued for a lock. */
+const isWaiting: Call = ([id], { context }) =>
+  context.shared.sessions.get(id as number)?.context.locker.isWaiting ?? null;
+
 export const sessionFunctionOf: ReturnType<typeof routineLookup> = routineLookup([
   advisoryLocks("", "update", "ExclusiveLock"),
   advisoryLocks("_shared", "share", "ShareLock"),
@@ -83,6 +88,8 @@ export const sessionFunctionOf: ReturnType<typeof routineLookup> = routineLookup
   }),
   define("pg_sleep", "float8 -> void", sleep),
   define("pg_cancel_backend", "int4 -> bool", cancelBackend),
+  define("seedbed_is_waiting", "int4 -> bool", isWaiting),
+  define("seedbed_check_indexes", "-> text", async (_, execution) => (await checkIndexes(execution)).join("\n")),
   define("current_setting", "text -> text", currentSetting),
   define("current_setting", "text bool -> text", currentSetting),
   define("set_config", "text text bool -> text", setConfig, false),

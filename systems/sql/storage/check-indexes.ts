@@ -9,10 +9,16 @@ import { type BoundIndex, bindTable, describeKey, entryOf } from "./bound-table.
 import { scanTable } from "./scan.ts";
 
 /** One line for each kind of problem that an index has. It takes no locks, and its memory use is constant. */
-export async function checkIndexes(execution: Execution, catalog: Catalog): Promise<string[]> {
+export async function checkIndexes(execution: Execution): Promise<string[]> {
+  // Index expressions use neither tables nor the functions of a session.
+  const catalog: Catalog = {
+    table: (name) => execution.tables.table(name),
+    virtualTable: () => null,
+    routine: () => null,
+  };
   const problems: string[] = [];
   for (const table of await listTables(execution)) {
-    for (const bound of bindTable(table, rootScope(catalog)).indexes) {
+    for (const bound of bindTable({ ...table, checks: [] }, rootScope(catalog)).indexes) {
       const found = await checkIndex(execution, table, bound);
       problems.push(...found.map((problem) => `index "${bound.index.name}" of table "${table.name}" ${problem}`));
     }
@@ -44,7 +50,7 @@ async function checkIndex(execution: Execution, table: Table, bound: BoundIndex)
     await execution.checkpoint();
   }
   return [
-    ...(missing > 0 ? [`lacks the entries of ${missing} rows, such as ${example}`] : []),
-    ...(extra > 0 ? [`has ${extra} entries that match no row`] : []),
+    ...(missing > 0 ? [`has missing entries: ${missing}, such as ${example}`] : []),
+    ...(extra > 0 ? [`has entries that match no row: ${extra}`] : []),
   ];
 }
