@@ -57,10 +57,12 @@ function planMain(node: Node, scope: Scope): Statement {
 }
 
 /** Data-modifying WITH queries run even if nothing reads them: after the main statement, the last one first. */
-function finishing(main: Cursor, writes: readonly CommonTable[], execution: Execution): Cursor {
+function finishing(main: Cursor, writes: readonly CommonTable[], execution: Execution, { binder }: Scope): Cursor {
   async function* rows() {
+    binder.postponed.set(execution, []);
     const kept = await collect(batchesOfCursor(main), execution);
     for (const write of writes.toReversed()) for await (const _ of write.rows(frameOf(execution))) break;
+    for (const check of binder.postponed.get(execution)!) await check();
     yield* batchesOf(kept, execution);
   }
   return cursorOf(rows(), () => main.tag());
@@ -82,7 +84,7 @@ export function planStatement(node: Node, catalog: Catalog, declared: readonly (
     writeCommand,
     run(execution) {
       if (failure !== undefined) throw failure;
-      return writes.length === 0 ? main.run(execution) : finishing(main.run(execution), writes, execution);
+      return writes.length === 0 ? main.run(execution) : finishing(main.run(execution), writes, execution, scope);
     },
   };
 }

@@ -55,6 +55,8 @@ export type Binder = {
   failure: SqlError | undefined;
   /** The first thing that a read-only transaction forbids, such as "SELECT FOR UPDATE". */
   writeCommand: string | null;
+  /** For each run of a statement with data-modifying WITH queries, the foreign-key checks that wait for its end. */
+  readonly postponed: WeakMap<Execution, (() => Promise<void>)[]>;
 };
 
 export type Relation = {

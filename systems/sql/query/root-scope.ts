@@ -29,6 +29,7 @@ export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[
     subqueryNames: new Map(),
     failure: undefined,
     writeCommand: null,
+    postponed: new WeakMap(),
   };
   return new Scope(binder, null);
 }

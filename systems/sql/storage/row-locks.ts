@@ -2,7 +2,7 @@
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Locked, LockMode, Waiting } from "../../transactions/index.ts";
 import { differIn, type Table } from "../catalog/table.ts";
-import { SqlError } from "../errors.ts";
+import { type ErrorFields, SqlError } from "../errors.ts";
 import type { Execution, Found } from "../execution.ts";
 import { movesPrefix } from "./keys.ts";
 import { decodeRow, rowIdOf, type StoredRow } from "./rows.ts";
@@ -16,8 +16,8 @@ export type RowLock = {
   readonly seesStatement?: boolean;
 };
 
-export function concurrentUpdate(what: "update" | "delete" = "update"): SqlError {
-  return new SqlError("40001", `could not serialize access due to concurrent ${what}`);
+export function concurrentUpdate(what: "update" | "delete" = "update", fields: ErrorFields = {}): SqlError {
+  return new SqlError("40001", `could not serialize access due to concurrent ${what}`, fields);
 }
 
 export function keepsSnapshot({ transaction }: Execution): boolean {
@@ -78,20 +78,16 @@ export async function lockRow(
 ): Promise<StoredRow | null> {
   const id = rowIdOf(found.stored);
   for (let key: Bytes | null = found.key; key !== null; granted = undefined) {
-    const [locked] = granted
-      ? [granted]
-      : await lockKeys(execution, [key], lock.wait === "nowait" ? skipping(lock) : lock);
-    if (!locked && lock.wait === "skip") return null;
-    if (!locked) throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
+    const locked = granted ?? (await acquire(execution, table, found, key, lock));
+    if (locked === null) return null;
     const { value } = locked;
     const isConflict = locked.isChanged && keepsSnapshot(execution);
     if (value !== null && rowIdOf(value) === id) {
       if (locked.isWrittenByStatement && !lock.seesStatement) return null;
       if (value === found.stored && !isConflict) return found;
-      const newest = decodeRow(table, key, value);
-      if (lock.mode === "key-share" && !differIn(table, table.keyColumns, found.row, newest.row)) return found;
+      if (lock.mode === "key-share" && keepsKey(table, found, value)) return found;
       if (isConflict) throw concurrentUpdate();
-      return newest;
+      return decodeRow(table, key, value);
     }
     // The key is free or belongs to another row, so its lock would only hold up an insertion.
     locked.release();
@@ -102,6 +98,31 @@ export async function lockRow(
   return null;
 }
 
-function skipping(lock: RowLock): RowLock {
-  return { ...lock, wait: "skip" };
+/** Null if the row is skipped. */
+async function acquire(
+  execution: Execution,
+  table: Table,
+  found: StoredRow,
+  key: Bytes,
+  lock: RowLock,
+): Promise<Locked | null> {
+  const { wait = "wait" } = lock;
+  if (wait !== "wait" || keepsSnapshot(execution)) {
+    const [locked] = await lockKeys(execution, [key], { ...lock, wait: "skip" });
+    if (locked) return locked;
+    if (keepsSnapshot(execution)) {
+      // A row that has changed already fails at once, whoever holds it now.
+      const newest = await execution.transaction.latest().get(key);
+      const isSame = lock.mode === "key-share" ? keepsKey(table, found, newest) : newest === found.stored;
+      if (!isSame) throw concurrentUpdate();
+    }
+    if (wait === "skip") return null;
+    if (wait === "nowait") throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
+  }
+  return (await lockKeys(execution, [key], lock))[0]!;
+}
+
+function keepsKey(table: Table, found: StoredRow, newest: Bytes | null): boolean {
+  if (newest === null || rowIdOf(newest) !== rowIdOf(found.stored)) return false;
+  return !differIn(table, table.keyColumns, found.row, decodeRow(table, found.key, newest).row);
 }

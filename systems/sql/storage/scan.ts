@@ -35,7 +35,9 @@ export async function* scanTable(
   access: Access | null,
   reader: Reader = execution.reader,
 ): AsyncGenerator<StoredRow[], void> {
-  for await (const page of access === null ? reader.pages({ prefix: table.prefix }) : entriesOf(reader, access)) {
+  for await (const page of access === null
+    ? reader.pages({ prefix: table.prefix })
+    : entriesOf(execution, reader, access)) {
     if (access === null || access.index.isClustered) {
       await execution.checkpoint();
       yield page.map(({ key, value }) => decodeRow(table, key, value));
@@ -52,7 +54,7 @@ export async function* scanTable(
   }
 }
 
-async function* entriesOf(reader: Reader, access: Access): AsyncGenerator<KeyValue[], void> {
+async function* entriesOf(execution: Execution, reader: Reader, access: Access): AsyncGenerator<KeyValue[], void> {
   const { index, low, high, isBackward = false, limitHint = Infinity } = access;
   const prefixes = access.prefixes.map((prefix) => index.prefix + prefix).filter((key) => key.length <= KEY_BYTES_MAX);
   if (isBackward) prefixes.reverse();
@@ -61,6 +63,7 @@ async function* entriesOf(reader: Reader, access: Access): AsyncGenerator<KeyVal
       const values = await reader.getMany(prefixes.slice(at, at + LOOKUPS_MAX));
       const page = values.flatMap((value, offset) => (value === null ? [] : { key: prefixes[at + offset]!, value }));
       if (page.length > 0) yield page;
+      else await execution.checkpoint();
     }
     return;
   }
@@ -68,6 +71,8 @@ async function* entriesOf(reader: Reader, access: Access): AsyncGenerator<KeyVal
   const to = high ? high.part + (high.isInclusive ? "\xff" : "") : low ? ABSENT : "\xff";
   const size = limitHint <= LOOKUPS_MAX ? { firstPageSize: Math.max(limitHint, 1) } : {};
   const cut = (bound: Bytes): Bytes => bound.slice(0, TRANSACTION_LIMITS.keyBytes);
-  for (const prefix of prefixes)
+  for (const prefix of prefixes) {
     yield* reader.pages({ start: cut(prefix + from), end: cut(prefix + to), isBackward, ...size });
+    await execution.checkpoint();
+  }
 }

@@ -20,7 +20,7 @@ import {
   stillReferenced,
   valuesOf,
 } from "./references.ts";
-import { type Change, RowWriter } from "./row-writer.ts";
+import { BULK_ROWS_MIN, type Change, RowWriter } from "./row-writer.ts";
 
 /** A parent row that has lost its key: `after` is its new version, or null if it was deleted. */
 type Removal = { readonly before: Row; readonly after: Row | null };
@@ -31,8 +31,9 @@ export async function enforceForeignKeys(
   changes: readonly Change[],
   bind: (table: Table) => BoundTable,
 ): Promise<void> {
-  const queue = [changes];
+  const queue = wavesOf(changes);
   for (const wave of queue) {
+    await execution.checkpoint();
     const { table } = wave[0]!;
     for (const key of table.referencedBy) {
       for (const isDeletion of [true, false]) {
@@ -52,11 +53,16 @@ export async function enforceForeignKeys(
             action,
             new RowWriter(execution, bind(child), caused, true),
           );
-        if (caused.length > 0) queue.push(caused);
+        queue.push(...wavesOf(caused));
       }
     }
     for (const key of table.foreignKeys) await requireParents(execution, key, wave);
   }
+}
+
+/** A few changes go one by one, so that the first violation is the one that Postgres reports. */
+function wavesOf(changes: readonly Change[]): (readonly Change[])[] {
+  return changes.length < BULK_ROWS_MIN ? changes.map((change) => [change]) : [changes];
 }
 
 async function open(execution: Execution, name: RelationName, use: "read" | "write"): Promise<Table> {

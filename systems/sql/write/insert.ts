@@ -11,6 +11,7 @@ import { checkRow } from "../storage/bound-table.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { alwaysGenerated, assignTo, bindDefault, targetColumn } from "./assignments.ts";
 import { bindOnConflict } from "./on-conflict.ts";
+import { BULK_ROWS_MIN } from "./row-writer.ts";
 import { bindReturning, bindWritten, writeStatement } from "./statement.ts";
 
 /** A row that is still to be computed: an expression for each column of the table. */
@@ -20,8 +21,6 @@ type Pending = { readonly expressions: readonly Expression[]; readonly frame: Fr
 type Complete = (given: readonly (Expression | null)[]) => Expression[];
 
 const FIELDS = ["relation", "cols", "selectStmt", "onConflictClause", "returningClause", "withClause", "override"];
-/** A smaller batch is computed row by row, so that an error uses up no more sequence values than in Postgres. */
-const AHEAD_ROWS_MIN = 16;
 
 export function planInsert(node: InsertStmt, parent: Scope): Statement {
   refuseOtherFields("INSERT", node, FIELDS);
@@ -38,7 +37,8 @@ export function planInsert(node: InsertStmt, parent: Scope): Statement {
     const outer = frameOf(execution);
     for await (const batch of source(execution)) {
       const computed: Row[] = [];
-      if (batch.length >= AHEAD_ROWS_MIN) {
+      // Computed row by row, a small batch that fails uses up no more sequence values than in Postgres.
+      if (batch.length >= BULK_ROWS_MIN) {
         for (const { expressions, frame } of batch) computed.push(await evaluateAll(expressions, frame));
         await writer.claimAhead(computed);
       }

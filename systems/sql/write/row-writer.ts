@@ -34,6 +34,9 @@ export type Holder = Pick<Locked, "isChanged" | "isWrittenByStatement"> & {
 /** A row's key, and its entry in each index. */
 type Placement = { readonly key: Bytes; readonly entries: readonly (Entry | null)[] };
 
+/** From this many rows on, saving requests matters more than taking Postgres's steps in its order. */
+export const BULK_ROWS_MIN = 16;
+
 const EXCLUSIVE: RowLock = { mode: "update", isWrite: true };
 const NO_KEY: RowLock = { mode: "no-key-update", isWrite: true };
 const CHANGE_BYTES = 128;
@@ -202,10 +205,11 @@ export class RowWriter {
     for (let wait: RowLock["wait"] = "skip"; ; wait = "wait") {
       const locked = this.#useAhead(key) ?? (await lockKeys(execution, [key], { ...EXCLUSIVE, wait }))[0];
       if (locked?.value === null) {
-        // The snapshot would have two rows with one key.
+        // Postgres would let the snapshot see two rows with one key.
         const isStale = locked.isChanged && keepsSnapshot(execution);
-        if (isStale && (await execution.reader.get(key)) !== null) throw concurrentUpdate("delete");
-        return locked;
+        if (!isStale || (await execution.reader.get(key)) === null) return locked;
+        const detail = `The transaction's snapshot still has a row with this key of "${bound.index.name}".`;
+        throw concurrentUpdate("delete", { detail });
       }
       locked?.release();
       const holder = await this.holderOf(bound, key);

@@ -61,7 +61,12 @@ export function writeStatement(
             sent = 0;
             const changes: Change[] = [];
             await body(execution, new RowWriter(execution, bound, changes), report);
-            if (changes.length > 0) await enforceForeignKeys(execution, changes, bind);
+            if (changes.length > 0) {
+              const enforce = () => enforceForeignKeys(execution, changes, bind);
+              const postponed = scope.binder.postponed.get(execution);
+              if (postponed === undefined) await enforce();
+              else postponed.push(enforce);
+            }
           }
           return sent < rows.length ? rows.slice(sent, (sent += BATCH_SIZE)) : null;
         },
