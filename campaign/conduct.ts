@@ -53,6 +53,7 @@ export type CampaignRequest = {
   /** The campaign waits for the returned promise. */
   readonly onStep?: (step: CampaignStep) => void | Promise<void>;
   readonly onShrinking?: FailureLimits["onProgress"];
+  readonly onShrinkRun?: FailureLimits["onRun"];
   readonly onShrunk?: (failure: ShrunkFailure) => void;
 };
 
@@ -180,7 +181,7 @@ async function runAndShrink(
 
 /** Shrinks the first failure of each kind, within what is left of the campaign's time limit. */
 async function shrinkAfterwards(
-  { shrinking, running, signal, onStep, onShrinking, onShrunk, onNotice }: CampaignRequest,
+  { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onShrunk, onNotice }: CampaignRequest,
   failures: FailureKinds,
   scenarios: readonly Cataloged[],
   leftMs: number,
@@ -192,7 +193,14 @@ async function shrinkAfterwards(
   await onStep?.({ type: "shrinking", kinds: kinds.length });
   const shrunk: ShrunkFailure[] = [];
   try {
-    const limits = { ...shrinking, budgetMs, workers: running.workers, signal, onProgress: onShrinking };
+    const limits = {
+      ...shrinking,
+      budgetMs,
+      workers: running.workers,
+      signal,
+      onProgress: onShrinking,
+      onRun: onShrinkRun,
+    };
     await shrinkFailures(kinds, scenarios, limits, (failure) => {
       shrunk.push(failure);
       onShrunk?.(failure);

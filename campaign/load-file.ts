@@ -16,6 +16,15 @@ export type LoadOptions = {
   readonly loadMsMax?: number;
 };
 
+/** How often each file has been forgotten. Node keeps a module for each URL. */
+const editions = new Map<string, number>();
+
+/** Makes the next `loadUserFile` read this file again, though not the files that it imports. */
+export function forgetUserFile(file: string): void {
+  const absolute = path.resolve(file);
+  editions.set(absolute, (editions.get(absolute) ?? 0) + 1);
+}
+
 /** What the file exports, by name. Throws UsageError. */
 export async function loadUserFile(file: string, options: LoadOptions = {}): Promise<Record<string, unknown>> {
   const absolute = path.resolve(file);
@@ -25,8 +34,9 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
   if (!found.isFile()) throw new UsageError(`${file} is not a file, so no scenario can be loaded from it.`);
   await prepareForUserFiles();
   const before = process.exitCode;
+  const edition = editions.has(absolute) ? `?edition=${editions.get(absolute)}` : "";
   try {
-    return await watched(pathToFileURL(absolute).href, options.loadMsMax ?? LOAD_MS_MAX);
+    return await watched(`${pathToFileURL(absolute).href}${edition}`, options.loadMsMax ?? LOAD_MS_MAX);
   } catch (error) {
     throw new UsageError(`${file} cannot be loaded: ${messageOf(error)}`);
   } finally {

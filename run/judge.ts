@@ -4,6 +4,7 @@
  */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import type { Undecided } from "../runtime/undecided.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
@@ -48,6 +49,8 @@ type Evidence = {
   readonly soughtProperty: string | null;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
+  /** Why one of Seedbed's servers could not serve the run. Nothing else is judged then. */
+  readonly undecided?: Undecided | undefined;
 };
 
 type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
@@ -64,7 +67,12 @@ export function judge(evidence: Evidence): Judgement {
   const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   named.unshift(...troubles.map(troubled));
-  const { soleProperty } = evidence;
+  const { soleProperty, undecided } = evidence;
+  if (undecided !== undefined) {
+    const { property: name, cause, remedy } = undecided;
+    const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
+    return { ...judgedBy([{ name, verdict, monitor: false }]), counts, sometimes };
+  }
   if (soleProperty !== null && !named.some(({ verdict }) => verdict.kind === "invalid"))
     return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
   const thin = evidence.isSpecificationAlone ? null : tooFewOperations(evidence, counts["completed"]!);

@@ -11,7 +11,7 @@ import { makeRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts
 import type { RunLine } from "../run-line.ts";
 import { writeWhole } from "../store.ts";
 import { StoredFailure } from "../stored-failure.ts";
-import { RunnerLaboratory } from "./laboratory.ts";
+import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
 import { reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
@@ -38,6 +38,8 @@ export type FailureLimits = {
   readonly attemptsMax?: number;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
+  /** Called for each attempt. */
+  readonly onRun?: LaboratoryOptions["onRun"];
 };
 
 /** Whether its first run violates this property. */
@@ -78,7 +80,7 @@ export class FailureKinds {
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
-  { workers, budgetMs, attemptsMax, signal, onProgress }: FailureLimits,
+  { workers, budgetMs, attemptsMax, signal, onProgress, onRun }: FailureLimits,
   onShrunk: (failure: ShrunkFailure) => void,
 ): Promise<void> {
   const endMs = performance.now() + budgetMs;
@@ -86,6 +88,7 @@ export async function shrinkFailures(
   const provenance = new Provenance();
   const laboratory = new RunnerLaboratory({
     workers,
+    onRun,
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
   });
   try {

@@ -1,6 +1,6 @@
 /** Where the candidates of a shrinker are run. */
 import { Pool, type PoolResult } from "../pool.ts";
-import type { Job } from "../protocol.ts";
+import type { Job, RunSummary } from "../protocol.ts";
 import type { RunInput } from "../../run/result.ts";
 
 /** How the failure was recorded, and so how it is run again. */
@@ -13,6 +13,7 @@ export type LaboratoryOptions = {
   readonly workers: number;
   /** Ends the search; the smallest so far is kept. */
   readonly signal?: AbortSignal;
+  readonly onRun?: ((summary: RunSummary) => void) | undefined;
 };
 
 const RUN_MS_MAX = 30_000;
@@ -36,14 +37,17 @@ export class RunnerLaboratory implements Laboratory {
   #nextId = 0;
 
   /** `entry`: the runner of another build of the tool. */
-  constructor({ workers, signal }: LaboratoryOptions, entry?: URL) {
+  constructor({ workers, signal, onRun }: LaboratoryOptions, entry?: URL) {
     this.workers = workers;
     this.#pool = new Pool({
       workers,
       runMsMax: RUN_MS_MAX,
       residentMbMax: RESIDENT_MB_MAX,
       ...(entry === undefined ? {} : { entry }),
-      onResult: (job, result) => void this.#results.set(job.id, result),
+      onResult: (job, result) => {
+        this.#results.set(job.id, result);
+        if (result.type === "done") onRun?.(result.summary);
+      },
     });
     this.#signal = signal;
     signal?.addEventListener("abort", this.#close);

@@ -5,6 +5,7 @@ import { type CampaignResult, type CampaignStep, conductCampaign } from "../../c
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { campaignIn } from "../../campaign/store.ts";
 import { COVERAGE_FOLDER } from "../../campaign/store-files.ts";
+import type { PropertyResult } from "../../run/result.ts";
 import { shellFlag } from "../../runtime/shell.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import {
@@ -30,11 +31,16 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
   return (await campaignWithShrinking(args)).exitCode;
 }
 
+export type CampaignExtras = Pick<RunningOptions, "failuresOf"> & {
+  /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
+  readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
+};
+
 /** The command, with its whole result. `ownReporters` replace the reporters that the flags name. */
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
-  more: Pick<RunningOptions, "failuresOf"> = {},
+  { endsAt, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
   const terminal = makeTerminal(args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
@@ -51,6 +57,9 @@ export async function campaignWithShrinking(
   let releaseSignals = (): void => {};
   let print = (event: CampaignEvent): void => {
     for (const reporter of reporters) reporter.onEvent(event);
+  };
+  const onRun = ({ properties }: { readonly properties: readonly PropertyResult[] }): void => {
+    if (endsAt?.(properties) === true) interrupt.abort();
   };
   const progress = progressPrinter(terminal);
   const onStep = async (step: CampaignStep): Promise<void> => {
@@ -82,7 +91,11 @@ export async function campaignWithShrinking(
       reportFiles: REPORT_FILES,
       signal: interrupt.signal,
       onNotice: (message) => terminal.err(`${message}\n`),
-      onEvent: (event) => print(event),
+      onEvent: (event) => {
+        print(event);
+        if (event.type === "run") onRun(event.line);
+      },
+      onShrinkRun: onRun,
       onStep,
       onShrinking: (kind, state) => progress.show(shrinkingText(state, kind)),
       onShrunk: (failure) => {

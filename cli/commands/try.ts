@@ -3,13 +3,16 @@
  * explains the first failure.
  */
 import * as path from "node:path";
+import { forgetUserFile } from "../../campaign/load-file.ts";
 import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import type { PropertyResult } from "../../run/result.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 import { counted } from "../report/style.ts";
 import { restartLines, untestedLines } from "../report/untested.ts";
 import { makeTerminal } from "../terminal.ts";
+import { refusalIn } from "../try/engine.ts";
 import { memoryLines } from "../try/found.ts";
 import { type PrepareArguments, prepare } from "../try/prepare.ts";
 import { campaignWithShrinking } from "./campaign.ts";
@@ -30,9 +33,13 @@ const FAILURES_MAX = "1";
 /** The check that --durable asks for. Its failure is looked for and explained before any other. */
 const DURABLE = "remembers";
 
-export async function tryCommand(args: TryArguments): Promise<number> {
-  const terminal = makeTerminal(args);
-  const { scenario, retention, isFailing } = prepare(args, terminal);
+export function tryCommand(args: TryArguments): Promise<number> {
+  return tryOnce(args, makeTerminal(args), null);
+}
+
+/** `refused`: why the first campaign had to leave Seedbed's SQL engine. */
+async function tryOnce(args: TryArguments, terminal: Terminal, refused: string | null): Promise<number> {
+  const { scenario, retention, isFailing } = prepare(args, terminal, refused);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   terminal.err("injecting faults …\n");
@@ -49,7 +56,20 @@ export async function tryCommand(args: TryArguments): Promise<number> {
   const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
   const wanted = args.durable ? { failuresOf: DURABLE } : {};
   const kinds = new FailureKinds();
-  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [briefly(terminal, kinds)], wanted);
+  let refusal = null as string | null;
+  const endsAt = (properties: readonly PropertyResult[]): boolean => {
+    refusal ??= refusalIn(properties);
+    return refusal !== null;
+  };
+  const reporter = briefly(terminal, kinds, () => refusal !== null);
+  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [reporter], { ...wanted, endsAt });
+  if (refusal !== null && refused === null) {
+    terminal.out("a run needs more than Seedbed's SQL engine offers: starting again with PGlite\n");
+    for (const { signature } of kinds.list())
+      terminal.out(`  another run failed (${signature}); to see it again, set engine: "seedbed" in ${scenario}\n`);
+    forgetUserFile(scenario);
+    return tryOnce(args, terminal, refusal);
+  }
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
@@ -59,7 +79,7 @@ export async function tryCommand(args: TryArguments): Promise<number> {
 }
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */
-function briefly(terminal: Terminal, kinds: FailureKinds): Reporter {
+function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boolean): Reporter {
   const progress = progressReporter({ ...terminal, out: () => {} });
   return {
     onEvent: (event) => {
@@ -68,6 +88,7 @@ function briefly(terminal: Terminal, kinds: FailureKinds): Reporter {
     },
     onEnd: (report) => {
       progress.onEnd(report);
+      if (isAbandoned()) return;
       const { runs, failed, unknown } = report.totals;
       const found = failed === 0 ? "none failed" : `${failed} failed`;
       const lines = [

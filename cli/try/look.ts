@@ -1,6 +1,6 @@
 /** Probes an application in a process of its own, since a program may never give the thread back. */
 import { spawnSync } from "node:child_process";
-import type { Looked, LookRequest } from "../../run/services/look/looked.ts";
+import type { Looked, LookRequest, Refused } from "../../run/services/look/looked.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 
@@ -9,7 +9,7 @@ const LOOK_MS_MAX = 300_000;
 const OUTPUT_BYTES_MAX = 10_000_000;
 
 /** Throws UsageError for a program that cannot be loaded. */
-export function lookAt(request: LookRequest): Looked {
+export function lookAt(request: LookRequest): Looked | Refused {
   const { status, stdout, stderr, error } = spawnSync(
     process.execPath,
     ownProgram("../../run/services/look/main", import.meta.url),
@@ -24,17 +24,17 @@ export function lookAt(request: LookRequest): Looked {
     );
   if (status === EXIT.usage) throw new UsageError(stderr);
   if (status !== 0) throw new Error(`Probing the application failed with exit code ${status}: ${stderr}`);
-  return JSON.parse(stdout) as Looked;
+  return JSON.parse(stdout) as Looked | Refused;
 }
 
 /**
  * Probes one program on the hosts n1, n2, …, which its replicas and a user's client may rely on. A program that turns out
  * to need servers gets its own name back.
  */
-export function lookAtNumbered(request: LookRequest): Looked {
+export function lookAtNumbered(request: LookRequest): Looked | Refused {
   const [name, program] = Object.entries(request.programs)[0]!;
   const looked = lookAt({ ...request, programs: { n: program } });
-  if (Object.keys(looked.hosts).length === 1 || Object.hasOwn(looked.hosts, name)) return looked;
+  if ("refusal" in looked || Object.keys(looked.hosts).length === 1 || Object.hasOwn(looked.hosts, name)) return looked;
   const renamed = <T>(all: { readonly [host: string]: T }): { [host: string]: T } =>
     Object.fromEntries(Object.entries(all).map(([host, value]) => [host === "n" ? name : host, value]));
   return { ...looked, hosts: renamed(looked.hosts), spoken: renamed(looked.spoken) };

@@ -9,6 +9,7 @@ import { pairs } from "../arguments.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
+import { engineLines, requireFallback } from "./engine.ts";
 import { environmentOf } from "./environment.ts";
 import { failingLines, foundLines, lacksTables, troubleLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
@@ -35,8 +36,8 @@ export type Prepared = {
   readonly isFailing: boolean;
 };
 
-/** Throws UsageError if there is nothing to test. */
-export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
+/** `refused`: why an earlier campaign had to leave Seedbed's SQL engine. Throws UsageError if there is nothing to test. */
+export function prepare(args: PrepareArguments, terminal: Terminal, refused: string | null = null): Prepared {
   const project = projectOf(args.programs, process.cwd());
   const { stem } = project;
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
@@ -56,10 +57,18 @@ export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false };
   }
-  say(notices);
+  if (refused === null) say(notices);
   terminal.err(`probing ${project.entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = project.entries.length === 1 && (replicas > 1 || given !== null);
-  const look = (): Looked => (isNumbered ? lookAtNumbered : lookAt)({ programs, setup, client: given });
+  let refusal = refused;
+  const look = (): Looked => {
+    if (refusal !== null) requireFallback(refusal);
+    const request = { programs, setup, client: given, usesOwnEngine: refusal === null };
+    const found = (isNumbered ? lookAtNumbered : lookAt)(request);
+    if (!("refusal" in found)) return found;
+    refusal = found.refusal;
+    return look();
+  };
   let looked = look();
   if (setup.length === 0 && lacksTables(looked)) {
     setup = setupOf(project.root);
@@ -69,9 +78,12 @@ export function prepare(args: PrepareArguments, terminal: Terminal): Prepared {
     }
   }
   const advice = lacksTables(looked) ? ["Name the migration or schema that creates the table with --setup FILE."] : [];
-  if (looked.trouble !== null && looked.missing.length === 0)
+  const engine = engineLines(looked, refusal);
+  if (looked.trouble !== null && looked.missing.length === 0) {
+    say(engine);
     throw new UsageError([...troubleLines(looked), ...advice].join("\n"));
-  say(foundLines(looked));
+  }
+  say([...foundLines(looked), ...engine]);
 
   const generated = given === null ? generatedClient(looked) : null;
   const client = generated === null ? given : own;

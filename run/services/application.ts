@@ -1,18 +1,20 @@
 /** Expands the short form of a scenario into a full one. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
+import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { comesToRest } from "../../runtime/guests/index.ts";
 import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
-import { type Check, type Scenario, type ScenarioContext, scenario } from "../scenario.ts";
+import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import { type Application, DEFAULT_FAULTS, isServer } from "./definition.ts";
+import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
+import { watchLostUpdates } from "./lost-updates.ts";
 import { Supervisor } from "./supervisor.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 
@@ -41,10 +43,12 @@ export function application(definition: Application): Scenario {
   const programs = layout.programs.map((node) => node.name);
   const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
   const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
+  const findsLostUpdates = whole.findsLostUpdates ?? Object.values(whole.hosts).some(hasOwnEngine);
+  const channels = findsLostUpdates ? [ACCESS] : [];
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context))
-      states.set(context, { supervisor: new Supervisor(layout, setup), busyClients: new Set() });
+      states.set(context, { supervisor: new Supervisor(layout, setup, channels), busyClients: new Set() });
     return states.get(context)!;
   };
   const client = clientOf(whole, layout, { startupUs, settleUs });
@@ -80,7 +84,11 @@ export function application(definition: Application): Scenario {
       points: { message: ["stream"], disk: hasServers ? ["sync", "sync-done"] : [] },
       timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers }),
     },
-    watch: (control) => (whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {}),
+    watch: (control, _context, { hasMonitors }) => {
+      const rest: Watch = whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {};
+      if (!findsLostUpdates || !hasMonitors) return rest;
+      return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout)] };
+    },
     checks: checksOf(whole),
     floors: { operationsMin: 1, mustTest: true },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },

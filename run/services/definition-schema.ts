@@ -4,7 +4,15 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
-import { type Application, isServer, type ProgramHost, REPLICAS_MAX, routeOf, type ServerHost } from "./definition.ts";
+import {
+  type Application,
+  hasOwnEngine,
+  isServer,
+  type ProgramHost,
+  REPLICAS_MAX,
+  routeOf,
+  type ServerHost,
+} from "./definition.ts";
 
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
@@ -22,6 +30,7 @@ const strings = z.record(text, z.string());
 
 const server = z.strictObject({
   server: z.enum(["postgres", "redis", "etcd"]),
+  engine: z.enum(["pglite", "seedbed"]).optional(),
   at: at.optional(),
   argv: texts.optional(),
 });
@@ -64,6 +73,7 @@ const application = z.strictObject({
   invariants: z.array(z.looseObject({})).optional(),
   checks: z.array(z.looseObject({ name: text, check: anyFunction })).optional(),
   comesToRest: z.boolean().optional(),
+  findsLostUpdates: z.boolean().optional(),
   faults: z.array(z.enum(EVERY_KIND)).optional(),
   timeouts: z.array(duration).max(20).optional(),
   startup: duration.optional(),
@@ -100,10 +110,12 @@ export function requireApplication(definition: Application): void {
   requireQueries(definition, complain);
 }
 
-function requireHosts({ hosts }: Application, complain: Complain): void {
+function requireHosts({ hosts, findsLostUpdates }: Application, complain: Complain): void {
   const names = Object.keys(hosts);
   if (names.length > HOSTS_MAX) complain("hosts", `at most ${HOSTS_MAX} are supported, found ${names.length}.`);
   if (Object.values(hosts).every(isServer)) complain("hosts", 'has no program, such as api: { entry: "./server.js" }.');
+  if (findsLostUpdates === true && !Object.values(hosts).some(hasOwnEngine))
+    complain("findsLostUpdates", 'needs a postgres server with engine: "seedbed".');
   const addresses = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {
     if (path.includes(name)) complain(`hosts.${name}.after`, `${[...path, name].join(" waits for ")}.`);
@@ -115,6 +127,8 @@ function requireHosts({ hosts }: Application, complain: Complain): void {
   };
   for (const [name, host] of Object.entries(hosts)) {
     if (!isNodeName(name)) complain("hosts", `${showValue(name)} cannot name a host.`, NODE_NAMES);
+    if (isServer(host) && host.server !== "postgres" && host.engine !== undefined)
+      complain(`hosts.${name}.engine`, "applies only to postgres.");
     if (!isServer(host) && host.at !== undefined && host.port === undefined)
       complain(`hosts.${name}.at`, "needs the port that the program listens on.");
     for (const address of host.at ?? []) {

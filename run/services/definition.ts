@@ -1,6 +1,7 @@
 /** The short form of a scenario, for an application of unmodified programs and their servers (docs/services.md). */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
+import type { PostgresEngine } from "../../runtime/guests/index.ts";
 import type { Check } from "../scenario.ts";
 
 export const REPLICAS_MAX = 9;
@@ -15,6 +16,8 @@ export type Duration = string;
 /** One of Seedbed's emulators. */
 export type ServerHost = {
   readonly server: "postgres" | "redis" | "etcd";
+  /** For Postgres: "seedbed" is Seedbed's own SQL engine, whose transactions overlap. Default: "pglite". */
+  readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
   readonly at?: readonly string[];
   /** More flags for the emulator (docs/guests-redis.md). */
@@ -103,6 +106,8 @@ export type Application = {
   readonly checks?: readonly Check[];
   /** Adds the checks of `comesToRest` for the programs. */
   readonly comesToRest?: boolean;
+  /** Set to false to turn off the check for lost updates, which a server with `engine: "seedbed"` has. */
+  readonly findsLostUpdates?: boolean;
   /** The fault kinds to inject. Default: network faults, crashes, pauses and clock steps. */
   readonly faults?: readonly FaultKind[];
   /** The timeouts and expiry times that faults must outlast. Default: "30s". */
@@ -115,6 +120,11 @@ export type Application = {
 
 export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
   return "server" in host;
+}
+
+/** Whether the host runs Seedbed's own SQL engine. */
+export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.engine === "seedbed";
 }
 
 /** The method and path of a request's name; null if it has another form. */

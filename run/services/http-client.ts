@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Outcome, PlannedOperation } from "../scenario.ts";
-import { isSuccess, type Reply, send, type Template } from "./http-request.ts";
+import { isSuccess, numberOf, type Reply, send, type Template } from "./http-request.ts";
 
 export type ClientRequest = Template & {
   readonly port: number;
@@ -29,7 +29,7 @@ const { requests, timeoutMs } = JSON.parse(process.argv[2]!) as ClientOptions;
 export async function invoke({ f, key, value }: PlannedOperation): Promise<Outcome> {
   const request = requests[f];
   if (request === undefined) return { type: "fail", error: "the scenario has no such request" };
-  const number = Number.parseInt(String(value).slice(1), 10);
+  const number = numberOf(value);
   const isDuplicated = request.isRetried && request.method !== "GET" && number % DUPLICATED_ONE_IN === 0;
   const delaysMs = isDuplicated ? [null, DUPLICATE_DELAYS_MS[number % DUPLICATE_DELAYS_MS.length]!] : [null];
   const attempts = delaysMs.map(async (delayMs) => {

@@ -21,6 +21,11 @@ export function wordOf(number: number): string {
   return `w${number}w`;
 }
 
+/** The inverse of `wordOf`. */
+export function numberOf(word: PlainJson): number {
+  return Number.parseInt(String(word).slice(1), 10);
+}
+
 export function filled(template: PlainJson, number: number): PlainJson {
   const values: { readonly [name: string]: PlainJson } = { $id: wordOf(number), $n: number, $key: 1 + (number % KEYS) };
   if (typeof template === "string")

@@ -6,30 +6,29 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import type { FinalState, Invariant, ProgramHost, Row } from "./definition.ts";
+import { type FinalState, hasOwnEngine, type Invariant, type ProgramHost, type Row } from "./definition.ts";
 import type { Layout } from "./layout.ts";
-import { askPostgres } from "./postgres-query.ts";
 import { askRedis } from "./redis-query.ts";
+import { ROWS_MAX, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
 
 /** The `f` of the operation; its `key` is the invariant's name. */
 export const QUERY = "invariant";
 
 /** `seen` counts the rows and values that the queries read. */
 type Queried = { rows: readonly Row[]; reply: PlainJson; seen: number; error?: string };
-type PlanNode = { readonly [field: string]: unknown; readonly Plans?: readonly PlanNode[] };
 
-const ROWS_MAX = 10_000;
 const ROWS_SHOWN = 5;
 const LINE_MAX = 300;
 
 export async function query(host: Host, layout: Layout, { sql, redis, on, database }: Invariant): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
   if (sql !== undefined) {
-    const answer = await askPostgres(host, layout.server("postgres", on), statementsFor(sql));
+    const server = layout.server("postgres", on);
+    const select = hasOwnEngine(layout.replicasOf(server.host)[0]!.definition) ? selectOnOwnEngine : selectOnPglite;
+    const answer = await select(host, server, sql);
     if ("error" in answer) return { ...found, error: `Postgres rejected the query: ${answer.error}` };
-    const [plan, ...rows] = answer.values.map((value) => JSON.parse(value));
-    if (rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
-    Object.assign(found, { rows, seen: rowsScanned(plan[0].Plan) });
+    if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
+    Object.assign(found, answer);
   }
   if (redis !== undefined) {
     const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
@@ -45,18 +44,6 @@ function databaseOf({ programs }: Layout): number {
   const values = programs.flatMap(({ definition }) => Object.values((definition as ProgramHost).env ?? {}));
   const url = values.find((value) => /^rediss?:\/\//.test(value));
   return Number(/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "")?.[1] ?? 0);
-}
-
-/** A query for violations returns nothing from an empty table either. Its plan, with sequential scans, tells which it is. */
-function statementsFor(sql: string): string {
-  const select = `SELECT row_to_json(invariant) FROM (${sql.replace(/[\s;]+$/, "")}\n) AS invariant LIMIT ${ROWS_MAX + 1}`;
-  const scans = "SET LOCAL enable_indexscan = off; SET LOCAL enable_bitmapscan = off";
-  return `BEGIN READ ONLY; ${scans}; EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) ${select}; ${select}; COMMIT`;
-}
-
-function rowsScanned(node: PlanNode): number {
-  const own = "Relation Name" in node ? Number(node["Actual Rows"]) + Number(node["Rows Removed by Filter"] ?? 0) : 0;
-  return Math.ceil(own) + (node.Plans ?? []).reduce((sum, child) => sum + rowsScanned(child), 0);
 }
 
 export function checkOf(invariant: Invariant, requests: readonly string[]): Check {

@@ -1,9 +1,12 @@
 /** A minimal client for Postgres's simple query protocol, for invariants and setup files. */
 import type { Address, Host } from "../../sim/host.ts";
+import { Fields } from "../traffic/postgres.ts";
 import { exchange } from "./exchange.ts";
 
-/** The first column of every row, as text; or the server's error message. */
-export type PostgresAnswer = { readonly values: readonly string[] } | { readonly error: string };
+/** The rows of all statements as text, with the columns of the last query; or the server's error message. */
+export type PostgresAnswer =
+  | { readonly columns: readonly string[]; readonly rows: readonly (readonly (string | null)[])[] }
+  | { readonly error: string };
 
 const PROTOCOL_3_0 = 196_608;
 
@@ -14,19 +17,21 @@ export function askPostgres(host: Host, to: Address, sql: string): Promise<Postg
 
 /** Undefined until the server is ready for the second time: once after the startup, and once after the query. */
 export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
-  const values: string[] = [];
+  const rows: (string | null)[][] = [];
+  let columns: string[] = [];
   let ready = 0;
   for (let at = 0; at + 5 <= bytes.length; ) {
     const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));
     if (end > bytes.length) break;
     const type = String.fromCharCode(bytes[at]!);
     const body = bytes.subarray(at + 5, end);
-    if (type === "D" && body.length >= 6) values.push(body.toString("utf8", 6, 6 + Math.max(0, body.readInt32BE(2))));
+    if (type === "T") columns = new Fields(body).columns();
+    if (type === "D") rows.push(new Fields(body).row());
     if (type === "E") {
       const fields = body.toString().split("\0");
       return { error: fields.find((field) => field.startsWith("M"))?.slice(1) ?? "unknown error" };
     }
-    if (type === "Z" && ++ready === 2) return { values };
+    if (type === "Z" && ++ready === 2) return { columns, rows };
     at = end;
   }
   return undefined;

@@ -33,7 +33,10 @@ test("the rows of a Postgres query are read once the server is ready again", () 
   const row = (value) =>
     message("D", Buffer.concat([Buffer.from([0, 1]), int32(Buffer.byteLength(value)), Buffer.from(value)]));
   const property = fc.property(fc.array(text, { maxLength: 3 }), (values) =>
-    expectOnlyWhole(parsePostgresAnswer, Buffer.concat([ready, ...values.map(row), ready]), { values }),
+    expectOnlyWhole(parsePostgresAnswer, Buffer.concat([ready, ...values.map(row), ready]), {
+      columns: [],
+      rows: values.map((value) => [value]),
+    }),
   );
   fc.assert(property, { seed: 1 });
   expect(parsePostgresAnswer(message("E", Buffer.from("SERROR\0Mno table\0\0")))).toEqual({ error: "no table" });

@@ -40,9 +40,12 @@ export class Supervisor {
   readonly #backoffUs: Map<string, number> = new Map();
   /** The nodes whose next boot waits for its backoff. */
   readonly #backingOff: Set<string> = new Set();
+  readonly #channels: readonly string[];
   #setupDone = 0;
 
-  constructor(layout: Layout, setup: readonly string[]) {
+  /** `channels`: what monitors observe of the servers with Seedbed's SQL engine. */
+  constructor(layout: Layout, setup: readonly string[], channels: readonly string[] = []) {
+    this.#channels = channels;
     this.#layout = layout;
     this.#setup = setup;
   }
@@ -63,7 +66,7 @@ export class Supervisor {
   programOf(node: Node, dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns): Program {
     const { definition, name } = node;
     if (isServer(definition)) {
-      const server = serverOf(definition);
+      const server = serverOf(definition, this.#channels);
       return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
     }
     const { entry, env = {}, argv = [], files = [] } = definition;
@@ -176,7 +179,8 @@ function projectFolderOf(entry: string): string {
   return GUEST_ROOT;
 }
 
-function serverOf({ server, argv = [] }: ServerHost): Program {
+function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[]): Program {
+  if (engine === "seedbed") return postgres({ engine, argv, channels });
   if (server === "postgres") return postgres({ argv });
   if (server === "etcd") return etcd({ argv });
   const flags = Object.entries(REDIS_FLAGS).flatMap(([name, value]) => [`--${name}`, value]);

@@ -7,6 +7,9 @@ import { type Parser, type Protocol, readable } from "./reader.ts";
 /** The text of the startup, to which the server responds as to a query. */
 export const CONNECT = "(connect)";
 
+/** The text of a request that executes nothing. */
+export const PREPARE = "(prepare)";
+
 const NEGOTIATIONS = [80_877_103, 80_877_104];
 const ROWS_SHOWN = 20;
 
@@ -32,7 +35,7 @@ export function postgres(): Protocol {
       if (type === "P") statements.set(body.text(), body.text());
       if (type === "B") sent.push(bound(body, statements));
       if (type !== "S") return undefined;
-      const text = sent.join("; ") || "(prepare)";
+      const text = sent.join("; ") || PREPARE;
       sent = [];
       return text;
     });
@@ -44,14 +47,8 @@ export function postgres(): Protocol {
       return { length: 1 };
     }
     return framed(bytes, (type, body) => {
-      if (type === "T") columns = body.list(() => body.skipping(body.text(), 18));
-      if (type === "D" && rows.length <= ROWS_SHOWN)
-        rows.push(
-          rowText(
-            body.list(() => body.value()),
-            columns,
-          ),
-        );
+      if (type === "T") columns = body.columns();
+      if (type === "D" && rows.length <= ROWS_SHOWN) rows.push(rowText(body.row(readable), columns));
       if (type === "E") results.push(errorText(body));
       if (type === "C") results.push(resultText(body.text(), rows.splice(0)));
       if (type !== "Z") return undefined;
@@ -74,7 +71,7 @@ function framed(bytes: Buffer, read: (type: string, body: Fields) => string | un
 function bound(body: Fields, statements: ReadonlyMap<string, string>): string {
   const [, name] = [body.text(), body.text()];
   body.list(() => body.skipping(null, 2));
-  const values = body.list(() => body.value());
+  const values = body.row(readable);
   return (statements.get(name) ?? name).replace(/\$(\d+)/g, (placeholder, number: string) => {
     const value = values[Number(number) - 1];
     return value === undefined ? placeholder : value === null ? "NULL" : `'${value.replaceAll("'", "''")}'`;
@@ -98,7 +95,7 @@ function errorText(body: Fields): string {
 }
 
 /** Reads the fields of one message in order. Throws RangeError beyond its end. */
-class Fields {
+export class Fields {
   readonly #bytes: Buffer;
   #at = 0;
 
@@ -112,9 +109,16 @@ class Fields {
     return this.skipping(this.#bytes.toString("utf8", this.#at, end), end + 1 - this.#at);
   }
 
-  value(): string | null {
-    const length = this.skipping(this.#bytes.readInt32BE(this.#at), 4);
-    return length < 0 ? null : this.skipping(readable(this.#bytes.subarray(this.#at, this.#at + length)), length);
+  /** The names in a RowDescription. */
+  columns(): string[] {
+    return this.list(() => this.skipping(this.text(), 18));
+  }
+
+  row(textOf: (bytes: Buffer) => string = String): (string | null)[] {
+    return this.list(() => {
+      const length = this.skipping(this.#bytes.readInt32BE(this.#at), 4);
+      return length < 0 ? null : this.skipping(textOf(this.#bytes.subarray(this.#at, this.#at + length)), length);
+    });
   }
 
   list<T>(item: () => T): T[] {

@@ -39,7 +39,8 @@ export function trafficDecoder(): DescribeWrite {
     if (decoding === undefined) return null;
     const { protocol, connection, client, requests, responses } = decoding;
     const texts = (client === end ? requests : responses).read(bytes);
-    return texts.length === 0 ? null : { protocol, connection, [client === end ? "requests" : "responses"]: texts };
+    if (texts.length === 0) return null;
+    return { protocol, connection, ...(client === end ? { port: from.port, requests: texts } : { responses: texts }) };
   };
 }
 

@@ -9,5 +9,8 @@ export const redisServer: URL = new URL(`../emulators/redis/server.${extension}`
 /** Run by `postgres`, which prepares its first database. */
 export const postgresServer: URL = new URL(`../emulators/postgres/server.${extension}`, import.meta.url);
 
+/** Run by `postgres` with `engine: "seedbed"`. */
+export const sqlServer: URL = new URL(`../../systems/sql/node/guest.${extension}`, import.meta.url);
+
 /** Run by `etcd`, which derives a member's flags from its host. */
 export const etcdServer: URL = new URL(`../../systems/etcd/node/guest.${extension}`, import.meta.url);

@@ -4,5 +4,5 @@ export { GuestError } from "./errors.ts";
 export { guest, guestClient } from "./guest.ts";
 export { redisServer } from "./emulators.ts";
 export { comesToRest } from "./rest.ts";
-export { postgres } from "./postgres.ts";
+export { type PostgresEngine, type PostgresGuestOptions, postgres } from "./postgres.ts";
 export { type EtcdGuestOptions, etcd } from "./etcd.ts";

@@ -1,9 +1,9 @@
-/** The Postgres server as a guest. Its first database comes from an image, which is made once, outside of any run. */
+/** The Postgres server as a guest. PGlite's first database comes from an image, which is made once, outside of any run. */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { UsageError } from "../errors.ts";
+import { quoted, UsageError } from "../errors.ts";
 import { runAs } from "../guards.ts";
 import { type InstalledPackage, requirePackages } from "../packages.ts";
 import { ownProgram } from "../spawn.ts";
@@ -14,9 +14,21 @@ import { firstBasesOf } from "./bundle/optional.ts";
 import { GUEST_ROOT } from "./bundle/places.ts";
 import { postgresServer } from "./emulators.ts";
 import { guest } from "./guest.ts";
+import { sqlEngineGuest } from "./sql-engine.ts";
 
-/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError without a supported PGlite. */
-export function postgres(options: GuestOptions = {}): Program {
+/** "seedbed" is Seedbed's own SQL engine: it has less of Postgres's SQL than PGlite, but its transactions overlap. */
+export type PostgresEngine = "pglite" | "seedbed";
+
+export type PostgresGuestOptions = GuestOptions & {
+  /** Default: "pglite". */
+  readonly engine?: PostgresEngine;
+};
+
+/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError if it needs a missing PGlite. */
+export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
+  if (engine === "seedbed") return sqlEngineGuest(options);
+  if (engine !== "pglite")
+    throw new UsageError(`postgres(): engine must be "pglite" or "seedbed", not ${quoted(engine)}.`);
   return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
 }
 

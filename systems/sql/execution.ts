@@ -1,4 +1,5 @@
 /** What a statement runs with, and how its rows flow. */
+import type { RowAccess } from "../../checkers/lost-updates/record.ts";
 import type { Cancellation } from "../transactions/cancellation.ts";
 import type { LockingTransaction, Reader, Waiting } from "../transactions/locking.ts";
 import type { OpenTables } from "./catalog/open-tables.ts";
@@ -28,6 +29,8 @@ export type Execution = {
   /** Accounts for memory; a negative size gives it back. Throws LimitError past the statement's limit. */
   charge(bytes: number): void;
   notice(code: string, message: string): void;
+  /** Only if a monitor listens (row-access.ts). */
+  readonly onAccess?: ((access: RowAccess) => void) | undefined;
 };
 
 export type ResultColumn = {

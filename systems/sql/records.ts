@@ -32,4 +32,5 @@ export type StatementRecord = {
   readonly endUs: number;
 };
 
-export const SQL_CHANNELS = ["sql.refused", "sql.internal", "sql.statement"] as const;
+// "sql.access" has its type in checkers/lost-updates/record.ts.
+export const SQL_CHANNELS = ["sql.access", "sql.refused", "sql.internal", "sql.statement"] as const;

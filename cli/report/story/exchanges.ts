@@ -12,6 +12,10 @@ export type Exchange = {
   readonly request: string;
   /** Null if the server never sent one. */
   response: string | null;
+  /** Infinite if the server never responded. */
+  respondedUs: number;
+  /** The requests from its BEGIN to its COMMIT or ROLLBACK; empty outside of a transaction. */
+  readonly transaction: readonly Exchange[];
   /** It belongs to a transaction for which no COMMIT was sent. */
   isUncommitted: boolean;
 };
@@ -20,7 +24,19 @@ export type Exchange = {
 const CEREMONY = /^(?:BEGIN|START TRANSACTION|COMMIT|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|\(prepare\))/i;
 const READ = /^(?:GET|HEAD|SELECT|SHOW|MGET|EXISTS|TTL|PTTL|[HZX]?(?:GET|RANGE|LEN|SCORE)\w*|LRANGE|LLEN|SMEMBERS)\b/i;
 
+/** Without those that only set up a connection or a transaction. */
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
+  return allExchangesOf(trace).filter(({ request, response }) => {
+    const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
+    return (
+      request !== CONNECT &&
+      response !== "101" &&
+      (isFailed || !CEREMONY.test(request) || /^BEGIN.*;\s*\S/.test(request))
+    );
+  });
+}
+
+export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   const exchanges: Exchange[] = [];
   const waiting = new Map<unknown, Exchange[]>();
   const transactions = new Map<unknown, Exchange[]>();
@@ -31,24 +47,23 @@ export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
     waiting.set(connection, queue);
     for (const request of (requests ?? []) as string[]) {
       const open = transactions.get(connection);
-      const exchange = { record, at, protocol, request, response: null, isUncommitted: open !== undefined };
-      for (const list of [exchanges, queue, open]) list?.push(exchange);
+      const isBegin = /^(?:BEGIN|START TRANSACTION)/i.test(request);
+      const transaction = isBegin ? [] : open;
+      const exchange = {
+        ...{ record, at, protocol, request, response: null, respondedUs: Number.POSITIVE_INFINITY },
+        ...{ transaction: transaction ?? [], isUncommitted: open !== undefined },
+      };
+      for (const list of [exchanges, queue, transaction]) list?.push(exchange);
       const isCommit = /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
-      if (isCommit) for (const each of open ?? []) each.isUncommitted = false;
+      if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
       if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(connection);
-      else if (/^(?:BEGIN|START TRANSACTION)/i.test(request)) transactions.set(connection, []);
+      else if (isBegin) transactions.set(connection, exchange.transaction);
     }
     for (const response of (responses ?? []) as string[])
-      if (!response.startsWith(PUSHED) && queue.length > 0) queue.shift()!.response = response;
+      if (!response.startsWith(PUSHED) && queue.length > 0)
+        Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
   }
-  return exchanges.filter(({ request, response }) => {
-    const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
-    return (
-      request !== CONNECT &&
-      response !== "101" &&
-      (isFailed || !CEREMONY.test(request) || /^BEGIN.*;\s*\S/.test(request))
-    );
-  });
+  return exchanges;
 }
 
 export function isWrite({ request }: Exchange): boolean {

@@ -5,6 +5,7 @@
 import type { Explanation, StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Recording } from "../../../campaign/explain/recording.ts";
 import { isTelling, type Suspect } from "../../../campaign/explain/without.ts";
+import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import { chaosEndUs, contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
@@ -17,6 +18,7 @@ import { firstDifference } from "./difference.ts";
 import { hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { habitsOf } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
+import { lostUpdateSteps } from "./lost-update.ts";
 import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
@@ -60,16 +62,17 @@ export function storyOf(
   const rest = otherFaultsSentence(suspects, explanation, outcome);
   const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
     texts.map((text) => ({ part, text, step: null }));
-  // A program that observes nothing is told by its requests.
-  const ofService = recording.reports.some(({ fields }) => fields !== null)
+  // A program that observes nothing is told by its requests. What its database observes does not count.
+  const ofService = recording.reports.some(({ kind, fields }) => fields !== null && kind !== ACCESS)
     ? null
-    : serviceSteps({
+    : (lostUpdateSteps(trace, evidence) ??
+      serviceSteps({
         trace,
         evidence,
         end,
         clients: context.clients,
         strikes: suspects.flatMap((each) => strikesOf(each, trace)),
-      });
+      }));
   if (ofService !== null) {
     const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
     return [...sentences("fault", rest === null ? told : [...told, rest]), ...ofService];

@@ -18,8 +18,10 @@ export class Findings {
   readonly unserved: Set<string> = new Set();
   readonly #servers: Map<string, ServerHost> = new Map();
   readonly #programs: Map<string, ProgramHost>;
+  readonly #usesOwnEngine: boolean;
 
-  constructor(programs: LookRequest["programs"]) {
+  constructor({ programs, usesOwnEngine }: LookRequest) {
+    this.#usesOwnEngine = usesOwnEngine;
     this.#programs = new Map(Object.entries(programs));
   }
 
@@ -74,7 +76,11 @@ export class Findings {
     const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
     const fallbacks = [DEFAULT_NAMES[server], `${server}-${this.#servers.size + 1}`];
     const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
-    this.#servers.set(name, address === `${name}:${SERVER_PORTS[server]}` ? { server } : { server, at: [address] });
+    this.#servers.set(name, {
+      server,
+      ...(server === "postgres" && this.#usesOwnEngine ? { engine: "seedbed" } : {}),
+      ...(address === `${name}:${SERVER_PORTS[server]}` ? {} : { at: [address] }),
+    });
   }
 
   /** One program is a client of another. */

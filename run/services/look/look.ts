@@ -12,7 +12,7 @@ import type { Program } from "../../../sim/host.ts";
 import { isServer, type ProgramHost } from "../definition.ts";
 import { candidatesOf } from "./candidates.ts";
 import { Findings } from "./findings.ts";
-import type { Known, Looked, LookRequest, Spoken } from "./looked.ts";
+import type { Known, Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
 import { Probe } from "./probe.ts";
 
@@ -24,16 +24,19 @@ const WORKING_US = 3_000_000;
 const PRINTED_MAX = 8;
 const ASKS = new URL(`./asks.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url);
 
-export async function look(request: LookRequest): Promise<Looked> {
-  const findings = new Findings(request.programs);
+export async function look(request: LookRequest): Promise<Looked | Refused> {
+  const findings = new Findings(request);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const hosts = findings.hosts();
     // Until a program has connected to Postgres, there is no server for SQL.
     const hasPostgres = Object.values(hosts).some((host) => isServer(host) && host.server === "postgres");
     const setup = request.setup.filter((file) => hasPostgres || !file.endsWith(".sql"));
-    const looked = await withNodeEngine({}, (engine) =>
-      lookOnce(new Probe(engine, hosts, setup, findings.unserved), findings, request),
-    );
+    const looked = await withNodeEngine({}, async (engine) => {
+      const probe = new Probe(engine, hosts, setup, findings.unserved);
+      const found = await lookOnce(probe, findings, request);
+      return probe.refusal === null ? found : { refusal: probe.refusal };
+    });
+    if (looked !== null && "refusal" in looked) return looked;
     if (looked?.trouble === null && setup.length < request.setup.length)
       throw new UsageError("--setup names an .sql file, but no program connected to Postgres.");
     if (looked !== null) return looked;

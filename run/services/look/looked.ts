@@ -44,10 +44,15 @@ export type LookRequest = {
   readonly setup: readonly string[];
   /** A program that uses the service, where there is one: then nothing is guessed. */
   readonly client: string | null;
+  /** Whether Postgres is Seedbed's SQL engine, and not PGlite. */
+  readonly usesOwnEngine: boolean;
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
 export type Missing = { readonly address: string; readonly protocol: string | null };
+
+/** Why Seedbed's SQL engine could not serve the application. */
+export type Refused = { readonly refusal: string };
 
 export type Looked = {
   /** The servers that the programs need, and the programs with their ports. */

@@ -1,6 +1,7 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
 import { withTls } from "../../../runtime/guests/tls-terminator.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Engine } from "../../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../../sim/host.ts";
@@ -34,6 +35,8 @@ export class Probe {
   readonly timersMs: Set<number> = new Set();
   /** When the last program started, or first listened. */
   readyUs = 0;
+  /** Why Seedbed's SQL engine could not serve the application. The world stops then. */
+  refusal: string | null = null;
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
   #strayUs = Number.POSITIVE_INFINITY;
@@ -44,6 +47,9 @@ export class Probe {
     this.layout = new Layout(hosts);
     this.#supervisor = new Supervisor(this.layout, setup);
     this.#missing = missing;
+    this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
+      this.refusal ??= (record as Undecided).cause;
+    });
     const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
     const dns = new Proxy(this.layout.dns, {
       get: (known, name: string) =>
@@ -79,7 +85,7 @@ export class Probe {
   async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
     const { control } = this;
     const endUs = control.nowUs + forUsMax;
-    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && isNeeded())
+    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && this.refusal === null && isNeeded())
       if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
   }
 

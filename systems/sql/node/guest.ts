@@ -3,6 +3,7 @@ import { channel } from "node:diagnostics_channel";
 import { parseArgs } from "node:util";
 import { StartError } from "../../../runtime/real/errors.ts";
 import type { Ending } from "../../../runtime/real/life.ts";
+import type { LogRecord } from "../../../runtime/real/log.ts";
 import { readAddress } from "../../kit/single-port.ts";
 import { CLUSTER, OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
 import { SQL_CHANNELS } from "../records.ts";
@@ -17,10 +18,15 @@ function onEnd({ kind, error }: Ending, exitCode: number): void {
   process.exit(exitCode);
 }
 
+/** Explanations take a line on stderr for an error. */
+function onLog(record: LogRecord): void {
+  console[record.level === "info" ? "log" : "error"](JSON.stringify(record));
+}
+
 /** Those that the scenario asks for with the guest's option `channels`. */
 const channels = new Map(SQL_CHANNELS.map((name) => [name as string, channel(name)]));
 const onObserve = (kind: string, record: unknown): void => channels.get(kind)?.publish(record);
-const isObserved = [...channels.values()].some(({ hasSubscribers }) => hasSubscribers);
+const observed = SQL_CHANNELS.filter((name) => channels.get(name)!.hasSubscribers);
 
 const { values } = parseArgs({
   options: {
@@ -44,7 +50,7 @@ const password = process.env[PASSWORD_VARIABLE] ?? null;
 
 runFrontEnd(
   { listen, store, password, settings, script: values.sql },
-  isObserved ? { onEnd, onObserve } : { onEnd },
+  { onEnd, onLog, bindsLate: true, ...(observed.length > 0 ? { onObserve, observed } : {}) },
 ).catch((error: unknown) => {
   if (!(error instanceof StartError) || error.code === "options") throw error;
   console.error(error.message);

@@ -22,6 +22,13 @@ export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
   readonly script?: string | undefined;
 };
 
+type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog"> & {
+  /** With a store of its own: binds the port only when it can serve, since a simulation takes that for readiness. */
+  readonly bindsLate?: boolean;
+  /** The channels whose records are built. */
+  readonly observed?: readonly string[];
+};
+
 export const PASSWORD_VARIABLE = "SEEDBED_SQL_PASSWORD";
 const FORMAT = { name: "sql", version: 1 };
 const JOIN_PAUSE_US = 200_000;
@@ -34,14 +41,15 @@ export function isLoopback(host: string): boolean {
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runFrontEnd(
   { listen, store, password, script, ...options }: FrontEndOptions,
-  hooks: Pick<ProgramOptions, "onEnd" | "onObserve"> = {},
+  { observed = [], bindsLate = false, ...hooks }: Hooks = {},
 ): Promise<void> {
   const parse = await loadParser();
   const authenticator = password === null ? undefined : scramAuthenticator(password);
   const program = async (host: Host): Promise<void> => {
     const db = await ("directory" in store ? openStore(host) : joinCluster(host, store));
     if (db === null) return;
-    const engine = sqlEngine(host, db, { ...options, parse });
+    const channel: Host["channel"] = (kind) => ({ ...host.channel(kind), hasSubscribers: observed.includes(kind) });
+    const engine = sqlEngine({ ...host, channel }, db, { ...options, parse });
     if (script !== undefined) {
       const session = engine.connect();
       await session.query(script).finally(() => session.close());
@@ -55,7 +63,11 @@ export async function runFrontEnd(
   };
   const common = { ...hooks, ports: { tcp: [{ port: listen.port, address: listen.host }] } };
   if ("directory" in store) {
-    await runProgram(program, { ...common, directory: store.directory, format: FORMAT });
+    await runProgram(program, {
+      ...(bindsLate ? { ...hooks, address: listen.host } : common),
+      directory: store.directory,
+      format: FORMAT,
+    });
     return;
   }
   // The socket for the cluster's replies does not follow the address for SQL.

@@ -2,6 +2,7 @@
 import type { Batches, Cursor, Execution, Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame } from "../expressions/expression.ts";
 import type { Query } from "../expressions/scope.ts";
+import { reportRead } from "../row-access.ts";
 import { sizeOfValue } from "../types/index.ts";
 
 const BATCH_SIZE = 256;
@@ -109,7 +110,10 @@ export function filtered(frames: Batches<Frame>, conditions: readonly Expression
 
 /** The rows of a query. `outputs` are its own, or conversions of them. `outer` is a frame of its parent level. */
 export function rowsOf(query: Query, outputs: readonly Expression[], outer: Frame, wanted?: number): Batches<Row> {
-  return mapFrames<Row>(query.frames(outer, wanted), outputs, (frame) => evaluateAll(outputs, frame));
+  return mapFrames<Row>(query.frames(outer, wanted), outputs, (frame) => {
+    if (frame.execution.onAccess) reportRead(frame, query.scope, outputs);
+    return evaluateAll(outputs, frame);
+  });
 }
 
 export async function* sliced<Item>(batches: Batches<Item>, offset: number, limit: number): Batches<Item> {

@@ -35,6 +35,7 @@ export class Block {
   readonly #settings: SettingsState;
   readonly #marks: Mark[] = [];
   #started: Started | null = null;
+  #undos = 0;
   /** The store has ended the transaction, so no savepoint can save it. */
   #loss: SqlError | null = null;
 
@@ -46,6 +47,11 @@ export class Block {
     this.startUs = BigInt(shared.host.clock.wallUs());
     this.level = settings.get("default_transaction_isolation");
     this.isReadOnly = settings.get("default_transaction_read_only") === "on";
+  }
+
+  /** The `transaction` of the records on "sql.access". */
+  get accessId(): string {
+    return `${this.number}.${this.#undos}`;
   }
 
   /** The store's transaction begins at its first use, which fixes the level. */
@@ -109,6 +115,8 @@ export class Block {
       throw error;
     }
     this.#context.settings.commit();
+    const { accesses } = this.#context.shared;
+    if (accesses.hasSubscribers) accesses.publish({ type: "commit", transaction: this.accessId });
   }
 
   rollback(): void {
@@ -118,6 +126,7 @@ export class Block {
   }
 
   #undo({ savepoint, settings, isReadOnly, portalsBound }: Mark): void {
+    this.#undos++;
     this.#context.portals.closeAfter(portalsBound);
     this.#context.settings.state = settings;
     this.isReadOnly = isReadOnly;

@@ -1,5 +1,6 @@
 /** The state of one session, as its statements see it. */
-import type { Host } from "../../../sim/host.ts";
+import type { Access } from "../../../checkers/lost-updates/record.ts";
+import type { Channel, Host } from "../../../sim/host.ts";
 import type { Cancellation, Session as Locker, TransactionClient, Waiting } from "../../transactions/index.ts";
 import type { Database } from "../catalog/database.ts";
 import { SqlError } from "../errors.ts";
@@ -21,6 +22,7 @@ export type Shared = {
   readonly statements: Statements;
   readonly settings: Assignments;
   readonly sessions: Map<number, { readonly context: Context; cancel(): void }>;
+  readonly accesses: Channel<Access>;
   transactions: number;
 };
 

@@ -44,6 +44,7 @@ export function sqlEngine(host: Host, db: TransactionClient, options: SqlEngineO
     database: new Database(host, db, { sequenceBlock: limits.sequenceBlock }),
     statements: new Statements(parse, limits),
     sessions: new Map(),
+    accesses: host.channel("sql.access"),
     transactions: 0,
   };
   const open = (wanted: BackendOptions): Backend => {

@@ -1,4 +1,5 @@
 /** One run of a portal: starts its statement, and hands out its rows in as many parts as the client asks for. */
+import type { RowAccess } from "../../../checkers/lost-updates/record.ts";
 import { Cancellation, TransactionRetryError, type Waiting } from "../../transactions/index.ts";
 import { runDdl } from "../ddl/index.ts";
 import { LimitError, SqlError } from "../errors.ts";
@@ -162,7 +163,15 @@ export class Run {
           throw new LimitError(`the statement needs more than ${memoryBytesMax} bytes of memory`);
       },
       notice: (code, message) => context.notice("NOTICE", code, message),
+      onAccess: context.shared.accesses.hasSubscribers ? (access) => this.#publish(access) : undefined,
     };
+  }
+
+  #publish(access: RowAccess): void {
+    const context = this.#context;
+    const { client = "" } = context.options;
+    const { sql } = this.#portal.prepared.statement!;
+    context.shared.accesses.publish({ ...access, transaction: context.open().accessId, client, sql });
   }
 }
 

@@ -7,12 +7,14 @@ import { bindExpression } from "../expressions/bind.ts";
 import { assign } from "../expressions/coerce.ts";
 import { constant, type Expression, evaluateAll, expressionOf, type Frame } from "../expressions/expression.ts";
 import { Scope } from "../expressions/scope.ts";
+import type { Assigned } from "../row-access.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { TYPES } from "../types/index.ts";
 
 export type Assignments = {
   /** Whether one of them is to a column that a foreign key could refer to. */
   readonly touchesKey: boolean;
+  readonly assigned: Assigned;
   /** The new values of the frame's first record. */
   apply(frame: Frame): Row | Promise<Row>;
 };
@@ -83,6 +85,7 @@ export function bindAssignments(table: Table, nodes: readonly Node[], scope: Sco
     expressions[position] = value ?? bindDefault(column, scope);
   }
   return {
+    assigned: given,
     touchesKey: given.some(({ position }) => table.keyColumns.includes(position)),
     apply: (frame) => evaluateAll(expressions, frame),
   };

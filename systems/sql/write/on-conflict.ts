@@ -7,6 +7,7 @@ import { bindCondition, bindExpression } from "../expressions/bind.ts";
 import { type Expression, type Frame, frameOf, isSame } from "../expressions/expression.ts";
 import type { Scope } from "../expressions/scope.ts";
 import { conjunctsOf } from "../expressions/conditionals.ts";
+import { reportUpdate } from "../row-access.ts";
 import { type BoundIndex, type BoundTable, entryOf, keysOf } from "../storage/bound-table.ts";
 import { concurrentUpdate, keepsSnapshot, type RowLock } from "../storage/row-locks.ts";
 import type { StoredRow } from "../storage/rows.ts";
@@ -104,6 +105,9 @@ function bindUpdate(node: OnConflictClause, { table }: BoundTable, scope: Scope)
     if (found === null) return undefined;
     const frame: Frame = { execution, outer: frameOf(execution), records: [found, { key: "", row }] };
     if (condition !== undefined && (await condition.evaluate(frame)) !== true) return null;
-    return writer.update(found, async () => assignments.apply(frame));
+    const written = await writer.update(found, async () => assignments.apply(frame));
+    if (written !== null && execution.onAccess)
+      reportUpdate(execution, scope, assignments.assigned, found, written.row);
+    return written;
   };
 }

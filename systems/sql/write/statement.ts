@@ -6,6 +6,7 @@ import { evaluateAll, type Frame } from "../expressions/expression.ts";
 import { Scope } from "../expressions/scope.ts";
 import { bindTargets } from "../expressions/targets.ts";
 import { sizeOfRow } from "../query/batches.ts";
+import { reportRead } from "../row-access.ts";
 import { type BoundTable, bindTable } from "../storage/bound-table.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { enforceForeignKeys } from "./foreign-keys.ts";
@@ -51,6 +52,7 @@ export function writeStatement(
       const report = async (frame: Frame): Promise<void> => {
         count += 1;
         if (returning === null) return;
+        if (execution.onAccess) reportRead(frame, scope, returning.expressions);
         const row = await evaluateAll(returning.expressions, frame);
         execution.charge(sizeOfRow(row));
         rows.push(row);

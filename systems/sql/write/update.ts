@@ -5,6 +5,7 @@ import type { Frame } from "../expressions/expression.ts";
 import type { Scope } from "../expressions/scope.ts";
 import { withRecord } from "../query/joins.ts";
 import { planTarget } from "../query/target.ts";
+import { reportUpdate } from "../row-access.ts";
 import type { StoredRow } from "../storage/rows.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { bindAssignments } from "./assignments.ts";
@@ -33,7 +34,9 @@ export function planUpdate(node: UpdateStmt, parent: Scope): Statement {
           if (version !== found) frame = await target.recheck(matches[at]!, version);
           return frame && assignments.apply(frame);
         });
-        if (written !== null) await report(withRecord(frame, 0, written));
+        if (written === null) continue;
+        if (execution.onAccess) reportUpdate(execution, scope, assignments.assigned, frame.records[0]!, written.row);
+        await report(withRecord(frame, 0, written));
       }
     }
   });

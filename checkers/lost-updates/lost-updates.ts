@@ -1,0 +1,166 @@
+/**
+ * Finds lost updates: a client reads a column, another transaction commits a change to it, and the client then commits
+ * a value that it computed from the outdated one. derivation.ts decides whether a value was computed from a read.
+ */
+import type { Moment } from "../monitor.ts";
+import type { Verdict } from "../verdict.ts";
+import { type Rule, ruleOf, type Sample } from "./derivation.ts";
+import type { Access, AccessRecords } from "./record.ts";
+
+export const NO_LOST_UPDATE = "no-lost-update";
+/** The kind of the records. */
+export const ACCESS: keyof AccessRecords = "sql.access";
+
+/** A statement, by its connection and a time at which it ran. */
+export type Place = { readonly host: string; readonly port: number; readonly timeUs: number };
+
+/** The `details` of the evidence. `lost` was overwritten by `write`, which rests on `read`. */
+export type LostUpdate = {
+  readonly read: Place;
+  readonly write: Place;
+  readonly lost: Place;
+  /** Null if the client of `lost` had not read the column. */
+  readonly lostRead: Place | null;
+};
+
+type Read = Place & { readonly transaction: string; readonly value: string | null };
+
+type Write = Place & {
+  readonly transaction: string;
+  readonly sql: string;
+  /** Such as "accounts.balance". */
+  readonly column: string;
+  readonly row: string;
+  readonly before: string | null;
+  readonly after: string | null;
+  /** The reads that the new value may rest on. */
+  readonly reads: readonly Read[];
+  readonly previous: Write | undefined;
+};
+
+/** One column of one row. */
+type Cell = { readonly reads: Read[]; last?: Write };
+
+/** A read outside the writing transaction counts for this long. */
+const READ_US_MAX = 1_000_000;
+const READS_MAX = 200;
+const VALUE_MAX = 60;
+const LITERAL = /'(?:[^']|'')*'|-?\b\d+(?:\.\d+)?/g;
+
+export class LostUpdates {
+  readonly #cells: Map<string, Cell> = new Map();
+  /** The writes of supplied values after a read, by statement and column. */
+  readonly #statements: Map<string, Write[]> = new Map();
+  readonly #committed: Set<string> = new Set();
+
+  add(access: Access, { host: server, incarnation, timeUs }: Moment): void {
+    const transaction = `${server} ${incarnation} ${access.transaction}`;
+    if (access.type === "commit") return void this.#committed.add(transaction);
+    const { client, table, row } = access;
+    const [host, port] = client.split(":") as [string, string];
+    const common = { host, port: Number(port), timeUs, transaction };
+    for (const [name, value] of Object.entries(access.type === "read" ? access.cells : access.after)) {
+      const column = `${table}.${name}`;
+      const cell = entry(this.#cells, `${server} ${column} ${row}`, { reads: [] });
+      if (access.type === "read") {
+        if (cell.reads.push({ ...common, value }) > READS_MAX) cell.reads.shift();
+        continue;
+      }
+      const { sql, before, supplied } = access;
+      const reads = supplied.includes(name) ? readsBefore(common, cell) : [];
+      cell.last = { ...common, sql, column, row, before: before[name]!, after: value, reads, previous: cell.last };
+      if (value !== null && reads.length > 0)
+        entry(this.#statements, `${column} ${sql.replace(LITERAL, "")}`, []).push(cell.last);
+    }
+  }
+
+  /** `requestedAt` returns the words of the requests that were in progress at a time. */
+  verdict(requestedAt: (timeUs: number) => ReadonlySet<string>): Verdict {
+    const statements = [...this.#statements.values()];
+    const operations = statements.reduce((sum, writes) => sum + writes.length, 0);
+    for (const writes of statements) {
+      const samples = writes.map(({ reads, after, timeUs }) => ({
+        bases: reads.map(({ value }) => value!),
+        written: after!,
+        requested: requestedAt(timeUs),
+      }));
+      const rule = ruleOf(samples);
+      if (rule === null) continue;
+      // A statement that sometimes changes nothing may be idempotent, and then two equal writes lose nothing.
+      const alwaysChanges = samples.every((sample) => sample.bases.some((base) => isChange(rule, base, sample)));
+      for (const [i, write] of writes.entries()) {
+        const read = outdatedRead(write, samples[i]!, rule, alwaysChanges);
+        const lost = read === undefined ? undefined : this.#overwrittenBy(write);
+        if (lost !== undefined) return violation(read!, write, lost, operations);
+      }
+    }
+    return { kind: "valid", checker: NO_LOST_UPDATE, operations };
+  }
+
+  /** The committed change of another transaction that this write has replaced for good. */
+  #overwrittenBy({ transaction, previous, before }: Write): Write | undefined {
+    let lost = previous;
+    while (lost !== undefined && lost.transaction !== transaction) {
+      if (this.#committed.has(lost.transaction) && lost.before !== lost.after)
+        return this.#committed.has(transaction) && lost.after === before ? lost : undefined;
+      lost = lost.previous;
+    }
+    return undefined;
+  }
+}
+
+/** The transaction's last read, or else the recent ones of the same program, which may use a pool. */
+function readsBefore(write: Place & Pick<Write, "transaction">, { reads }: Cell): Read[] {
+  const own = reads.findLast(({ transaction }) => transaction === write.transaction);
+  const isRecent = ({ host, timeUs }: Read): boolean => host === write.host && write.timeUs - timeUs <= READ_US_MAX;
+  return (own === undefined ? reads.filter(isRecent) : [own]).filter(({ value }) => value !== null);
+}
+
+/** The read that explains the written value, if the value that it replaced was never read and does not explain it. */
+function outdatedRead({ before, reads }: Write, sample: Sample, rule: Rule, alwaysChanges: boolean): Read | undefined {
+  if (before === null || sample.bases.includes(before)) return undefined;
+  const isRepeated = before === sample.written && rule.name === "adds" && alwaysChanges;
+  if (rule.explains(before, sample) && !isRepeated) return undefined;
+  return reads.findLast(({ value }) =>
+    rule.name === "copies" ? value === sample.written : isChange(rule, value!, sample),
+  );
+}
+
+function isChange(rule: Rule, base: string, sample: Sample): boolean {
+  return base !== sample.written && rule.explains(base, sample);
+}
+
+function violation(read: Read, write: Write, lost: Write, operations: number): Verdict {
+  const sentence = `a committed change of ${write.column} was overwritten with a value computed from an older read`;
+  const lines = [
+    `${sentence}: in the row with ${write.row}, B read ${shown(read.value)}, A changed ${shown(lost.before)} to ${shown(lost.after)}, and B wrote ${shown(write.after)}.`,
+    `A: ${oneLine(lost.sql)}`,
+    `B: ${oneLine(write.sql)}`,
+  ];
+  const lostRead = lost.reads.findLast((each) => each !== read);
+  const details: LostUpdate = {
+    read: placeOf(read),
+    write: placeOf(write),
+    lost: placeOf(lost),
+    lostRead: lostRead === undefined ? null : placeOf(lostRead),
+  };
+  const evidence = { property: NO_LOST_UPDATE, sentence, lines, proof: [], details };
+  return { kind: "invalid", checker: NO_LOST_UPDATE, operations, evidence };
+}
+
+function placeOf({ host, port, timeUs }: Place): Place {
+  return { host, port, timeUs };
+}
+
+function shown(value: string | null): string {
+  return value === null ? "NULL" : value.length > VALUE_MAX ? `…${value.slice(1 - VALUE_MAX)}` : value;
+}
+
+function oneLine(sql: string): string {
+  return sql.replace(/\s+/g, " ").trim();
+}
+
+function entry<T>(map: Map<string, T>, key: string, initial: T): T {
+  if (!map.has(key)) map.set(key, initial);
+  return map.get(key)!;
+}
