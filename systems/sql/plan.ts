@@ -19,6 +19,8 @@ export type Plan = Statement & {
   readonly isReadOnly: boolean;
   /** What a read-only transaction refuses it as, such as "SELECT FOR UPDATE". */
   readonly writeCommand: string | null;
+  /** Throws the errors that Postgres raises while it plans, before a row is read or a sequence advances. */
+  check(execution: Execution): void;
 };
 
 /** The names that may be tables, in order of appearance. Some may turn out to be WITH queries. */
@@ -76,14 +78,17 @@ export function planStatement(node: Node, catalog: Catalog, declared: readonly (
     return planWrite(write, scope);
   });
   const main = planMain(node, scope);
-  const { parameters, failure, writeCommand } = scope.binder;
+  const { parameters, failure, assignedParameters, writeCommand } = scope.binder;
   return {
     parameterTypes: parameters.finish(),
     columns: main.columns,
     isReadOnly: writeCommand === null,
     writeCommand,
-    run(execution) {
+    check(execution) {
       if (failure !== undefined) throw failure;
+      for (const parameter of assignedParameters) parameter.evaluate(frameOf(execution));
+    },
+    run(execution) {
       return writes.length === 0 ? main.run(execution) : finishing(main.run(execution), writes, execution, scope);
     },
   };

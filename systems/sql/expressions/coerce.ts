@@ -1,13 +1,24 @@
 /** Conversions of expressions to other types. They also give literals and parameters their types. */
 import { SqlError } from "../errors.ts";
-import { castOf, commonType, fitterOf, type SqlType, TYPES, unchanged, type Value } from "../types/index.ts";
+import {
+  castOf,
+  commonType,
+  fitterOf,
+  isStableCast,
+  type SqlType,
+  TYPES,
+  unchanged,
+  type Value,
+} from "../types/index.ts";
 import { computed, constant, type Expression, isUntyped } from "./expression.ts";
 
 type Context = "implicit" | "assignment" | "explicit";
 type Target = { readonly type: SqlType; readonly modifier: number };
 
 function converted(operand: Expression, target: Target, convert: (value: Value) => Value): Expression {
-  return computed({ type: target.type, modifier: target.modifier, label: "cast", operands: [operand] }, ([value]) =>
+  const { type, modifier } = target;
+  const volatility = type !== operand.type && isStableCast(operand.type, type) ? "stable" : "immutable";
+  return computed({ type, modifier, label: "cast", operands: [operand], volatility }, ([value]) =>
     value === null ? null : convert(value!),
   );
 }

@@ -53,6 +53,8 @@ export type Binder = {
   /** The name of the first column of each subquery that has been bound. */
   readonly subqueryNames: Map<SubLink, string>;
   failure: SqlError | undefined;
+  /** The conversions of parameters to the types of their columns. */
+  readonly assignedParameters: Expression[];
   /** The first thing that a read-only transaction forbids, such as "SELECT FOR UPDATE". */
   writeCommand: string | null;
   /** For each run of a statement with data-modifying WITH queries, the foreign-key checks that wait for its end. */

@@ -1,5 +1,5 @@
 /** Operators and functions on numbers. */
-import { SqlError, UnsupportedError } from "../errors.ts";
+import { UnsupportedError } from "../errors.ts";
 import { Decimal, magnitude } from "../types/decimal.ts";
 import { checkFloat, roundToEven } from "../types/floats.ts";
 import { toInt2, toInt4, toInt8 } from "../types/numbers.ts";
@@ -60,19 +60,14 @@ function integerPair(left: string, right: string): Overload[] {
 function integerOverloads(type: string): Overload[] {
   const exact = (names: string, parameters: string, compute: (...args: bigint[]) => bigint): Overload[] =>
     define(names, `${parameters} -> ${type}`, (...args: Integer[]) => NARROW[type]!(compute(...args.map(BigInt))));
-  const bits = Number(type.at(-1)) * 8;
-  const distance = (count: bigint): bigint => count & (bits === 64 ? 63n : 31n);
   return [
     ...Object.keys(NARROW).map((right) => integerPair(type, right)),
     exact("+", type, unchanged),
     exact("-", type, (a) => -a),
-    exact("abs @", type, magnitude),
+    exact("abs", type, magnitude),
     exact("~", type, (a) => ~a),
     exact("&", `${type} ${type}`, (a, b) => a & b),
     exact("|", `${type} ${type}`, (a, b) => a | b),
-    exact("#", `${type} ${type}`, (a, b) => a ^ b),
-    exact("<<", `${type} int4`, (a, b) => BigInt.asIntN(bits, a << distance(b))),
-    exact(">>", `${type} int4`, (a, b) => a >> distance(b)),
   ].flat();
 }
 
@@ -117,7 +112,7 @@ function floatOverloads(type: string): Overload[] {
     floatPair(type, "float8"),
     define("+", `${type} -> ${type}`, unchanged),
     define("-", `${type} -> ${type}`, (a: number) => -a),
-    define("abs @", `${type} -> ${type}`, Math.abs),
+    define("abs", `${type} -> ${type}`, Math.abs),
   ].flat();
 }
 
@@ -131,11 +126,6 @@ function power(base: number, exponent: number): number {
   return checkFloat(Number(result), false, true);
 }
 
-function squareRoot(value: number): number {
-  if (value < 0) throw new SqlError("2201F", "cannot take square root of a negative number");
-  return Math.sqrt(value);
-}
-
 export const ARITHMETIC: readonly Overload[] = [
   ...Object.keys(NARROW).map(integerOverloads),
   ...["float4", "float8"].map(floatOverloads),
@@ -144,17 +134,15 @@ export const ARITHMETIC: readonly Overload[] = [
   define("floor", "float8 -> float8", Math.floor),
   define("ceil ceiling", "float8 -> float8", Math.ceil),
   define("sign", "float8 -> float8", (a: number) => Math.sign(a) || 0),
-  define("sqrt", "float8 -> float8", squareRoot),
-  define("power pow ^", "float8 float8 -> float8", power),
+  define("power ^", "float8 float8 -> float8", power),
   define("+", "numeric -> numeric", unchanged),
   define("-", "numeric -> numeric", (a: Decimal) => a.negated()),
-  define("abs @", "numeric -> numeric", (a: Decimal) => (a.sign < 0 ? a.negated() : a)),
+  define("abs", "numeric -> numeric", (a: Decimal) => (a.sign < 0 ? a.negated() : a)),
   define("+", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.plus(b)),
   define("-", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.plus(b.negated())),
   define("*", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.times(b)),
   define("/", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.dividedBy(b)),
   define("% mod", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.modulo(b)),
-  define("div", "numeric numeric -> numeric", (a: Decimal, b: Decimal) => a.dividedBy(b, 0, "truncate")),
   ...["numeric -> numeric", "numeric int4 -> numeric"].flatMap((signature) => [
     define("round", signature, (a: Decimal, scale: number = 0) => a.round(scale)),
     define("trunc", signature, (a: Decimal, scale: number = 0) => a.round(scale, "truncate")),
@@ -163,6 +151,5 @@ export const ARITHMETIC: readonly Overload[] = [
   define("ceil ceiling", "numeric -> numeric", (a: Decimal) => a.round(0, "ceiling")),
   define("sign", "numeric -> numeric", (a: Decimal) => Decimal.parse(String(Math.sign(a.sign)))),
   missing("trunc", "other"),
-  missing("sqrt", "numeric"),
-  missing("power pow ^", "numeric numeric"),
+  missing("power ^", "numeric numeric"),
 ].flat();

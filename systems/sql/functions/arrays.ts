@@ -79,7 +79,7 @@ export const ARRAYS: readonly Overload[] = [
     TAKES_NULL,
   ),
   define("cardinality", "anyarray -> int4", (array: Items) => array.length),
-  define("array_length array_upper", "anyarray int4 -> int4", (array: Items, dimension: number) =>
+  define("array_length", "anyarray int4 -> int4", (array: Items, dimension: number) =>
     dimension === 1 && array.length > 0 ? array.length : null,
   ),
   generic("array_to_string", "anyarray text -> text", arrayToString, STABLE),

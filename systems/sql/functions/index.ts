@@ -29,10 +29,10 @@ function byName<Bound>(overloads: readonly Overload<Bound>[]): ReadonlyMap<strin
   return groups;
 }
 
-export const ROUTINES_BY_NAME: ReadonlyMap<string, readonly Overload[]> = byName(
+const ROUTINES_BY_NAME: ReadonlyMap<string, readonly Overload[]> = byName(
   [COMPARISONS, ARITHMETIC, TEXT, TIME, TIME_FIELDS, JSON_OPERATIONS, JSON_BUILDERS, ARRAYS, ENVIRONMENT].flat(),
 );
-export const AGGREGATES_BY_NAME: ReadonlyMap<string, readonly Overload<Start>[]> = byName(AGGREGATES);
+const AGGREGATES_BY_NAME: ReadonlyMap<string, readonly Overload<Start>[]> = byName(AGGREGATES);
 
 function routineOf(overload: Overload, types: readonly SqlType[], describe: () => string): Routine {
   if (overload.bind === null) throw new UnsupportedError(describe());

@@ -117,11 +117,6 @@ function setPath(target: Jsonb, path: Path, value: Jsonb | null, creates: boolea
   return jsonbOf(changed(root, path, 0, value?.root, creates));
 }
 
-function withoutNulls(value: Json): Json {
-  if (!isJsonObject(value)) return isJsonArray(value) ? value.map(withoutNulls) : value;
-  return new Map([...value].flatMap(([key, member]) => (member === null ? [] : [[key, withoutNulls(member)]])));
-}
-
 function arrayLength(root: Json): number {
   if (isJsonArray(root)) return root.length;
   throw new SqlError("22023", `cannot get array length of a ${isScalar(root) ? "scalar" : "non-array"}`);
@@ -133,7 +128,7 @@ export const JSON_OPERATIONS: readonly Overload[] = [
   selectors("#>", "#>>", "_text", (path: Path) => path.map(stepOf)),
   define("@>", "jsonb jsonb -> bool", containsAtTop),
   define("<@", "jsonb jsonb -> bool", (inner, outer) => containsAtTop(outer, inner)),
-  define("? jsonb_exists", "jsonb text -> bool", (value, key) => hasKeys(value, [key])[0]!),
+  define("?", "jsonb text -> bool", (value, key) => hasKeys(value, [key])[0]!),
   define("?|", "jsonb _text -> bool", (value, keys) => hasKeys(value, keys).includes(true)),
   define("?&", "jsonb _text -> bool", (value, keys) => !hasKeys(value, keys).includes(false)),
   define("||", "jsonb jsonb -> jsonb", concatenate),
@@ -144,7 +139,6 @@ export const JSON_OPERATIONS: readonly Overload[] = [
   define("jsonb_set", "jsonb _text jsonb -> jsonb", setPath),
   define("jsonb_set", "jsonb _text jsonb bool -> jsonb", setPath),
   missing("?|", "other other"),
-  define("jsonb_strip_nulls", "jsonb -> jsonb", ({ root }: Jsonb) => ({ root: withoutNulls(root) })),
   define("jsonb_typeof", "jsonb -> text", ({ root }: Jsonb) => kindOfJson(root)),
   define("json_typeof", "json -> text", (text) => kindOfJson(parseJson(text))),
   define("jsonb_array_length", "jsonb -> int4", ({ root }: Jsonb) => arrayLength(root)),

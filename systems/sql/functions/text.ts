@@ -1,8 +1,7 @@
 /** Operators and functions on text and bytea. The collation is C, so only ASCII letters have a case. */
-import { arrayOfBytes, type Bytes, bytesOfText } from "../../kit/byte-string.ts";
 import { utf8Length } from "../../kit/text.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
-import { bytesOfHex, hexOfBytes, textOfWire } from "../types/binary.ts";
+import { bytesOfHex, hexOfBytes } from "../types/binary.ts";
 import { castOf, type SqlType, sizeOfValue, TYPES, type Value } from "../types/index.ts";
 import { lengthOfText, sliceText } from "../types/strings.ts";
 import { checkSize, checkSteps, trim } from "../types/type.ts";
@@ -76,10 +75,12 @@ function splitPart(text: string, separator: string, field: number): string {
   return split(text, separator).at(field > 0 ? field - 1 : field) ?? "";
 }
 
-function inFormat(format: string, wanted: "hex" | "utf8", convert: (input: string) => string, input: string): string {
-  if (lower(format).replace("utf-8", "utf8") !== wanted) throw new UnsupportedError(`the encoding ${format}`);
-  checkSize(input.length);
-  return convert(input);
+function inHex(convert: (input: string) => string): (input: string, format: string) => string {
+  return (input, format) => {
+    if (lower(format) !== "hex") throw new UnsupportedError(`the encoding ${format}`);
+    checkSize(input.length);
+    return convert(input);
+  };
 }
 
 function textsOf(types: readonly SqlType[], args: readonly Value[]): string[] {
@@ -145,12 +146,12 @@ export const TEXT: readonly Overload[] = [
   define("like_escape", "text text -> text", likeEscape),
   define("lower", "text -> text", lower),
   define("upper", "text -> text", (text: string) => text.replace(/[a-z]+/g, (letters) => letters.toUpperCase())),
-  define("char_length character_length", "text -> int4", lengthOfText),
+  define("char_length", "text -> int4", lengthOfText),
   define("octet_length", "text -> int4", utf8Length),
   define("octet_length", "bpchar -> int4", utf8Length),
   define("octet_length", "bytea -> int4", lengthOfText),
   define("strpos", "text text -> int4", position),
-  define("starts_with ^@", "text text -> bool", (text: string, start) => text.startsWith(start)),
+  define("starts_with", "text text -> bool", (text: string, start) => text.startsWith(start)),
   define("left", "text int4 -> text", (text, count) =>
     sliceText(text, 0, count < 0 ? lengthOfText(text) + count : count),
   ),
@@ -158,7 +159,6 @@ export const TEXT: readonly Overload[] = [
     sliceText(text, count < 0 ? -count : lengthOfText(text) - count),
   ),
   define("repeat", "text int4 -> text", repeat),
-  define("reverse", "text -> text", (text: string) => [...text].reverse().join("")),
   define("replace", "text text text -> text", (text, from, to) => joined(split(text, from), to)),
   define("split_part", "text text int4 -> text", splitPart),
   define(
@@ -170,15 +170,8 @@ export const TEXT: readonly Overload[] = [
     },
     TAKES_NULL,
   ),
-  define("encode", "bytea text -> text", (bytes, format) => inFormat(format, "hex", hexOfBytes, bytes)),
-  define("decode", "text text -> bytea", (text, format) => inFormat(format, "hex", bytesOfHex, text)),
-  define("convert_to", "text name -> bytea", (text, format) => inFormat(format, "utf8", bytesOfText, text), STABLE),
-  define(
-    "convert_from",
-    "bytea name -> text",
-    (bytes: Bytes, format) => inFormat(format, "utf8", (input) => textOfWire(arrayOfBytes(input)), bytes),
-    STABLE,
-  ),
+  define("encode", "bytea text -> text", inHex(hexOfBytes)),
+  define("decode", "text text -> bytea", inHex(bytesOfHex)),
   missing("~~ !~~ like_escape", "bytea bytea"),
   missing("substring", "text text", "text text text"),
   missing("string_to_array", "text text text"),

@@ -89,7 +89,6 @@ export const TIME: readonly Overload[] = [
       define("-", `${type} interval -> ${type}`, (us, interval) => shifted(us, negated(interval)), traits),
       define("-", `${type} ${type} -> interval`, between),
       define("date", `${type} -> date`, dateOfTimestamp, traits),
-      define("isfinite", `${type} -> bool`, (us) => !isInfinite(us)),
       missing("timezone", `interval ${type}`),
     ];
   }),
@@ -108,8 +107,6 @@ export const TIME: readonly Overload[] = [
   define("/", "interval float8 -> interval", divideInterval),
   define("date", "date -> date", unchanged),
   define("date", "text -> date", TYPES.date.parse, STABLE),
-  define("isfinite", "date -> bool", Number.isFinite),
-  define("isfinite", "interval -> bool", () => true),
   define("to_timestamp", "float8 -> timestamptz", timestampOfSeconds),
   define("timezone", "text timestamp -> timestamptz", atZone),
   define("timezone", "text timestamptz -> timestamp", atZone),

@@ -28,6 +28,7 @@ export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[
     },
     subqueryNames: new Map(),
     failure: undefined,
+    assignedParameters: [],
     writeCommand: null,
     postponed: new WeakMap(),
   };

@@ -93,6 +93,8 @@ export class Run {
         if (opening !== undefined) await opening;
         const plan = this.#plan(statement, started);
         const execution = this.#execution(started, waiting);
+        plan.check(execution);
+        if (plan.writeCommand !== null) this.#requireWritable(plan.writeCommand);
         this.#cursor = plan.run(execution);
         this.#take(await this.#cursor.next());
         if (rowsMax !== Infinity && plan.writeCommand !== null) await this.#finish(execution);
@@ -122,9 +124,7 @@ export class Run {
         throw new SqlError("0A000", "cached plan must not change result type");
       prepared.compiled = compiled;
     }
-    const { plan } = prepared.compiled!;
-    if (plan.writeCommand !== null) this.#requireWritable(plan.writeCommand);
-    return plan;
+    return prepared.compiled!.plan;
   }
 
   #requireWritable(command: string): void {

@@ -114,6 +114,13 @@ export function castOf(from: SqlType, to: SqlType, context: CastContext): Cast |
   return isThroughText ? (value) => to.parse(from.format(value)) : null;
 }
 
+/** Whether Postgres marks a cast as stable, not immutable, since it reads settings such as the time zone. */
+export function isStableCast(from: SqlType, to: SqlType): boolean {
+  if (from.element !== null && to.element !== null) return isStableCast(from.element, to.element);
+  if (from.category === "D" && to.category === "D") return (from === TYPES.timestamptz) !== (to === TYPES.timestamptz);
+  return "DTA".includes(from.category) || "DTA".includes(to.category);
+}
+
 export function isImplicit(from: SqlType, to: SqlType): boolean {
   return castOf(from, to, "implicit") !== null;
 }

@@ -117,13 +117,13 @@ export class Decimal {
     return product.scale > SCALE_MAX ? product.round(SCALE_MAX) : product;
   }
 
-  /** Without a scale, the quotient has at least 16 significant digits. */
-  dividedBy(other: Decimal, scale?: number, rounding: Rounding = "nearest"): Decimal {
+  /** The quotient has at least 16 significant digits. */
+  dividedBy(other: Decimal): Decimal {
     if (other.sign === 0 && !Number.isNaN(this.sign)) throw divisionByZero();
     if (this.#isAnySpecial(other)) return Decimal.ofSpecial(this.sign / other.sign);
-    const wanted = scale ?? this.#quotientScale(other);
+    const wanted = this.#quotientScale(other);
     const dividend = this.unscaled * powerOfTen(wanted + other.scale);
-    return new Decimal(divide(dividend, other.unscaled * powerOfTen(this.scale), rounding), wanted);
+    return new Decimal(divide(dividend, other.unscaled * powerOfTen(this.scale), "nearest"), wanted);
   }
 
   modulo(other: Decimal): Decimal {

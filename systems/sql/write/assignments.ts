@@ -42,10 +42,15 @@ export function bindDefault(column: Column, { binder }: Scope): Expression {
   });
 }
 
-/** Converts to the column's type. A constant that does not fit fails the statement even if it writes no row. */
+function isCastParameter({ label, operands }: Expression): boolean {
+  return label === "cast" && (operands[0]!.label.startsWith("$") || isCastParameter(operands[0]!));
+}
+
+/** Converts to the column's type. A constant or parameter that does not fit fails even a statement that writes no row. */
 export function assignTo(column: Column, expression: Expression, scope: Scope): Expression {
   const assigned = assign(expression, column);
   scope.binder.failure ??= assigned.failure;
+  if (isCastParameter(assigned)) scope.binder.assignedParameters.push(assigned);
   return assigned;
 }
 
