@@ -62,7 +62,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   #outcome(known: Known, outcome: string, timestamp: number): void {
     known.outcome = outcome;
     const isReadOnly = known.writes?.length === 0;
-    const truth = isReadOnly ? timestamp : known.committedAt;
+    const truth = isReadOnly && (outcome === "committed" || !known.isLocking) ? timestamp : known.committedAt;
     const isTrue = outcome === "ambiguous" || truth === (outcome === "committed" ? timestamp : null);
     this.#demand(isTrue, "true-outcome", () => {
       const what = known.committedAt === null ? "has not committed" : `committed at ${known.committedAt}`;

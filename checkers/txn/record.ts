@@ -11,7 +11,7 @@ export type TxnRecords = {
 
 export type LockRecords = {
   readonly "txn.locker": LockerStep & { readonly session: string };
-  readonly "txn.lock-table": LockTableRecord & { readonly host: string };
+  readonly "txn.lock-table": LockTableRecord;
 };
 
 export type IsolationRecord = "serializable" | "snapshot" | "read-committed";
@@ -21,8 +21,7 @@ export type WriteRecord = { readonly key: string; readonly value: string | null 
 /** A step of a coordinator, which runs in the client. */
 export type CoordinatorRecord = {
   readonly txn: string;
-} & /** With `isLocking` it is a session's, whose application decides about keys that changed after its snapshot. */
-(
+} /** With `isLocking` it is a session's, whose application decides about keys that changed after its snapshot. */ & (
   | {
       readonly kind: "begin";
       readonly isolation: IsolationRecord;
@@ -132,4 +131,6 @@ export type LockLoss = { readonly cause: "expired" | "tenure" } | { readonly cau
 export type LockTableRecord =
   /** `inspect` returns the keys that have a holder or a waiter. */
   | { readonly kind: "table"; readonly inspect: () => readonly string[] }
-  | ({ readonly kind: "lost"; readonly session: string; readonly key: string } & LockLoss);
+  | { readonly kind: "heard"; readonly session: string; readonly lifeUs: number }
+  | { readonly kind: "granted"; readonly session: string; readonly number: number }
+  | ({ readonly kind: "lost"; readonly session: string; readonly number: number; readonly key: string } & LockLoss);

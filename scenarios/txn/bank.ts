@@ -1,10 +1,11 @@
 /** Transfers between accounts. An account with its opening balance has no row, so rows come and go under the scans. */
 import { satisfies } from "../../run/checks.ts";
 import type { Check, Outcome, Scenario } from "../../run/scenario.ts";
-import { type Performing, txnScenario } from "./base.ts";
+import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
 import { listed } from "./index.ts";
 import { readKeys } from "./reading.ts";
-import { keysOf, type TxnContext } from "./settings.ts";
+import { keysOf, LOCKING, type TxnContext } from "./settings.ts";
+import { LOCKING_PATHS } from "./watch.ts";
 
 type Transfer = { readonly from: string; readonly to: string; readonly amount: number };
 
@@ -46,8 +47,7 @@ const keepsTotal: Check = {
   },
 };
 
-export const txnBank: Scenario = txnScenario({
-  ...listed("txn-bank"),
+const BANK = {
   workload: (random, context) => () => {
     const [from, to] = random.shuffle(keysOf(context));
     return random.chance(350_000)
@@ -58,4 +58,13 @@ export const txnBank: Scenario = txnScenario({
   perform: ({ f, value }, performing) => (f === "read" ? audit(performing) : transfer(value as Transfer, performing)),
   finalRead: () => READ,
   checks: [keepsTotal],
+} satisfies Partial<TxnVariant>;
+
+export const txnBank: Scenario = txnScenario({ ...listed("txn-bank"), ...BANK });
+
+export const txnLocksBank: Scenario = txnScenario({
+  ...listed("txn-locks-bank"),
+  ...BANK,
+  settings: LOCKING,
+  paths: LOCKING_PATHS,
 });

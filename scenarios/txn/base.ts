@@ -7,17 +7,19 @@ import type { Random } from "../../sim/random.ts";
 import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
 import type { Router } from "../../systems/ranges/service.ts";
 import { AmbiguousCommitError, type Operations, TransactionRetryError } from "../../systems/transactions/index.ts";
-import { transactionClient, transactionService } from "../../systems/transactions/index.ts";
+import { LockError, type Session, transactionClient, transactionService } from "../../systems/transactions/index.ts";
 import type { Listing } from "../listed.ts";
 import { type PaceOptions, paced } from "../pace.ts";
 import { combineWatches } from "../raft/groups.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
+import { runLocking } from "./locking.ts";
 import { withMishaps } from "./mishaps.ts";
 import { tryOddInput } from "./odd-input.ts";
 import { clientLimits, type IsolationSetting, isolationOf, keysOf, serviceLimits } from "./settings.ts";
-import { TXN_SETTINGS, type TxnContext } from "./settings.ts";
+import { isLocker, TXN_SETTINGS, type TxnContext } from "./settings.ts";
 import { COMMIT_SPECIFICATION } from "./specification.ts";
 import { ALL_PATHS, watchTransactions } from "./watch.ts";
+import { watchLocks } from "./watch-locks.ts";
 
 /** What one attempt of an operation has at hand. `pause` is the application's think time. */
 export type Performing = {
@@ -80,7 +82,9 @@ export function txnScenario(variant: TxnVariant): Scenario {
     })),
     watch: (control, context, options) => {
       const anomalies: Watch = { sometimes: (run) => variant.sometimes?.(withoutProbes(run.history), context) ?? {} };
-      return combineWatches(watchTransactions(control, context, options, variant.paths ?? ALL_PATHS), anomalies);
+      const { nodes, clients } = context;
+      const locks = isLocker(context, clients[0]!) ? watchLocks(control, [...nodes, ...clients], options) : {};
+      return combineWatches(watchTransactions(control, context, options, variant.paths ?? ALL_PATHS), anomalies, locks);
     },
     killsClients: true,
     operationsMin: 20,
@@ -120,15 +124,25 @@ function clientOf(host: Host, router: Router, context: TxnContext, variant: TxnV
     for (const key of operation.value as string[]) await txn.update(key, (value) => value);
     return { type: "ok" };
   };
+  let session: Session | null = null;
   return {
     invoke: async (operation) => {
       await ready;
-      const client = transactionClient(host, withMishaps(host, router, context), clientLimits(context));
+      const routed = withMishaps(host, router, context);
+      const client = transactionClient(host, routed, clientLimits(context));
+      const body = (txn: Operations): Promise<Outcome> => perform(operation, txn);
       try {
         if (operation.f === PROBE && host.name === context.clients[0]) await tryOddInput(host, router);
-        return await client.run((txn) => perform(operation, txn), { isolation });
+        if (!isLocker(context, host.name)) return await client.run(body, { isolation });
+        // A session keeps its router, which may be cut off.
+        if (session === null || routed === router || host.random.chance(400_000)) {
+          session?.close();
+          session = client.session();
+        }
+        return await runLocking(host, context, session, isolation, body);
       } catch (error) {
-        if (error instanceof TransactionRetryError) return { type: "fail", error: error.reason };
+        if (error instanceof TransactionRetryError || error instanceof LockError)
+          return { type: "fail", error: error.reason };
         host.always(error instanceof AmbiguousCommitError, "errors-have-a-cause", () => String(error));
         return { type: "info", error: "ambiguous" };
       }

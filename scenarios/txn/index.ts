@@ -38,6 +38,18 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     load: async () => (await import("./phantoms.ts")).txnPhantoms,
   },
+  {
+    name: "txn-locks",
+    title: "txn-append with locks, savepoints, deadlocks and killed lock holders",
+    default: false,
+    load: async () => (await import("./micro-operations.ts")).txnLocks,
+  },
+  {
+    name: "txn-locks-bank",
+    title: "txn-bank with locks, savepoints, deadlocks and killed lock holders",
+    default: false,
+    load: async () => (await import("./bank.ts")).txnLocksBank,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -7,8 +7,8 @@ import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
 import { listed } from "./index.ts";
 import { allowedAnomalies, isolated, seesCompletedAppends } from "./isolation.ts";
 import { readKeys } from "./reading.ts";
-import { keysOf, type TxnContext } from "./settings.ts";
-import { ALL_PATHS } from "./watch.ts";
+import { keysOf, LOCKING, type TxnContext } from "./settings.ts";
+import { ALL_PATHS, LOCKING_PATHS } from "./watch.ts";
 
 type Micro = readonly [f: "r" | "w" | "append", key: string, value: PlainJson];
 
@@ -84,6 +84,13 @@ export const txnAppend: Scenario = txnScenario({
   // A late copy of an append meets the first one's version, and fails.
   paths: ALL_PATHS.filter((path) => path !== "late-intent"),
   sometimes: allowedAnomalies("list-append"),
+});
+
+export const txnLocks: Scenario = txnScenario({
+  ...listed("txn-locks"),
+  ...APPENDING,
+  settings: LOCKING,
+  paths: LOCKING_PATHS,
 });
 
 export const txnRegister: Scenario = txnScenario({

@@ -1,4 +1,5 @@
 /** The settings that the scenarios of transactions add to those of the range store. */
+import type { SettingsSpec } from "../../run/settings.ts";
 import type { ClientLimits, Isolation, ServiceLimits } from "../../systems/transactions/index.ts";
 import type { RangesContext } from "../ranges/settings.ts";
 
@@ -42,7 +43,21 @@ export const TXN_SETTINGS = {
   },
   hasDirectPath: { kind: "boolean", about: "whether a node's router calls its own replicas directly" },
   attemptsMax: { kind: "choice", of: [1, 3], about: "how often a client tries a transaction" },
+  lockers: {
+    kind: "choice",
+    of: ["none"],
+    others: ["most", "all"],
+    about: "the clients whose transactions lock their keys; most: all but the last",
+  },
+  detoursPerMille: {
+    kind: "choice",
+    of: [50, 200, 400],
+    about: "steps of a locking transaction before which it takes locks that it does not need",
+  },
+  deadlockUs: { kind: "choice", of: [8_000, 40_000], about: "how long a session waits before it looks for a deadlock" },
 } as const;
+
+export const LOCKING: SettingsSpec = { lockers: { ...TXN_SETTINGS.lockers, of: ["most", "all"], others: ["none"] } };
 
 export type TxnContext = RangesContext<typeof TXN_SETTINGS>;
 export type IsolationSetting = Isolation | "mixed";
@@ -51,6 +66,11 @@ const ISOLATIONS: readonly Isolation[] = ["serializable", "snapshot", "read-comm
 
 export function isolationOf({ settings, clients }: TxnContext, client: string): Isolation {
   return settings.isolation === "mixed" ? ISOLATIONS[clients.indexOf(client) % ISOLATIONS.length]! : settings.isolation;
+}
+
+export function isLocker({ settings, clients }: TxnContext, client: string): boolean {
+  const lockers: string = settings.lockers;
+  return lockers === "all" || (lockers === "most" && client !== clients.at(-1));
 }
 
 export function serviceLimits({ settings }: TxnContext): Partial<ServiceLimits> {

@@ -27,6 +27,8 @@ const PATHS: { readonly [path: string]: string } = {
 };
 
 export const ALL_PATHS: readonly string[] = Object.keys(PATHS);
+/** Writers that wait for locks seldom meet each other's intents. */
+export const LOCKING_PATHS: readonly string[] = ALL_PATHS.filter((path) => path !== "wound" && path !== "late-intent");
 
 export function watchTransactions(
   control: Control,

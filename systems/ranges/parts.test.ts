@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { COUNTERS } from "./cluster.fixture.ts";
 import type { Step } from "./command.ts";
+import { Custody } from "./custody.ts";
 import { type Descriptor, fateOf } from "./descriptor.ts";
 import { contains, keyBefore, spanOf } from "./keys.ts";
 import { type Claim, Latches } from "./latches.ts";
@@ -153,4 +154,22 @@ test("the key before a key, and invalid limits", () => {
   expect(["b", "a\0", "ab\0c"].map((key) => keyBefore(key, 3))).toEqual(["a\xff\xff", "a", "ab\0"]);
   for (const limits of [{ replicas: 0 }, { leaseUs: 1.5 }, { splitBytes: 1 }, { lease: 1 }])
     expect(() => limitsOf({ limits })).toThrow(RangeError);
+});
+
+test("a node inherits keys only if every lease since its last tenure was its own", () => {
+  const custody = new Custody();
+  const at = (id: number, start: string, end: string | null, sequence: number): RangeState => {
+    const state = emptyState({ ...WHOLE, id, start, end }, 0, 0);
+    return { ...state, lease: { ...state.lease, sequence } };
+  };
+  const opened = [1, 2, 4].map((sequence) => custody.open(at(2, "a", null, sequence)));
+  expect(opened).toEqual([null, { start: "a", end: null }, null]);
+  custody.noteSplit(at(2, "a", null, 4), "m", 3);
+  expect(custody.open(at(3, "m", null, 1))).toEqual({ start: "m", end: null });
+  const ends = [2, 1].map((sequence) => {
+    custody.open(at(2, "a", "m", 4));
+    custody.noteMerge(at(2, "a", "m", 4), at(3, "m", null, sequence));
+    return custody.open(at(2, "a", null, 4))!.end;
+  });
+  expect(ends).toEqual(["m", null]);
 });

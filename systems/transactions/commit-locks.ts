@@ -47,13 +47,13 @@ export class CommitLocks {
     return this.#verify(this.#grants, timestamp);
   }
 
-  /** For a transaction without writes. */
-  forReads(): Promise<void> {
-    return this.#verify(this.#grants, null);
+  /** For a transaction without writes. The values of its locked keys must hold at `timestamp`. */
+  forReads(timestamp: Timestamp | null): Promise<void> {
+    return this.#verify(this.#grants, timestamp, true);
   }
 
-  async #verify(grants: readonly Grant[], timestamp: Timestamp | null): Promise<void> {
-    const { lost, isReleased } = await this.#locker.verify(this.#txn, grants, timestamp, timestamp === null);
+  async #verify(grants: readonly Grant[], timestamp: Timestamp | null, isEnding = false): Promise<void> {
+    const { lost, isReleased } = await this.#locker.verify(this.#txn, grants, timestamp, isEnding);
     this.isReleased = isReleased;
     if (lost.length > 0) throw new TransactionRetryError("lock-lost");
   }

@@ -4,7 +4,7 @@ import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { replaceFile } from "../kit/files.ts";
 import { adminOf, PREFIXES, wholeKey } from "../ranges/index.ts";
-import { type EmbeddedStore, startEmbeddedStore } from "./index.ts";
+import { type EmbeddedStore, startEmbeddedStore, transactionClient } from "./index.ts";
 
 const SECOND = 1_000_000;
 const DAY = 86_400 * SECOND;
@@ -92,4 +92,26 @@ test.each([
 ])("it refuses to start on a damaged %s/%s, at every boot", async (folder, name, message) => {
   const damage: Script = (_, host) => replaceFile(host, { folder, name }, new Uint8Array(9));
   expect(await boots([damage, increment, increment])).toEqual([undefined, message, message]);
+});
+
+test("locks outlast clock steps, a pause beyond their life, a split and a merge", async () => {
+  const script: Script = async ({ router }, host, control) => {
+    const db = transactionClient(host, router);
+    const [holder, waiter] = [db.session().begin(), db.session().begin()];
+    const middle = wholeKey(PREFIXES.transactions, "m");
+    await holder.lock(["a", "z"], "update");
+    const waited = waiter.lock(["z"], "update");
+    for (const byUs of [DAY, -2 * DAY]) step(control, byUs);
+    control.after(0, () => control.pause("n"));
+    control.after(20 * SECOND, () => control.resume("n"));
+    await host.timers.sleep(SECOND);
+    const isSplit = await adminOf(router).split(middle);
+    await holder.lock(["y"], "share");
+    while (!(await adminOf(router).merge(middle))) await host.timers.sleep(SECOND);
+    await host.timers.sleep(3 * SECOND);
+    holder.put("z", "1");
+    await holder.commit();
+    return [isSplit, (await adminOf(router).ranges()).length, (await waited)[0]!.value];
+  };
+  expect(await boots([script])).toEqual([[true, 2, "1"]]);
 });

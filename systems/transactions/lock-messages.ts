@@ -72,6 +72,8 @@ type Verify = {
   readonly locks: readonly HeldLock[];
   /** That of the commit. Later grants and writes of these keys go above it. */
   readonly timestamp: Timestamp | null;
+  /** These are all locks of the transaction, and `locker` releases them. */
+  readonly isEnding: boolean;
 };
 
 /** To the detector of deadlocks, again and again while the wait lasts. */
@@ -131,7 +133,7 @@ export const LOCK_REQUESTS: ShapesOf<Requests> = {
     cutoff: nullable(UINT),
   },
   keep: { locker: LOCKER, released: listOf(UINT) },
-  verify: { locker: LOCKER, txn: ID, locks: HELD_LOCKS, timestamp: nullable(UINT) },
+  verify: { locker: LOCKER, txn: ID, locks: HELD_LOCKS, timestamp: nullable(UINT), isEnding: FLAG },
   report: {
     waiter: NAME,
     blockers: listOf(NAME),

@@ -26,6 +26,8 @@ export type LockHolder = {
   waiter: Claim | null;
   wake: (() => void) | null;
   silentUs: number;
+  /** The last transaction whose locks were found held and were released by the same request. */
+  ended: Bytes | null;
 };
 
 export class LockTable {
@@ -51,6 +53,7 @@ export class LockTable {
     const holder = this.#sessions.get(state.session) ?? this.#enter(state);
     if (holder === null) return null;
     const known = holder.state;
+    this.#observe(() => ({ kind: "heard", session: known.session, lifeUs: known.lifeUs }));
     holder.silentUs = 0;
     holder.state = {
       session: known.session,
@@ -113,6 +116,10 @@ export class LockTable {
     });
   }
 
+  hasEnded(session: Bytes, txn: Bytes): boolean {
+    return this.#sessions.get(session)?.ended === txn;
+  }
+
   isHeld(session: Bytes, { key, since }: HeldLock): boolean {
     return this.#queues.get(key)?.holders.some((claim) => claim.since === since && claim.session === session) ?? false;
   }
@@ -150,10 +157,11 @@ export class LockTable {
       waiter: null,
       wake: null,
       silentUs: 0,
+      ended: null,
     };
     this.#sessions.set(state.session, holder);
     this.#watch(holder);
-    if (this.#sessions.size === 1) this.#observe({ kind: "table", inspect: () => [...this.#queues.keys()] });
+    if (this.#sessions.size === 1) this.#observe(() => ({ kind: "table", inspect: () => [...this.#queues.keys()] }));
     return holder;
   }
 
@@ -181,6 +189,7 @@ export class LockTable {
     this.#queueOf(claim.key).holders.push(claim);
     this.#locksOf(claim).set(claim.number, claim);
     this.#count += 1;
+    this.#observe(() => ({ kind: "granted", session: claim.session, number: claim.number }));
   }
 
   #releaseBelow(locks: Map<number, Claim>, floor: number): void {
@@ -191,7 +200,7 @@ export class LockTable {
   }
 
   #lose(claim: Claim, loss: LockLoss): void {
-    this.#observe({ kind: "lost", session: claim.session, key: claim.key, ...loss });
+    this.#observe(() => ({ kind: "lost", session: claim.session, number: claim.number, key: claim.key, ...loss }));
     this.#release(claim);
   }
 
@@ -233,8 +242,8 @@ export class LockTable {
     return txn === "" ? holder.sessionLocks : holder.transactionLocks;
   }
 
-  #observe(record: LockTableRecord): void {
-    this.#host.observe("txn.lock-table", () => ({ ...record, host: this.#host.name }));
+  #observe(record: () => LockTableRecord): void {
+    this.#host.observe("txn.lock-table", record);
   }
 }
 

@@ -104,7 +104,7 @@ export class Locker {
     const result = { lost: [] as Grant[], isReleased: false };
     const ask = async (key: Bytes, locks: readonly Grant[]): Promise<Grant[]> => {
       const isLast = isEnding && locks.length === grants.length;
-      const request = { kind: "verify", locker: this.state(isLast), txn, locks, timestamp } as const;
+      const request = { kind: "verify", locker: this.state(isLast), txn, locks, timestamp, isEnding: isLast } as const;
       const { end, lost } = expected(await send(router, key, request), "verified");
       const rest = locks.filter((lock) => end !== null && lock.key >= end);
       result.lost.push(...lost.map((place) => locks[place]!));

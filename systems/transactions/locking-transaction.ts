@@ -119,8 +119,8 @@ export class LockingAttempt implements LockingTransaction, Reads {
     const grants = writes.length === 0 ? [...unwritten] : [...unwritten, ...locker.sessionLocks.values()];
     const locks = new CommitLocks(locker, this.coordinator.self.id, grants);
     try {
-      if (writes.length === 0) await locks.forReads();
       observeStep(this.coordinator, { kind: "commit", writes });
+      if (writes.length === 0) await locks.forReads(this.isolation === "read-committed" ? null : snapshot.timestamp);
       const timestamp = writes.length === 0 ? snapshot.timestamp : await this.#commitWrites(writes, snapshot, locks);
       this.coordinator.router.clock.update(timestamp);
       this.#end("committed", timestamp, locks.isReleased);

@@ -12,7 +12,7 @@ function staged(name: string, script: (stage: Stage) => Promise<unknown>, option
   test(name, async () => {
     const stage = new Stage(system, options);
     await stage.play(script);
-    expect(stage.monitor.violations).toEqual([]);
+    expect([...stage.monitor.violations, ...stage.lockMonitor.violations]).toEqual([]);
   });
 }
 
@@ -180,6 +180,11 @@ for (const writes of [[], ["a"], ["b"], ["z"], ["b", "z"]]) {
     expect([await outcomeOf(lost.commit()), await outcomeOf(kept.commit())]).toEqual(["lock-lost", "done"]);
   });
 }
+
+staged("a repeated commit without writes does not take its own release for a loss", async (stage) => {
+  await (await holder(stage, "a", "share", { tap: doubling("verify") })).commit();
+  expect(await isFree(stage, "a")).toBe(true);
+});
 
 staged("heartbeats keep locks, and those of a silent session expire", async (stage) => {
   let isSilent = false;

@@ -110,9 +110,12 @@ export function serveVerify(holder: Leaseholder, request: RequestOf<"verify">): 
     "The locks of the range must come first.",
   );
   return tenure.read([], timestamp, (): Response => {
-    const lost = held.flatMap((lock, place) => (locks.isHeld(locker.session, lock) ? [] : [place]));
+    // The first copy of this request may have released the locks.
+    const isRepeated = locks.hasEnded(locker.session, txn);
+    const lost = held.flatMap((lock, place) => (isRepeated || locks.isHeld(locker.session, lock) ? [] : [place]));
     if (timestamp !== null && lost.length === 0) protect(holder, txn, held, timestamp);
-    if (held.length === request.locks.length) locks.hear(locker);
+    const session = held.length === request.locks.length ? locks.hear(locker) : null;
+    if (session !== null && request.isEnding && lost.length === 0) session.ended = txn;
     return { kind: "verified", end: tenure.bounds.end, lost };
   });
 }

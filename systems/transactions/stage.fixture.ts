@@ -2,6 +2,7 @@
  * A stage for scripts: the real service and clients on ranges that are plain maps, with virtual time and the monitor.
  * A script decides about clocks, leases and the fate of each request. Everything passes through its encoding.
  */
+import { LockMonitor } from "../../checkers/txn/lock-monitor.ts";
 import { TransactionMonitor } from "../../checkers/txn/monitor.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
@@ -20,6 +21,7 @@ const LATENCY_US = 100;
 /** Stands between a sender and the ranges. `deliver` may be called late, twice or never. */
 export type Tap = (request: Request, deliver: () => Promise<Response>) => Promise<Response>;
 export type ClientOptions = Transactions.TransactionClientOptions & { readonly aheadUs?: number; readonly tap?: Tap };
+type Listener = (record: unknown, moment: object) => void;
 type Node = { readonly host: Host; readonly clock: HybridClock };
 type Range = { id: number; bounds: Span; node: Node; handler: Handler<Request, Response>; threshold: number };
 
@@ -35,6 +37,7 @@ const passed = <T>(shape: Shape<T>, value: T): T => decode(shape, encode(shape, 
 
 export class Stage {
   readonly monitor: TransactionMonitor;
+  readonly lockMonitor: LockMonitor = new LockMonitor("");
   readonly rows: Map<string, Row> = new Map();
   /** The kinds of the commands that were applied. */
   readonly log: string[] = [];
@@ -120,8 +123,11 @@ export class Stage {
     return this.#ranges.find(({ bounds }) => contains(bounds, key))!;
   }
 
-  #newNode(aheadUs: number): Node {
-    const listens = this.monitor.listens as Record<string, (record: unknown) => void>;
+  #newNode(aheadUs: number, name = "client"): Node {
+    const observe = (kind: string, data: () => unknown): void => {
+      for (const { listens } of [this.monitor, this.lockMonitor])
+        (listens as Record<string, Listener>)[kind]?.(data(), { timeUs: this.#nowUs, host: name, incarnation: 1 });
+    };
     const after = (delayUs: number, callback: () => unknown) => {
       const timer = { atUs: this.#nowUs + delayUs, callback };
       this.#timers.push(timer);
@@ -132,9 +138,8 @@ export class Stage {
       timers: { after, sleep: (delayUs: number) => this.sleep(delayUs) },
       random: this.#random,
       spawn: (_: string, task: () => Promise<void>) => void task().catch(this.#fail),
-      observe: (kind: string, data: () => unknown) => listens[kind]?.(data()),
+      observe,
       mark: () => {},
-      name: "stage",
     } as unknown as Host;
     return { host, clock: new HybridClock(host, OFFSET_US) };
   }
@@ -155,7 +160,7 @@ export class Stage {
   }
 
   #open(range: Range, name: string, floor: number): void {
-    const node = this.#nodes.get(name) ?? this.#newNode(this.#options.aheadUs?.[name] ?? 0);
+    const node = this.#nodes.get(name) ?? this.#newNode(this.#options.aheadUs?.[name] ?? 0, name);
     this.#nodes.set(name, node);
     const { host, clock } = node;
     const { bounds } = range;
@@ -168,6 +173,7 @@ export class Stage {
     clock.update(floor);
     const inherited = range.node === node ? bounds : null;
     range.node = node;
+    host.observe("ranges.tenure", () => ({ ...bounds, host: name, isOpen: true }));
     range.handler = this.#service.open({
       ...{ range: range.id, bounds, floor, clock, host, rows, isOpen: () => true },
       inherited,

@@ -3,6 +3,7 @@ import { Random } from "../../sim/random.ts";
 import { contains, type Span, spanOf } from "../ranges/keys.ts";
 import { ReadSet } from "./read-set.ts";
 import { TimestampCache } from "./timestamp-cache.ts";
+import { WriteBuffer } from "./write-buffer.ts";
 
 const KEYS = [..."abcdefgh"];
 
@@ -45,5 +46,30 @@ test.each([1, 30, 1_000])("a read set of %i bytes holds all that was read, in se
     expect(keysIn(spans)).toEqual(bytesMax === 1_000 ? keysIn(added) : expect.arrayContaining(keysIn(added)));
     expect(spans.every(({ start }, i) => i === 0 || (spans[i - 1]!.end ?? "~") < start)).toBe(true);
     if (bytesMax === 1) expect(spans).toHaveLength(1);
+  }
+});
+
+test("a write buffer shows each epoch its earlier writes, in order, across rollbacks", () => {
+  const random = new Random("1", "buffer");
+  const drawKey = (): string => random.pick(KEYS) + random.below(30);
+  const buffer = new WriteBuffer();
+  let log: { key: string; value: string; epoch: number }[] = [];
+  let epoch = 0;
+  for (let turn = 0; turn < 1_500; turn++) {
+    const write = { key: drawKey(), value: `${turn}`, epoch };
+    buffer.set(write.key, write.value, null);
+    log.push(write);
+    if (random.chance(100_000)) epoch = buffer.mark();
+    const before = random.between(Math.max(0, epoch - 8), epoch + 1);
+    const earlier = (): typeof log => log.filter((each) => each.epoch < before);
+    if (random.chance(10_000)) {
+      buffer.rollBack(before);
+      log = earlier();
+    }
+    if (!random.chance(100_000)) continue;
+    const span = { start: drawKey(), end: random.pick([null, drawKey()]) };
+    const wanted = new Map(earlier().map(({ key, value }) => [key, value]));
+    const found = buffer.within(span, before).map(({ key, value }) => [key, value]);
+    expect(found).toEqual([...wanted].filter(([key]) => contains(span, key)).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 });

@@ -174,6 +174,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     own.write({ "transfer.mjs": text.replace("7400", `${await lastingPort()}`) });
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 90\naccount/bob 10\n");
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 80\naccount/bob 20\n");
+    const locking = blocksOf(readPage("docs/locks.md")).find(({ info }) => info === "js withdraw.mjs")!;
+    own.write({ "withdraw.mjs": locking.text });
+    expect(await own.expect("node withdraw.mjs")).toBe("70\n");
   },
   blink: async (project) => {
     const { text } = blocksOf(readPage("docs/blink.md")).find(({ info }) => info === "js blink.mjs")!;

@@ -1,5 +1,5 @@
 /** The witness of each bug of transactions, and the rules of the monitor that it breaks. */
-import type { Operations, Transaction } from "../../../systems/transactions/index.ts";
+import type { LockingTransaction, Operations, Transaction } from "../../../systems/transactions/index.ts";
 import { doubling, holding, MS, Stage } from "../../../systems/transactions/stage.fixture.ts";
 import { type Case, expectStep, load } from "../../witness.fixture.ts";
 
@@ -10,7 +10,7 @@ function staged(breaks: string, script: (stage: Stage) => Promise<unknown>): Cas
   const witness: Case["witness"] = async (root) => {
     const stage = new Stage(await load<System>(root, "systems/transactions/index.ts"));
     await stage.play(script);
-    const { violations } = stage.monitor;
+    const violations = [...stage.monitor.violations, ...stage.lockMonitor.violations];
     return { violated: violations.map(({ property }) => property!), told: violations[0]?.message ?? "every rule held" };
   };
   return { witness, breaks: [breaks] };
@@ -18,12 +18,12 @@ function staged(breaks: string, script: (stage: Stage) => Promise<unknown>): Cas
 
 const putting =
   (...keys: string[]) =>
-  (txn: Operations) => {
+  (txn: Pick<Operations, "put">) => {
     for (const key of keys) txn.put(key, "1");
   };
 
 /** Whether it commits does not matter: the monitor checks either outcome. */
-function commitWith(txn: Transaction, ...keys: string[]): Promise<unknown> {
+function commitWith(txn: Transaction | LockingTransaction, ...keys: string[]): Promise<unknown> {
   putting(...keys)(txn);
   return txn.commit().catch((error: Error) => expectStep(error.name === "TransactionRetryError", "a definite outcome"));
 }
@@ -34,6 +34,12 @@ async function olderThanRead(stage: Stage, client = stage.client()): Promise<Tra
   await stage.sleep(MS);
   await stage.client().run((txn) => txn.get("a"));
   return older;
+}
+
+async function holderOf(stage: Stage, key: string): Promise<LockingTransaction> {
+  const txn = stage.client().session().begin();
+  await txn.lock([key], "update");
+  return txn;
 }
 
 export const CASES: { readonly [id: string]: Case } = {
@@ -71,4 +77,16 @@ export const CASES: { readonly [id: string]: Case } = {
     await commitWith(await olderThanRead(stage, stage.client({ tap: doubling("intents") })), "a", "z");
   }),
   "TXN-4": staged("atomicity", (stage) => commitWith(stage.client({ tap: doubling("one-phase") }).begin(), "a")),
+  "TXN-5": staged("locks-exclude", async (stage) => {
+    const first = await holderOf(stage, "a");
+    stage.moveLease("a", "n2");
+    await commitWith(await holderOf(stage, "a"), "c");
+    await commitWith(first, "b", "z");
+  }),
+  "TXN-6": staged("real-deadlock", async (stage) => {
+    const [first, second] = [await holderOf(stage, "a"), await holderOf(stage, "z")];
+    const waiting = { timeoutUs: 100 * MS, deadlockUs: 20 * MS };
+    await first.lock(["z"], "update", waiting).catch(() => {});
+    await second.lock(["a"], "update", waiting).catch(() => {});
+  }),
 };

@@ -81,4 +81,26 @@ export const BUGS: readonly Bug[] = [
     checks: ISOLATION,
     difficulty: "easy",
   },
+  {
+    id: "TXN-5",
+    title: "A commit with a record does not verify its locks",
+    source: "reported: cockroachdb/cockroach#83571 (there, locks are dropped at a lease transfer by design)",
+    mechanism:
+      "A lock on a key that is not written is lost with a lease or by expiry. Another session takes it, and both transactions commit.",
+    invariant: "transactions that commit never held conflicting locks at the same time",
+    scenario: "txn-locks",
+    checks: ["locks", "list-append"],
+    difficulty: "medium",
+  },
+  {
+    id: "TXN-6",
+    title: "The detector of deadlocks believes outdated reports",
+    source: "invented: a deadlock is a cycle of waits that exist at the same time",
+    mechanism:
+      "A session stops waiting, and its last report stays with the detector. The session that it waited for then asks for one of its locks, and is told of a deadlock.",
+    invariant: "a deadlock is reported only for a real cycle",
+    scenario: "txn-locks",
+    checks: ["locks"],
+    difficulty: "easy",
+  },
 ];

@@ -1,0 +1,107 @@
+/** The rule that every lost lock has a cause: a silent session, a lease on another node, or a write without a lock. */
+import type { Moment } from "../monitor.ts";
+import type { RangeStepRecord, RangeTenureRecord } from "../ranges/record.ts";
+import { type Demand, holds, quoted } from "./ledger.ts";
+import type { Lock } from "./lock-exclusion.ts";
+import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
+
+/** A tenure has begun on one boot of `node`, or (no `boot`) a step has left the lease with `node`, or with nobody. */
+type LeaseEvent = SpanRecord & { readonly node: string; readonly boot?: number; readonly isAcquired?: boolean };
+/** Where a lock was first granted, and the number of lease events before that. */
+type Origin = { readonly node: string; readonly boot: number; readonly events: number; isDropped: boolean };
+
+const RULE = "lost-lock-has-cause";
+/** A monotonic clock runs at most so many times too fast. */
+const CLOCK_RATE_MAX = 2;
+
+export class LossRules {
+  readonly #demand: Demand;
+  readonly #prefix: string;
+  readonly #events: LeaseEvent[] = [];
+  readonly #steps = new Set<string>();
+  /** By session and number. */
+  readonly #origins = new Map<string, Origin>();
+  /** By node and session: the earliest true time of its expiry. */
+  readonly #expiries = new Map<string, number>();
+  /** By transaction: the keys that it writes without the lock for that. */
+  readonly #unlocked = new Map<string, string[]>();
+
+  constructor(demand: Demand, prefix: string) {
+    this.#demand = demand;
+    this.#prefix = prefix;
+  }
+
+  tenure({ host, start, end }: RangeTenureRecord, boot: number): void {
+    this.#events.push({ start, end, node: host, boot });
+  }
+
+  step({ kind, descriptor, lease, index }: RangeStepRecord): void {
+    const { id, start, end, members } = descriptor;
+    if (!["acquire", "release", "merge"].includes(kind) || this.#steps.has(`${id} ${index}`)) return;
+    this.#steps.add(`${id} ${index}`);
+    const node = members.find((member) => member.id === lease.member)?.node ?? "";
+    this.#events.push({ start, end, node, isAcquired: kind === "acquire" });
+  }
+
+  ask(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
+    const isLocked = ({ key, value }: WriteRecord): boolean => {
+      const modes = value === null ? ["update"] : ["no-key-update", "update"];
+      return held.some((lock) => lock.txn === txn && lock.key === key && modes.includes(lock.mode));
+    };
+    const keys = writes.filter((write) => !isLocked(write)).map(({ key }) => key);
+    this.#unlocked.set(txn, keys);
+  }
+
+  table(record: Exclude<LockTableRecord, { kind: "table" }>, { host, incarnation, timeUs }: Moment): void {
+    const { session } = record;
+    if (record.kind === "heard") {
+      this.#expiries.set(`${host} ${session}`, timeUs + record.lifeUs / CLOCK_RATE_MAX);
+      return;
+    }
+    const name = `${session} ${record.number}`;
+    const origin = this.#origins.get(name) ?? {
+      node: host,
+      boot: incarnation,
+      events: this.#events.length,
+      isDropped: false,
+    };
+    this.#origins.set(name, origin);
+    if (record.kind === "granted") return;
+    origin.isDropped = true;
+    const { key } = record;
+    const isJustified =
+      record.cause === "written"
+        ? this.#unlocked.get(record.by)?.includes(key) === true
+        : record.cause === "expired"
+          ? timeUs >= this.#expiries.get(`${host} ${session}`)!
+          : this.#wasAway(key, host);
+    this.#demand(isJustified, RULE, () => {
+      return `${host} dropped the lock of ${session} on ${quoted(key)} (${record.cause}) without that cause.`;
+    });
+  }
+
+  /** A session reports one of its locks as lost: that on `key`, or (null) any. */
+  reported(session: string, held: readonly Lock[], key: string | null): void {
+    const isLost = (lock: Lock): boolean => {
+      const origin = this.#origins.get(`${session} ${lock.number}`);
+      if (origin === undefined || (key !== null && key !== lock.key)) return false;
+      const isElsewhere = ({ node, boot }: LeaseEvent): boolean =>
+        boot !== undefined && (node !== origin.node || boot !== origin.boot);
+      return origin.isDropped || this.#eventsOn(lock.key, origin.events).some(isElsewhere);
+    };
+    this.#demand(held.some(isLost), RULE, () => {
+      return `${session} reported a lost lock, but no node has dropped one, and its keys have stayed on their nodes.`;
+    });
+  }
+
+  /** Whether, between the node's last two tenures of the key, there was a lease that it has not served under. */
+  #wasAway(key: string, host: string): boolean {
+    const events = this.#eventsOn(key, 0).slice(0, -1);
+    const between = events.slice(events.findLastIndex(({ node, boot }) => node === host && boot !== undefined) + 1);
+    return between.some(({ node }) => node !== host) || between.filter(({ isAcquired }) => isAcquired).length > 1;
+  }
+
+  #eventsOn(key: string, first: number): LeaseEvent[] {
+    return this.#events.slice(first).filter((event) => holds(event, this.#prefix + key));
+  }
+}

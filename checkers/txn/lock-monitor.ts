@@ -1,0 +1,144 @@
+/**
+ * The monitor of locks. It compares what sessions tell their applications with each other, with the commits that
+ * replicas apply, and with the leases. Its transactions are those of `TransactionMonitor`, which checks the rest.
+ */
+import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
+import { AppliedCommands } from "../ranges/applied-commands.ts";
+import type { RangeRecords } from "../ranges/records.ts";
+import { type Demand, holds, quoted } from "./ledger.ts";
+import { conflict, ExclusionRules, type Lock } from "./lock-exclusion.ts";
+import { LossRules } from "./lock-losses.ts";
+import type { AppliedRecord, CoordinatorRecord, LockRecords, ModeRecord, TxnRecords } from "./record.ts";
+
+type Records = TxnRecords & LockRecords & Pick<RangeRecords, "ranges.tenure" | "ranges.step">;
+type Wait = { readonly key: string; readonly mode: ModeRecord | null; wasInCycle: boolean };
+type Session = { readonly host: string; readonly locks: Map<number, Lock>; wait: Wait | null };
+
+export class LockMonitor implements Monitor<Records> {
+  readonly name: string = "locks";
+  readonly violations: Violation[] = [];
+  readonly listens: Listeners<Records & HostRecords> = {
+    "txn.locker": (record, { host }) => this.#locker(record, host),
+    "txn.coordinator": (record) => this.#coordinator(record),
+    "txn.applied": (record) => this.#applied(record),
+    "txn.lock-table": (record, moment) => {
+      if (record.kind === "table") this.#tables.set(moment.host, record.inspect);
+      else this.#losses.table(record, moment);
+      if (record.kind === "lost") this.#take(record.cause);
+    },
+    "ranges.tenure": (record, moment) => this.#tenure(record, moment.incarnation),
+    "ranges.step": (record) => this.#losses.step(record),
+    "host.down": (host) => {
+      this.#tables.delete(host);
+      for (const [id, session] of this.#sessions) if (session.host === host) this.#sessions.delete(id);
+    },
+  };
+  /** How often each path was taken. */
+  readonly paths: Map<string, number> = new Map();
+  readonly #demand: Demand = (condition, property, message) => {
+    if (!condition) this.violations.push({ property, message: message() });
+  };
+  readonly #prefix: string;
+  readonly #sessions = new Map<string, Session>();
+  readonly #tables = new Map<string, () => readonly string[]>();
+  readonly #commands = new AppliedCommands();
+  readonly #exclusion = new ExclusionRules(this.#demand);
+  readonly #losses: LossRules;
+  #grants = 0;
+
+  /** `prefix` makes a key of the service a whole key. */
+  constructor(prefix: string) {
+    this.#prefix = prefix;
+    this.#losses = new LossRules(this.#demand, prefix);
+  }
+
+  judged(): number {
+    return this.#grants;
+  }
+
+  /** A lock or a waiter that some node still has, or null. */
+  leftover(): string | null {
+    for (const [host, inspect] of this.#tables)
+      for (const key of inspect()) return `${host} still has a lock or a waiter on ${quoted(key)}`;
+    return null;
+  }
+
+  #locker(record: LockRecords["txn.locker"], host: string): void {
+    const { session: id } = record;
+    const session = this.#sessions.get(id) ?? { host, locks: new Map<number, Lock>(), wait: null };
+    const held = [...session.locks.values()];
+    this.#sessions.set(id, session);
+    if (record.kind === "granted") {
+      if (held.some(({ key }) => key === record.key)) this.#take("upgrade");
+      session.locks.set(record.number, this.#exclusion.grant(record));
+      this.#grants += 1;
+    }
+    if (record.kind === "released") for (const number of record.numbers) session.locks.delete(number);
+    if (record.kind === "resumed") session.wait = null;
+    if (record.kind === "waiting") {
+      session.wait = { key: record.key, mode: record.mode, wasInCycle: false };
+      this.#take("wait");
+      for (const each of this.#sessions.values())
+        if (each.wait !== null) each.wait.wasInCycle ||= this.#isInCycle(each);
+    }
+    if (record.kind === "deadlock") {
+      this.#take("deadlock");
+      this.#demand(session.wait?.wasInCycle === true, "real-deadlock", () => {
+        return `${id} was told of a deadlock, but no holder of its key has waited for it, directly or not.`;
+      });
+    }
+    if (record.kind !== "lost") return;
+    this.#take(record.key === null ? "lost" : "session-lost");
+    if (!record.isUnconfirmed) this.#losses.reported(id, held, record.key);
+  }
+
+  /** Only holders count: the order of a queue never justifies a deadlock. */
+  #isInCycle(start: Session): boolean {
+    const reached = new Set([start]);
+    for (const session of reached) {
+      const { wait } = session;
+      if (wait === null) continue;
+      const isInTheWay = (lock: Lock): boolean =>
+        lock.key === wait.key && (wait.mode === null ? lock.isWrite : conflict(lock.mode, wait.mode));
+      for (const other of this.#sessions.values()) {
+        if (other === session || ![...other.locks.values()].some(isInTheWay)) continue;
+        if (other === start) return true;
+        reached.add(other);
+      }
+    }
+    return false;
+  }
+
+  #coordinator(record: CoordinatorRecord): void {
+    const { txn } = record;
+    const held = [...(this.#sessions.get(txn.split("/")[0]!)?.locks.values() ?? [])];
+    if (record.kind === "snapshot") for (const lock of held) lock.nextSnapshot ??= record.timestamp;
+    if (record.kind === "commit") {
+      this.#exclusion.ask(txn, record.writes, held);
+      this.#losses.ask(txn, record.writes, held);
+    }
+    if (record.kind === "outcome" && record.outcome === "committed") this.#commit(txn, record.timestamp);
+  }
+
+  #applied({ range, index, steps }: AppliedRecord): void {
+    if (!this.#commands.isNew(range, index)) return;
+    for (const step of steps)
+      if (step.kind === "one-phase" || (step.kind === "record" && step.status === "committed"))
+        this.#commit(step.txn, step.timestamp);
+  }
+
+  #commit(txn: string, timestamp: number): void {
+    if (this.#exclusion.commit(txn, timestamp).some((lock) => lock.hasOutlastedTenure)) this.#take("inherited");
+  }
+
+  #tenure(record: RangeRecords["ranges.tenure"], incarnation: number): void {
+    if (!record.isOpen) return;
+    this.#losses.tenure(record, incarnation);
+    for (const { locks } of this.#sessions.values())
+      for (const lock of locks.values()) lock.hasOutlastedTenure ||= holds(record, this.#prefix + lock.key);
+  }
+
+  #take(path: string): void {
+    this.paths.set(path, (this.paths.get(path) ?? 0) + 1);
+  }
+}

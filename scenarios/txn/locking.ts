@@ -1,0 +1,168 @@
+/**
+ * Runs a workload's transactions in a session, as a SQL front end would: it locks what it writes, and gives up if the
+ * key has changed after its snapshot. In between it takes locks that it does not need, in every way there is.
+ */
+import type { Host } from "../../sim/host.ts";
+import { Cancellation, LockError, TransactionRetryError } from "../../systems/transactions/index.ts";
+import type { Isolation, KeyValue, Locked, LockingTransaction, LockMode } from "../../systems/transactions/index.ts";
+import type { Operations, ScanOptions, Session, Waiting } from "../../systems/transactions/index.ts";
+import { keysOf, type TxnContext } from "./settings.ts";
+
+const MODES: readonly LockMode[] = ["key-share", "key-share", "share", "share", "no-key-update", "update"];
+const DETOURS = ["keep", "keep", "savepoint", "savepoint", "release", "inspect"] as const;
+const ENDINGS = ["wait", "wait", "wait", "nowait", "skip", "timeout", "cancel"] as const;
+const GIVE_UP_US_MAX = 60_000;
+const CANCELLED = "cancelled";
+
+/** As `db.run`, with one attempt. Some transactions run under a lock of the session. */
+export async function runLocking<T>(
+  host: Host,
+  context: TxnContext,
+  session: Session,
+  isolation: Isolation,
+  body: (txn: Operations) => Promise<T>,
+): Promise<T> {
+  const txn = session.begin({ isolation });
+  const operations = new LockingOperations(host, context, txn);
+  try {
+    if (host.random.chance(context.settings.detoursPerMille * 400)) await operations.lockInSession(session);
+    const result = await body(operations);
+    await operations.flush();
+    await txn.commit();
+    return result;
+  } finally {
+    txn.rollback();
+    session.unlockAll();
+  }
+}
+
+class LockingOperations implements Operations {
+  readonly isolation: Isolation;
+  readonly #host: Host;
+  readonly #settings: TxnContext["settings"];
+  /** Those of the workload, and next to some of them one that has no row. */
+  readonly #keys: readonly string[];
+  readonly #txn: LockingTransaction;
+  /** `put` cannot wait, so its lock is taken before the next step. */
+  readonly #unlocked = new Map<string, string | null>();
+  /** A session takes one step at a time. */
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(host: Host, context: TxnContext, txn: LockingTransaction) {
+    const keys = keysOf(context);
+    this.isolation = txn.isolation;
+    this.#host = host;
+    this.#settings = context.settings;
+    this.#keys = [...keys, `${keys[0]}!`, `${keys.at(-1)}!`];
+    this.#txn = txn;
+  }
+
+  get(key: string): Promise<string | null> {
+    return this.#step(async () => {
+      if (this.#host.random.chance(200_000)) return (await this.#lock(key, "share")).value;
+      return this.#txn.statement().get(key);
+    });
+  }
+
+  scan(options: ScanOptions = {}): Promise<KeyValue[]> {
+    return this.#step(async () => {
+      const entries: KeyValue[] = [];
+      const firstPageSize = this.#host.random.pick([1, 100]);
+      for await (const page of this.#txn.statement().pages({ ...options, firstPageSize })) entries.push(...page);
+      return entries;
+    });
+  }
+
+  put(key: string, value: string): void {
+    this.#unlocked.set(key, value);
+  }
+
+  delete(key: string): void {
+    this.#unlocked.set(key, null);
+  }
+
+  update(key: string, change: (value: string | null) => string | null): Promise<string | null> {
+    return this.#step(() => this.#write(key, change));
+  }
+
+  flush(): Promise<void> {
+    return this.#step(async () => {});
+  }
+
+  async lockInSession(session: Session): Promise<void> {
+    const { random } = this.#host;
+    await this.#trying((waiting) => session.lock(random.pick(this.#keys), random.pick(MODES), waiting));
+  }
+
+  #step<T>(work: () => Promise<T>): Promise<T> {
+    const step = this.#last.then(async () => {
+      for (const [key, value] of this.#unlocked) await this.#write(key, () => value);
+      this.#unlocked.clear();
+      if (this.#host.random.chance(this.#settings.detoursPerMille * 1_000)) await this.#detour();
+      return work();
+    });
+    this.#last = step;
+    return step;
+  }
+
+  async #write(key: string, change: (value: string | null) => string | null): Promise<string | null> {
+    const mode = this.#host.random.pick(["no-key-update", "update"] as const);
+    const value = change((await this.#lock(key, mode)).value);
+    if (value === null && mode !== "update") await this.#lock(key, "update");
+    if (value === null) this.#txn.delete(key);
+    else this.#txn.put(key, value);
+    return value;
+  }
+
+  async #lock(key: string, mode: LockMode): Promise<Locked> {
+    this.#txn.statement();
+    const [locked] = await this.#txn.lock([key], mode, { ...this.#waiting(), isWrite: mode !== "share" });
+    if (locked!.isChanged && this.isolation !== "read-committed") throw new TransactionRetryError("conflict");
+    return locked!;
+  }
+
+  /** It has no effect that the workload's checks may see. */
+  async #detour(): Promise<void> {
+    const txn = this.#txn;
+    const { random } = this.#host;
+    const keys = Array.from({ length: random.between(1, 3) }, () => random.pick(this.#keys));
+    const detour = random.pick(DETOURS);
+    if (detour === "inspect") {
+      await this.#trying((waiting) => txn.inspect(keys, waiting.wait === "skip" ? {} : waiting));
+      await txn.latest().getMany(keys);
+      return;
+    }
+    const savepoint = txn.savepoint();
+    const mode = random.pick(MODES);
+    const all = (await this.#trying((waiting) => txn.lock(keys, mode, waiting))) ?? [];
+    this.#host.sometimes(all.includes(null), "locks: a locked key is skipped");
+    if (detour === "release") for (const locked of all) locked?.release();
+    if (detour !== "savepoint") return;
+    for (const key of keys) txn.put(key, "rolled back");
+    await this.#host.timers.sleep(random.between(0, this.#settings.pauseUsMax));
+    txn.rollbackTo(savepoint);
+  }
+
+  /** Null if the call has failed in a way that the transaction survives. */
+  async #trying<T>(call: (waiting: Waiting) => Promise<T>): Promise<T | null> {
+    const host = this.#host;
+    const ending = host.random.pick(ENDINGS);
+    const afterUs = host.random.between(1, GIVE_UP_US_MAX);
+    const signal = new Cancellation();
+    if (ending === "cancel") host.timers.after(afterUs, () => signal.cancel(new Error(CANCELLED)));
+    const wait = ending === "nowait" || ending === "skip" ? ending : "wait";
+    try {
+      return await call({ ...this.#waiting(), wait, signal, ...(ending === "timeout" ? { timeoutUs: afterUs } : {}) });
+    } catch (error) {
+      if (!(error instanceof LockError || error === signal.reason)) throw error;
+      const reason = error instanceof LockError ? error.reason : CANCELLED;
+      for (const each of ["deadlock", "nowait", "timeout", CANCELLED])
+        host.sometimes(reason === each, `locks: a transaction goes on after a failed call (${each})`);
+      return null;
+    }
+  }
+
+  #waiting(): Waiting {
+    return { deadlockUs: this.#settings.deadlockUs, isOvertaking: this.#host.random.chance(300_000) };
+  }
+}

@@ -1,0 +1,34 @@
+/** Watches locks from inside: the monitor, that none remains after healing, and the paths that a campaign must reach. */
+import { LockMonitor } from "../../checkers/txn/lock-monitor.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
+
+/** For the last releases to be repeated, and for the sessions of dead clients to expire. */
+const RELEASED_WITHIN_US = 10_000_000;
+
+const PATHS: { readonly [path: string]: string } = {
+  wait: "a session waits for a lock",
+  upgrade: "a session locks a key again in another mode",
+  deadlock: "a session is the victim of a deadlock",
+  inherited: "a transaction commits with a lock from an earlier tenure",
+  expired: "the locks of a silent session expire",
+  tenure: "a node drops a lock because its lease was away",
+  written: "a write without a lock breaks one",
+  lost: "a transaction fails because a lock is lost",
+  "session-lost": "a session is told that one of its own locks is lost",
+};
+
+/** `hosts` are the nodes and the clients. */
+export function watchLocks(control: Control, hosts: readonly string[], options: WatchOptions): Watch {
+  const monitor = new LockMonitor(wholeKey(PREFIXES.transactions, ""));
+  const count = (path: string): number => monitor.paths.get(path) ?? 0;
+  return {
+    monitors: watchMonitors(control, hosts, options, [monitor]).monitors,
+    silently: [{ name: "locks-released", withinUs: RELEASED_WITHIN_US, pending: () => monitor.leftover() }],
+    counts: () => ({ lockWaits: count("wait"), deadlocks: count("deadlock"), lostLocks: count("lost") }),
+    sometimes: () =>
+      Object.fromEntries(Object.entries(PATHS).map(([path, text]) => [`locks: ${text}`, count(path) > 0])),
+  };
+}
