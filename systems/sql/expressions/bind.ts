@@ -3,7 +3,7 @@ import type { A_ArrayExpr, A_Indirection, BooleanTest, CaseExpr, MinMaxExpr, Nod
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { kindOf, namesOf, refuseOtherFields } from "../syntax.ts";
 import { constantOf, requireComparable, type SqlType, TYPES, typeOfName, type Value } from "../types/index.ts";
-import { bindCall, bindValueFunction } from "./calls.ts";
+import { bindCall, bindValueFunction, readsSet } from "./calls.ts";
 import { coerce, fitted, required, tryCoerce, typed, unify } from "./coerce.ts";
 import { choice, coalesce, junction, negation, sharing } from "./conditionals.ts";
 import { computed, constant, type Expression } from "./expression.ts";
@@ -56,8 +56,8 @@ export function bindNode(node: Node, scope: Scope): Expression {
   if ("FuncCall" in node) return bindCall(node.FuncCall, scope);
   if ("SQLValueFunction" in node) return bindValueFunction(node.SQLValueFunction, scope);
   if ("SubLink" in node) return bindSubquery(node.SubLink, scope);
-  if ("CaseExpr" in node) return bindCase(node.CaseExpr, scope);
-  if ("CoalesceExpr" in node) return coalesce(bindAll(node.CoalesceExpr.args));
+  if ("CaseExpr" in node) return withoutSets("CASE", bindCase(node.CaseExpr, scope), scope);
+  if ("CoalesceExpr" in node) return withoutSets("COALESCE", coalesce(bindAll(node.CoalesceExpr.args)), scope);
   if ("MinMaxExpr" in node) return extreme(node.MinMaxExpr, bindAll(node.MinMaxExpr.args));
   if ("BooleanTest" in node) return booleanTest(node.BooleanTest, scope.bind(node.BooleanTest.arg!));
   if ("A_ArrayExpr" in node) return bindArray(node.A_ArrayExpr, scope, null);
@@ -81,6 +81,12 @@ export function bindNode(node: Node, scope: Scope): Expression {
   }
   if ("SetToDefault" in node) throw new SqlError("42601", "DEFAULT is not allowed in this context");
   throw new UnsupportedError(FEATURES[kindOf(node)] ?? `expressions of the kind ${kindOf(node)}`);
+}
+
+function withoutSets(construct: string, expression: Expression, scope: Scope): Expression {
+  if (readsSet(expression, scope))
+    throw new SqlError("0A000", `set-returning functions are not allowed in ${construct}`);
+  return expression;
 }
 
 function bindCast({ arg, typeName }: TypeCast, scope: Scope): Expression {

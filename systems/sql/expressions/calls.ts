@@ -2,6 +2,7 @@
 import type { FuncCall, Node, SortBy, SQLValueFunction } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { isAggregate, resolveAggregate, resolveFunction } from "../functions/index.ts";
+import { JSON_ROW } from "../functions/json-builders.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { requireComparable, type SqlType, TYPES } from "../types/index.ts";
 import { coerce, coerceAll, fitted, required, typed } from "./coerce.ts";
@@ -9,15 +10,19 @@ import { applied, columnsOf, computed, type Expression, expressionOf, isSame, so
 import { builtInName } from "./operators.ts";
 import { columnExpression, type Scope, type SortKey } from "./scope.ts";
 import { isSetFunction, resolveSetFunction } from "./set-functions.ts";
+import { bindArgument } from "./whole-rows.ts";
 
 const AGGREGATING_CLAUSES: readonly string[] = ["SELECT", "HAVING", "ORDER BY", "DISTINCT ON"];
+const RANKINGS: readonly string[] = ["row_number", "rank", "dense_rank"];
+/** The bit of `frameOptions` that says that a frame was given. */
+const HAS_FRAME = 1;
 const AGGREGATE_OPTIONS = {
   agg_star: "*",
   agg_distinct: "DISTINCT",
   agg_order: "ORDER BY",
   agg_filter: "FILTER",
 } as const;
-const FEATURES = { over: "window functions", agg_within_group: "WITHIN GROUP", func_variadic: "VARIADIC" };
+const FEATURES = { agg_within_group: "WITHIN GROUP", func_variadic: "VARIADIC" };
 
 /** The function that gives each keyword its value, and the type to which its result is cast. */
 const VALUE_FUNCTIONS: { readonly [keyword: string]: readonly [string, SqlType?] } = {
@@ -65,11 +70,14 @@ export function bindCall(node: FuncCall, scope: Scope): Expression {
   refuseOtherFields(
     "a function call",
     node,
-    ["funcname", "args", "funcformat", ...Object.keys(AGGREGATE_OPTIONS)],
+    ["funcname", "args", "funcformat", "over", ...Object.keys(AGGREGATE_OPTIONS)],
     FEATURES,
   );
   const name = builtInName("function", node.funcname);
-  const inputs = (node.args ?? []).map((argument) => scope.bind(argument));
+  const inputs = (node.args ?? []).map((argument) => bindArgument(name, argument, scope));
+  if (node.over !== undefined) return bindWindow(name, node, inputs, scope);
+  if (name === "row_to_json" && inputs.length === 1 && inputs[0]!.type === JSON_ROW)
+    return call("to_json", inputs, scope);
   if (isAggregate(name)) return bindAggregate(name, node, inputs, scope);
   const result = isSetFunction(name) ? bindSetCall(name, inputs, scope) : call(name, inputs, scope);
   for (const [field, option] of Object.entries(AGGREGATE_OPTIONS))
@@ -98,6 +106,14 @@ export function hasAggregate(expression: Expression): boolean {
   return someNode(expression, ({ label }) => label.startsWith("aggregate "));
 }
 
+export function hasWindow(expression: Expression): boolean {
+  return someNode(expression, ({ label }) => label.startsWith("window "));
+}
+
+export function ascending(expression: Expression): SortKey {
+  return { expression, isDescending: false, isNullsFirst: false };
+}
+
 export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Expression): SortKey[] {
   return nodes.map((node) => {
     const { node: key, sortby_dir, sortby_nulls } = (node as { SortBy: SortBy }).SortBy;
@@ -110,17 +126,63 @@ export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Ex
   });
 }
 
-function bindAggregate(name: string, node: FuncCall, given: readonly Expression[], scope: Scope): Expression {
+/** What aggregates and window functions share. */
+function resolveWithFilter(name: string, node: FuncCall, given: readonly Expression[], scope: Scope) {
   const { clause } = scope;
   scope.clause = "FILTER";
   const filter = node.agg_filter ? required(scope.bind(node.agg_filter), TYPES.bool, "FILTER") : null;
   scope.clause = clause;
   const aggregate = resolveAggregate(name, typesOf(given));
-  if (aggregate === null) throw new UnsupportedError(`the aggregate ${name}`);
+  if (aggregate === null) throw new UnsupportedError(`the window function ${name}`);
   if (given.length === 0 && !node.agg_star)
     throw new SqlError("42809", `${name}(*) must be used to call a parameterless aggregate function`);
+  return { aggregate, filter, inputs: coerceAll(given, aggregate.parameters) };
+}
+
+function labelOfOrder(order: readonly SortKey[]): string {
+  return order.map((key) => `${key.isDescending}/${key.isNullsFirst}`).join();
+}
+
+function bindWindow(name: string, node: FuncCall, given: readonly Expression[], scope: Scope): Expression {
+  const over = node.over!;
+  refuseOtherFields("a window", over, ["partitionClause", "orderClause", "frameOptions", "startOffset", "endOffset"], {
+    name: "named windows",
+    refname: "named windows",
+  });
+  if (over.frameOptions! & HAS_FRAME) throw new UnsupportedError("window frames");
+  if (node.agg_distinct || node.agg_order || (over.orderClause && name.endsWith("_agg")))
+    throw new UnsupportedError(`the window function ${name} with DISTINCT or ORDER BY`);
+  const isRanking = RANKINGS.includes(name) && given.length === 0 && !node.agg_filter;
+  const resolved = isRanking
+    ? { aggregate: null, filter: null, inputs: [] }
+    : resolveWithFilter(name, node, given, scope);
+  if (scope.clause === "HAVING" || !AGGREGATING_CLAUSES.includes(scope.clause))
+    throw new SqlError("42P20", `window functions are not allowed in ${scope.clause}`);
+  const order = sortKeysOf(over.orderClause, (key) => scope.bind(key));
+  const partition = (over.partitionClause ?? []).map((key) => ascending(typed(scope.bind(key))));
+  for (const { expression } of partition) requireComparable(expression.type, "equality");
+  const { aggregate, filter, inputs } = resolved;
+  const operands = [...inputs, ...[...partition, ...order].map((key) => key.expression), ...(filter ? [filter] : [])];
+  if (operands.some(hasWindow)) throw new SqlError("42P20", "window function calls cannot be nested");
+  if (operands.some((operand) => readsSet(operand, scope)))
+    throw new UnsupportedError("set-returning functions in a window");
+  const slot = scope.windows.push({ name, partition, order, ...resolved }) - 1;
+  return expressionOf({
+    type: aggregate?.result ?? TYPES.int8,
+    label: `window ${name} ${inputs.length} ${partition.length} ${labelOfOrder(order)}`,
+    operands,
+    volatility: "stable",
+    evaluate: (frame) => frame.windows![slot]!,
+  });
+}
+
+function bindAggregate(name: string, node: FuncCall, given: readonly Expression[], scope: Scope): Expression {
+  const { clause } = scope;
+  const { aggregate, filter, inputs: converted } = resolveWithFilter(name, node, given, scope);
   const isDistinct = node.agg_distinct === true;
-  const inputs = coerceAll(given, aggregate.parameters).map((input) => (isDistinct ? typed(input) : input));
+  if (isDistinct && converted.some(({ type }) => type === JSON_ROW))
+    throw new UnsupportedError("DISTINCT on whole rows");
+  const inputs = converted.map((input) => (isDistinct ? typed(input) : input));
   const order = sortKeysOf(node.agg_order, (key) => scope.bind(key));
   if (isDistinct) {
     for (const { type } of inputs) requireComparable(type, "equality");
@@ -131,12 +193,13 @@ function bindAggregate(name: string, node: FuncCall, given: readonly Expression[
   const columns = operands.flatMap(columnsOf);
   if (columns.length > 0 && columns.every(({ relation }) => relation.scope !== scope))
     throw new UnsupportedError("aggregates over the columns of an outer query");
+  if (operands.some(hasWindow))
+    throw new SqlError("42803", "aggregate function calls cannot contain window function calls");
   if (operands.some(hasAggregate)) throw new SqlError("42803", "aggregate function calls cannot be nested");
   if (!AGGREGATING_CLAUSES.includes(clause))
     throw new SqlError("42803", `aggregate functions are not allowed in ${clause}`);
 
-  const directions = order.map((key) => `${key.isDescending}/${key.isNullsFirst}`);
-  const label = `aggregate ${name} ${inputs.length} ${isDistinct} ${directions.join()}`;
+  const label = `aggregate ${name} ${inputs.length} ${isDistinct} ${labelOfOrder(order)}`;
   const slot = scope.aggregates.length;
   const expression = expressionOf({
     type: aggregate.result,

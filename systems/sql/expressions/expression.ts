@@ -15,6 +15,7 @@ export type Frame = {
   /** By the position of the relation. Absent for the missing side of an outer join. */
   readonly records: readonly (Found | undefined)[];
   readonly aggregates?: Row;
+  readonly windows?: Row;
   /** The values of the keys of ORDER BY and DISTINCT. */
   readonly keys?: Row;
   /** The value that the nearest `CASE x WHEN` tests. */

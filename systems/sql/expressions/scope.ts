@@ -68,8 +68,8 @@ export type Relation = {
   readonly name: string;
   readonly columns: readonly NamedColumn[];
   readonly table: Table | null;
-  /** "rows" are those of a function, a WITH query, VALUES or a set operation. */
-  readonly kind: "table" | "virtual" | "whole-virtual" | "subquery" | "rows";
+  /** "value" is a function with one column. "rows" are those of other functions, WITH, VALUES and set operations. */
+  readonly kind: "table" | "virtual" | "whole-virtual" | "subquery" | "value" | "rows";
 };
 
 export type NamedColumn = { readonly column: ResultColumn; readonly expression: Expression };
@@ -94,6 +94,13 @@ export type AggregateCall = {
   readonly expression: Expression;
 };
 
+export type WindowCall = Pick<AggregateCall, "inputs" | "filter" | "order"> & {
+  readonly name: string;
+  /** Null for a ranking function. */
+  readonly aggregate: Aggregate | null;
+  readonly partition: readonly SortKey[];
+};
+
 export type SortKey = {
   readonly expression: Expression;
   readonly isDescending: boolean;
@@ -103,6 +110,8 @@ export type SortKey = {
 /** A call of a function that returns a set of values. */
 export type SetCall = {
   readonly type: SqlType;
+  /** Of its column in FROM, if that is not named after the function or its alias. */
+  readonly columnName?: string;
   readonly operands: readonly Expression[];
   /** No operand is null. */
   values(operands: Value[], environment: Environment): Iterable<Value>;
@@ -129,6 +138,7 @@ export class Scope {
   readonly relations: Relation[] = [];
   readonly commonTables: Map<string, CommonTable> = new Map();
   readonly aggregates: AggregateCall[] = [];
+  readonly windows: WindowCall[] = [];
   /** The set-returning calls of the select list, and the relation that holds their values. */
   sets: { readonly relation: Relation; readonly calls: SetCall[] } | null = null;
   /** The columns of outer levels that this level and its subqueries read. */
@@ -240,7 +250,10 @@ export class Scope {
         : this.levels().flatMap(({ visible }) => visible.relations);
     if (SYSTEM_COLUMNS.includes(name) && searched.some(({ table }) => table !== null))
       throw new UnsupportedError(`the system column ${name}`);
-    if (names.length === 1 && this.findRelation(name) !== undefined) throw new UnsupportedError("whole-row references");
+    const whole = names.length === 1 ? this.findRelation(name) : undefined;
+    if (whole?.kind === "value")
+      return { ...whole.columns[0]!, expression: this.reach(whole.scope, whole.columns[0]!.expression) };
+    if (whole !== undefined) throw new UnsupportedError("whole-row references");
     if (searched.some(({ kind }) => kind === "virtual"))
       throw new UnsupportedError(`the catalogue column ${names.join(".")}`);
     throw new SqlError("42703", `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`);

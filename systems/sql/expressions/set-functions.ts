@@ -1,17 +1,32 @@
 /** The functions that return a set of values. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { chooseOverload, type Environment, resolveOperator } from "../functions/index.ts";
-import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { type Jsonb, type SqlType, TYPES, type Value } from "../types/index.ts";
 import { coerceAll } from "./coerce.ts";
 import { type Expression, isUntyped } from "./expression.ts";
 import type { SetCall } from "./scope.ts";
 
 export function isSetFunction(name: string): boolean {
-  return name === "generate_series" || name === "unnest";
+  return ["generate_series", "unnest", "jsonb_array_elements", "jsonb_array_elements_text"].includes(name);
 }
 
 export function resolveSetFunction(name: string, inputs: readonly Expression[]): SetCall {
-  return name === "unnest" ? unnest(inputs) : series(inputs);
+  return name === "unnest" ? unnest(inputs) : name === "generate_series" ? series(inputs) : elements(name, inputs);
+}
+
+function elements(name: string, inputs: readonly Expression[]): SetCall {
+  const { parameters } = chooseOverload(
+    name,
+    [{ parameters: [TYPES.jsonb] }],
+    inputs.map(({ type }) => type),
+  );
+  const element = resolveOperator(name.endsWith("_text") ? "->>" : "->", TYPES.jsonb, TYPES.int4);
+  const values: SetCall["values"] = ([array], environment) => {
+    const { root } = array as Jsonb;
+    if (Array.isArray(root)) return root.map((_, index) => element.call([array!, index], environment));
+    throw new SqlError("22023", `cannot extract elements from ${root instanceof Map ? "an object" : "a scalar"}`);
+  };
+  return { type: element.result, columnName: "value", operands: coerceAll(inputs, parameters), values };
 }
 
 function unnest(operands: readonly Expression[]): SetCall {

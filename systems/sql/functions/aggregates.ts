@@ -10,7 +10,7 @@ import {
   type Value,
 } from "../types/index.ts";
 import { checkSize, unchanged } from "../types/type.ts";
-import { jsonTextOf, pairOf } from "./json-builders.ts";
+import { JSON_ROW, jsonTextOf, pairOf } from "./json-builders.ts";
 import { generic, missing, type Overload } from "./overload.ts";
 import { addIntervals, divideInterval } from "./time.ts";
 
@@ -95,7 +95,8 @@ function jsonAggregates({ name, parse }: SqlType): Overload<Start>[] {
   const array = ([type]: readonly SqlType[]): Start =>
     collecting(
       ([value], index) =>
-        (index > 0 && value !== null && type!.element !== null ? "\n " : "") + jsonTextOf(type!, value!),
+        (index > 0 && value !== null && (type!.element !== null || type === JSON_ROW) ? "\n " : "") +
+        jsonTextOf(type!, value!),
       (items) => parse(`[${items.join(", ")}]`),
     );
   const object = (types: readonly SqlType[]): Start =>

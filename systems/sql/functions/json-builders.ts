@@ -5,6 +5,9 @@ import { checkSize } from "../types/type.ts";
 import { generic, type Overload, STABLE, TAKES_NULL, type Traits } from "./overload.ts";
 import { joined } from "./text.ts";
 
+/** A whole row that is on its way into a JSON value, as the text of an object. */
+export const JSON_ROW: SqlType = { ...TYPES.json, displayName: "record" };
+
 export function jsonTextOf(type: SqlType, value: Value): string {
   const { element } = type;
   if (value === null || type === TYPES.bool) return String(value);
@@ -14,7 +17,7 @@ export function jsonTextOf(type: SqlType, value: Value): string {
       ",",
     )}]`;
   const text = type.format(value);
-  if (type === TYPES.json || type === TYPES.jsonb) return text;
+  if (type === TYPES.json || type === TYPES.jsonb || type === JSON_ROW) return text;
   if (type.category === "N" && type !== TYPES.oid && /\d/.test(text)) return text;
   return JSON.stringify(type.category === "D" ? text.replace(/ (?=\d)/, "T").replace("+00", "+00:00") : text);
 }
@@ -23,7 +26,7 @@ export function jsonTextOf(type: SqlType, value: Value): string {
 export function pairOf(types: readonly SqlType[], args: readonly Value[], at: number): string {
   const type = types[at]!;
   if (args[at] === null) throw new SqlError("22023", "null value not allowed for object key");
-  if (type.element !== null || type === TYPES.json || type === TYPES.jsonb) {
+  if (type.element !== null || type === TYPES.json || type === TYPES.jsonb || type === JSON_ROW) {
     throw new SqlError("22023", "key value must be scalar, not array, composite, or json");
   }
   const key = jsonTextOf(type, args[at]!);

@@ -2,7 +2,7 @@
 import type { Node, SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { bindExpression } from "../expressions/bind.ts";
-import { hasAggregate, sortKeysOf } from "../expressions/calls.ts";
+import { hasAggregate, hasWindow, sortKeysOf } from "../expressions/calls.ts";
 import { required, typed } from "../expressions/coerce.ts";
 import { type Expression, type Frame, isSame, relationsUsed } from "../expressions/expression.ts";
 import type { Query, Scope, SortKey } from "../expressions/scope.ts";
@@ -56,6 +56,7 @@ export function bindGroups(node: SelectStmt, list: SelectList, scope: Scope): Ex
   return keys.map((key) => {
     const expression = bindKey(key, list, scope, "GROUP BY");
     if (hasAggregate(expression)) throw new SqlError("42803", "aggregate functions are not allowed in GROUP BY");
+    if (hasWindow(expression)) throw new SqlError("42P20", "window functions are not allowed in GROUP BY");
     if (expression.volatility === "volatile") throw new UnsupportedError("volatile functions in GROUP BY");
     return comparable(expression);
   });

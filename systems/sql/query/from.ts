@@ -65,7 +65,7 @@ type Derived = {
   readonly columns: readonly ResultColumn[];
   /** What its rows depend on. */
   readonly references?: readonly Expression[];
-  readonly kind?: "virtual" | "whole-virtual" | "subquery";
+  readonly kind?: "virtual" | "whole-virtual" | "subquery" | "value";
   rows(frame: Frame, wanted?: number): Batches<Row>;
 };
 
@@ -163,7 +163,7 @@ function bindFunction(node: RangeFunction, scope: Scope, earlier: Namespace): Fr
     const value = typed(bind(call));
     calls = [{ type: value.type, operands: [arrayOfOne(value)], values: ([items]) => items as Row }];
   }
-  const columnName = calls.length === 1 ? (node.alias?.aliasname ?? name) : name;
+  const columnName = calls.length === 1 ? (calls[0]!.columnName ?? node.alias?.aliasname ?? name) : name;
   const columns = calls.map(({ type }) => ({ name: columnName, type, modifier: -1 }));
   if (node.ordinality) columns.push({ name: "ordinality", type: TYPES.int8, modifier: -1 });
   const references = calls.flatMap(({ operands }) => operands);
@@ -171,6 +171,7 @@ function bindFunction(node: RangeFunction, scope: Scope, earlier: Namespace): Fr
     name,
     columns,
     references,
+    ...(columns.length === 1 && { kind: "value" }),
     rows: (frame) => rowsOfCalls(calls, frame, node.ordinality),
   });
 }

@@ -1,6 +1,7 @@
 /** GROUP BY and aggregates. A group is represented by its first frame, with the values of the aggregates added. */
 import { SqlError } from "../errors.ts";
 import type { Batches } from "../execution.ts";
+import { ascending } from "../expressions/calls.ts";
 import { type Expression, evaluateAll, type Frame, isSame } from "../expressions/expression.ts";
 import type { AggregateCall, Relation, Scope } from "../expressions/scope.ts";
 import type { Value } from "../types/index.ts";
@@ -50,9 +51,7 @@ function start({ aggregate, inputs, order, isDistinct, expression }: AggregateCa
   const rows: Value[][] = [];
   const seen = new Set<string>();
   // Postgres finds distinct values by sorting, and array_agg(DISTINCT x) shows that.
-  const byValue = isDistinct
-    ? inputs.map((input) => ({ expression: input, isDescending: false, isNullsFirst: false }))
-    : [];
+  const byValue = isDistinct ? inputs.map(ascending) : [];
   return {
     add(values) {
       if (isDistinct && seen.size === seen.add(keyOfRow(inputs, values, order.length)).size) return;

@@ -51,7 +51,7 @@ export function bindLocks(nodes: readonly Node[], scope: Scope, group: Group): R
   });
   return scope.relations.flatMap((relation) => {
     const own = clauses.filter(({ relations }) => relations.includes(relation));
-    if (own.length === 0 || relation.kind === "rows") return [];
+    if (own.length === 0 || relation.kind === "rows" || relation.kind === "value") return [];
     if (relation.table === null) throw new UnsupportedError(`${name} of a subquery or catalogue relation`);
     if (!group.items.some((item) => "relation" in item && item.relation === relation)) {
       // Postgres accepts it if a condition turns the outer join into an inner one.

@@ -16,7 +16,10 @@ test("expressions", () =>
       ["select n in (1, null), n not in (2, null), n is distinct from 1 from a where id > 1", "t,null,f; null,null,t"],
       ["select id = any('{2,4,5,6,7,8,9,10,null}') from a", "null; t; null"],
       ["select (1, null::int) < (2, 1), (1, null::int) < (1, 1), (1, 2) in ((1, 3), (1, 2))", "t,null,t"],
-      ["select case n + 1 when 2 then s else 'none' end, nullif(id, 2), least(n, 0) from a", "x,1,0; y,null,0; none,3,0"],
+      [
+        "select case n + 1 when 2 then s else 'none' end, nullif(id, 2), least(n, 0) from a",
+        "x,1,0; y,null,0; none,3,0",
+      ],
       ["select case when id > 0 then 1 else 1 / (id - id) end, coalesce(id, (select id from b)) from a limit 1", "1,1"],
       ["select case when false then 1 / 0 end, coalesce(1, 1 / 0)", "null,1"],
       ["select 1 / 0 from a where false", "error 22012"],
@@ -49,7 +52,10 @@ test("joins and subqueries", () =>
     await expectCases(sql, [
       ["select a.id, b.id from a left join b on a_id = a.id and b.id > 1 order by 1", "1,2; 2,null; 3,null"],
       ["select a.id from b right join a on a_id = a.id where b.id is null order by 1", "2; 3"],
-      ["select a.id, c.s from a left join (b join a c on c.id = b.id + 1) on a_id = a.id order by 1, 2", "1,y; 1,null; 2,null; 3,null"],
+      [
+        "select a.id, c.s from a left join (b join a c on c.id = b.id + 1) on a_id = a.id order by 1, 2",
+        "1,y; 1,null; 2,null; 3,null",
+      ],
       ["select * from a join b using (id) where id = 2", "2,1,y,1"],
       ["select a.id, q.id from a, lateral (select id from b where a_id = n order by id desc limit 1) q", "1,2; 2,2"],
       ["select id, (select count(*) from b where a_id = a.id) from a", "1,2; 2,0; 3,0"],
@@ -81,7 +87,10 @@ test("groups, order, set operations and WITH", () =>
       ["select n from a union select id from b order by 1", "1; 2; 3; null"],
       ["select n from a except all values (1)", "1; null"],
       ["select n from a intersect select id from b", "1"],
-      ["with u as (update b set a_id = 9 where id = 1 returning *) select u.a_id, b.a_id from u join b using (id)", "9,1"],
+      [
+        "with u as (update b set a_id = 9 where id = 1 returning *) select u.a_id, b.a_id from u join b using (id)",
+        "9,1",
+      ],
       ["with d as (delete from b returning id) select count(*) from b", "3"],
       ["select count(*) from b", "0"],
     ]);
@@ -93,12 +102,18 @@ test("nesting, size and memory have limits, and streaming needs no memory", () =
       expectCases(sql, [
         [`select 1${" + 1".repeat(250)}`, "251"],
         [`select 1${" + 1".repeat(350)}`, "error 54001"],
-        [`select ${"(".repeat(30)}random() > 0${" in (null, 1 = g, 2 = g))".repeat(30)} from generate_series(1, 1) g`, "error 54001"],
+        [
+          `select ${"(".repeat(30)}random() > 0${" in (null, 1 = g, 2 = g))".repeat(30)} from generate_series(1, 1) g`,
+          "error 54001",
+        ],
         [`select from ${Array.from({ length: 101 }, (_, at) => `unnest('{1}'::int[]) t${at}`)}`, "error 54001"],
         ["select g from generate_series(1, 2000) g order by -g", "error 54000"],
         ["select count(*) from generate_series(1, 2000) g group by g", "error 54000"],
         ["select count(*) from generate_series(1, 2000)", "2000"],
-        ["select sum((select min(h) from generate_series(g, g + 50) h group by h order by h limit 1)) from generate_series(1, 20) g", "210"],
+        [
+          "select sum((select min(h) from generate_series(g, g + 50) h group by h order by h limit 1)) from generate_series(1, 20) g",
+          "210",
+        ],
         ["select generate_series(1, 9000000000000) limit 1", "1"],
         ["set statement_timeout = 1; select count(*) from generate_series(1, 9000000000000)", "error 57014"],
       ]),

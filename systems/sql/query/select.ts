@@ -15,6 +15,7 @@ import { type Group, planGroup, withRecord } from "./joins.ts";
 import { bindLocks, locked, nameOfLocking } from "./locking.ts";
 import { bindSetOperation, bindValues } from "./set-operations.ts";
 import { distinct, sorted, withKeys } from "./sorting.ts";
+import { windowed } from "./windows.ts";
 import { bindWith } from "./with.ts";
 
 const FIELDS: readonly string[] = [
@@ -32,7 +33,7 @@ const FIELDS: readonly string[] = [
     "rarg",
   ],
 ];
-const FEATURES = { intoClause: "SELECT INTO", windowClause: "window functions", groupDistinct: "GROUP BY DISTINCT" };
+const FEATURES = { intoClause: "SELECT INTO", windowClause: "named windows", groupDistinct: "GROUP BY DISTINCT" };
 const EVERYTHING = { offset: 0, limit: Infinity };
 
 function bindSource(node: SelectStmt, scope: Scope): { group: Group; list: SelectList } {
@@ -65,6 +66,7 @@ function checkLockable(node: SelectStmt, scope: Scope): void {
     "GROUP BY clause": node.groupClause,
     "HAVING clause": node.havingClause,
     "aggregate functions": scope.aggregates[0],
+    "window functions": scope.windows[0],
     "set-returning functions in the target list": scope.sets,
   }).find(([, part]) => part);
   if (obstacle !== undefined)
@@ -86,16 +88,17 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   if (node.lockingClause !== undefined) checkLockable(node, scope);
   const locks = node.lockingClause === undefined ? [] : bindLocks(node.lockingClause, scope, group);
 
-  const { sets, aggregates } = scope;
+  const { sets, aggregates, windows } = scope;
   const isGrouped = groups.length + aggregates.length + having.length > 0;
-  if (sets !== null && (isGrouped || distinctKeys?.some((key) => !list.outputs.includes(key))))
-    throw new UnsupportedError("set-returning functions with aggregates, GROUP BY or DISTINCT ON");
+  const readsAll = isGrouped || windows.length > 0;
+  if (sets !== null && (readsAll || distinctKeys?.some((key) => !list.outputs.includes(key))))
+    throw new UnsupportedError("set-returning functions with aggregates, windows, GROUP BY or DISTINCT ON");
   const sortKeys = order.map(({ expression }) => expression);
   const keys = [...sortKeys, ...(distinctKeys ?? [])];
   if (isGrouped) checkGrouped([...list.outputs, ...keys, ...having], groups, scope);
   if (distinctKeys !== null && sortKeys.some(({ volatility }) => volatility === "volatile"))
     throw new UnsupportedError("DISTINCT with a volatile function in ORDER BY");
-  const source = planGroup(scope, group, isGrouped ? [] : order);
+  const source = planGroup(scope, group, readsAll ? [] : order);
   const isSorted = order.length > 0 && !source.isOrdered;
   const hasKeys = isSorted || distinctKeys !== null;
 
@@ -105,8 +108,9 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
     const { offset, limit } = limits === null ? EVERYTHING : await limits(base);
     if (limit === 0) return;
     const wanted = offset + Math.min(limit, expected);
-    let stream = source.open(memory, isGrouped || wanted === Infinity ? undefined : wanted)(base);
+    let stream = source.open(memory, readsAll || wanted === Infinity ? undefined : wanted)(base);
     if (isGrouped) stream = filtered(grouped(stream, groups, aggregates, base, memory), having);
+    if (windows.length > 0) stream = windowed(stream, windows, memory);
     if (sets !== null) stream = expanded(stream, sets);
     if (hasKeys) stream = withKeys(stream, keys);
     if (isSorted)
