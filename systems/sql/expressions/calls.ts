@@ -210,6 +210,6 @@ function bindAggregate(name: string, node: FuncCall, given: readonly Expression[
   });
   const earlier = scope.aggregates.find((other) => isSame(other.expression, expression));
   if (earlier !== undefined) return earlier.expression;
-  scope.aggregates.push({ aggregate, inputs, filter, order, isDistinct, expression });
+  scope.aggregates.push({ name, aggregate, inputs, filter, order, isDistinct, expression });
   return expression;
 }

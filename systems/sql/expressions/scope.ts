@@ -86,6 +86,7 @@ export type CommonTable = {
 };
 
 export type AggregateCall = {
+  readonly name: string;
   readonly aggregate: Aggregate;
   readonly inputs: readonly Expression[];
   readonly filter: Expression | null;
@@ -94,8 +95,7 @@ export type AggregateCall = {
   readonly expression: Expression;
 };
 
-export type WindowCall = Pick<AggregateCall, "inputs" | "filter" | "order"> & {
-  readonly name: string;
+export type WindowCall = Pick<AggregateCall, "name" | "inputs" | "filter" | "order"> & {
   /** Null for a ranking function. */
   readonly aggregate: Aggregate | null;
   readonly partition: readonly SortKey[];

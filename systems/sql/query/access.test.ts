@@ -67,6 +67,8 @@ test("a statement reads only what an index lets it read", () =>
       ["select (select count(*) from t y where y.id = x.a) from t x where id = 9", 2],
       ["select * from t where id in (select other from t order by id limit 2 for update skip locked)", 4],
       ["with next as (select id from t order by id limit 1) update t set b = b from next where t.id = next.id", 2],
+      ["select max(id) from t", 1],
+      ["select min(b) from t where a = 7", 2],
       ["select * from t where other = 99", 100],
       ["select count(*) from t x join t y on x.other = y.other", 200],
     ];
@@ -120,7 +122,8 @@ test(
         const on = `y.${pick("id", "a", "b")} ${pick("=", "=", ">")} x.${pick("id", "a", "b")} and ${condition("y")}`;
         const query = pick(
           `select ${keys} from TABLE x where ${where} order by ${order} limit ${pick("3", "all")}`,
-          `select * from TABLE x where ${where} order by id`,
+          `select ${pick("min", "max")}(${keys[0]}) from TABLE x where ${where}`,
+        `select * from TABLE x where ${where} order by id`,
           `select x.id, y.id from TABLE x ${pick("", "left")} join TABLE y on ${on} where ${where} order by 1, 2`,
         );
         const expected = await outcomeOf(sql, query.replaceAll("TABLE", "plain"));

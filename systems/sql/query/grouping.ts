@@ -3,7 +3,7 @@ import { SqlError } from "../errors.ts";
 import type { Batches } from "../execution.ts";
 import { ascending } from "../expressions/calls.ts";
 import { type Expression, evaluateAll, type Frame, isSame } from "../expressions/expression.ts";
-import type { AggregateCall, Relation, Scope } from "../expressions/scope.ts";
+import type { AggregateCall, Relation, Scope, SortKey } from "../expressions/scope.ts";
 import type { Value } from "../types/index.ts";
 import { batchesOf, keyOfRow, type Memory, sizeOfFrame, sizeOfRow } from "./batches.ts";
 import { comparatorOf, sort } from "./sorting.ts";
@@ -15,17 +15,25 @@ export function checkGrouped(expressions: readonly Expression[], groups: readonl
       .find(({ constraint }) => constraint === "primary key")
       ?.columns.every((at) => groups.some(({ column }) => column?.relation === relation && column.index === at));
   const check = (expression: Expression, isInSubquery: boolean): void => {
-    const { column, label, operands } = expression;
+    const { label, operands } = expression;
+    const isRow = label === "row";
+    const { column } = isRow ? operands[0]! : expression;
     if (label.startsWith("aggregate ") || groups.some((group) => isSame(group, expression))) return;
-    for (const operand of operands) check(operand, isInSubquery || label.startsWith("subquery "));
+    if (!isRow) for (const operand of operands) check(operand, isInSubquery || label.startsWith("subquery "));
     if (column?.relation.scope !== scope || hasKeyGrouped(column.relation)) return;
-    const name = `"${column.relation.name}.${column.relation.columns[column.index]!.column.name}"`;
+    const name = `"${column.relation.name}.${isRow ? "*" : column.relation.columns[column.index]!.column.name}"`;
     const message = isInSubquery
       ? `subquery uses ungrouped column ${name} from outer query`
       : `column ${name} must appear in the GROUP BY clause or be used in an aggregate function`;
     throw new SqlError("42803", message);
   };
   for (const expression of expressions) check(expression, false);
+}
+
+/** If the only aggregate is min or max: the order in which the first row decides it. */
+export function orderOfExtreme([call, other]: readonly AggregateCall[]): SortKey[] | null {
+  if (call === undefined || other !== undefined || call.filter !== null || !["min", "max"].includes(call.name)) return null;
+  return [{ expression: call.inputs[0]!, isDescending: call.name === "max", isNullsFirst: false }];
 }
 
 type State = { add(values: Value[]): void; result(): Value | Promise<Value> };
@@ -35,10 +43,10 @@ function operandsOf({ order, inputs }: AggregateCall): Expression[] {
   return [...order.map(({ expression }) => expression), ...inputs];
 }
 
-function start({ aggregate, inputs, order, isDistinct, expression }: AggregateCall, memory: Memory): State {
+function start({ aggregate, inputs, order, isDistinct, name }: AggregateCall, memory: Memory): State {
   const accumulator = aggregate.start();
   const { execution } = memory;
-  const keepsInputs = expression.label.includes("_agg ");
+  const keepsInputs = name.endsWith("_agg");
   if (order.length === 0 && !isDistinct) {
     return {
       add(values) {

@@ -96,6 +96,22 @@ test("groups, order, set operations and WITH", () =>
     ]);
   }));
 
+test("window functions and whole rows", () =>
+  withSql(async ({ sql }) => {
+    await sql(TABLES);
+    await expectCases(sql, [
+      ["select row_number() over (order by id desc), count(*) over () from a order by id limit 2", "3,3; 2,3"],
+      ["select rank() over (order by n), dense_rank() over (order by n), sum(id) over (order by n) from a", "1,1,3; 1,1,3; 3,2,6"],
+      ["select sum(count(*)) over (partition by n) from a group by id order by id", "2; 2; 1"],
+      ["select 1 from a where rank() over () = 1", "error 42P20"],
+      ["select sum(id) over (rows 1 preceding) from a", "error 0A000"],
+      ["select json_agg(q) from (select id, s from a where id > 1) q", '[{"id":2,"s":"y"}, \n {"id":3,"s":null}]'],
+      ["select to_jsonb(b.*) from a left join b on b.id = a.id + 2 where a.id < 3", '{"id": 3, "a_id": null}; null'],
+      ["select e ->> 'k' from jsonb_array_elements('[{\"k\": 1}, 2]') e", "1; null"],
+      ["select a from a", "error 0A000"],
+    ]);
+  }));
+
 test("nesting, size and memory have limits, and streaming needs no memory", () =>
   withSql(
     ({ sql }) =>

@@ -10,7 +10,7 @@ import { refuseOtherFields } from "../syntax.ts";
 import { filtered, Memory, sliced } from "./batches.ts";
 import { bindDistinct, bindGroups, bindLimits, bindOrder, type SelectList } from "./clauses.ts";
 import { bindFrom, rowsOfCalls, withWhere } from "./from.ts";
-import { checkGrouped, grouped } from "./grouping.ts";
+import { checkGrouped, grouped, orderOfExtreme } from "./grouping.ts";
 import { type Group, planGroup, withRecord } from "./joins.ts";
 import { bindLocks, locked, nameOfLocking } from "./locking.ts";
 import { bindSetOperation, bindValues } from "./set-operations.ts";
@@ -98,8 +98,10 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   if (isGrouped) checkGrouped([...list.outputs, ...keys, ...having], groups, scope);
   if (distinctKeys !== null && sortKeys.some(({ volatility }) => volatility === "volatile"))
     throw new UnsupportedError("DISTINCT with a volatile function in ORDER BY");
-  const source = planGroup(scope, group, readsAll ? [] : order);
-  const isSorted = order.length > 0 && !source.isOrdered;
+  const extreme = groups.length === 0 ? orderOfExtreme(aggregates) : null;
+  const source = planGroup(scope, group, extreme ?? (readsAll ? [] : order));
+  const isSorted = order.length > 0 && (readsAll || !source.isOrdered);
+  const needsOneRow = extreme !== null && source.isOrdered;
   const hasKeys = isSorted || distinctKeys !== null;
 
   async function* frames(outer: Frame, expected = Infinity): Batches<Frame> {
@@ -108,7 +110,8 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
     const { offset, limit } = limits === null ? EVERYTHING : await limits(base);
     if (limit === 0) return;
     const wanted = offset + Math.min(limit, expected);
-    let stream = source.open(memory, readsAll || wanted === Infinity ? undefined : wanted)(base);
+    let stream = source.open(memory, needsOneRow ? 1 : readsAll ? Infinity : wanted)(base);
+    if (needsOneRow) stream = sliced(stream, 0, 1);
     if (isGrouped) stream = filtered(grouped(stream, groups, aggregates, base, memory), having);
     if (windows.length > 0) stream = windowed(stream, windows, memory);
     if (sets !== null) stream = expanded(stream, sets);
