@@ -6,7 +6,16 @@ import { JSON_ROW } from "../functions/json-builders.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { requireComparable, type SqlType, TYPES } from "../types/index.ts";
 import { coerce, coerceAll, fitted, required, typed } from "./coerce.ts";
-import { applied, columnsOf, computed, type Expression, expressionOf, isSame, someNode } from "./expression.ts";
+import {
+  applied,
+  checkCount,
+  columnsOf,
+  computed,
+  type Expression,
+  expressionOf,
+  isSame,
+  someNode,
+} from "./expression.ts";
 import { builtInName } from "./operators.ts";
 import { columnExpression, type Scope, type SortKey } from "./scope.ts";
 import { isSetFunction, resolveSetFunction } from "./set-functions.ts";
@@ -115,6 +124,7 @@ export function ascending(expression: Expression): SortKey {
 }
 
 export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Expression): SortKey[] {
+  checkCount(nodes.length, "keys in ORDER BY");
   return nodes.map((node) => {
     const { node: key, sortby_dir, sortby_nulls } = (node as { SortBy: SortBy }).SortBy;
     if (sortby_dir === "SORTBY_USING") throw new UnsupportedError("ORDER BY with USING");
@@ -128,6 +138,7 @@ export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Ex
 
 /** What aggregates and window functions share. */
 function resolveWithFilter(name: string, node: FuncCall, given: readonly Expression[], scope: Scope) {
+  checkCount(scope.aggregates.length + scope.windows.length + 1, "aggregates in one query");
   const { clause } = scope;
   scope.clause = "FILTER";
   const filter = node.agg_filter ? required(scope.bind(node.agg_filter), TYPES.bool, "FILTER") : null;

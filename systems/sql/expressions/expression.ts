@@ -8,6 +8,11 @@ import type { Relation, Scope } from "./scope.ts";
 /** The most nodes of a statement's expressions, counting an operand as often as it is evaluated. */
 export const MAX_EXPRESSION_NODES = 1_000_000;
 
+/** Limits a list whose items the planner compares with each other. */
+export function checkCount(count: number, what: string, limit = 1_000): void {
+  if (count > limit) throw new LimitError(`a statement can have at most ${limit} ${what}`, "54001");
+}
+
 /** The current row of one query level. */
 export type Frame = {
   readonly execution: Execution;

@@ -4,7 +4,7 @@ import { SqlError, UnsupportedError } from "../errors.ts";
 import { type Routine, resolveOperator } from "../functions/index.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
 import { arrayOf, castOf, commonType, type SqlType, TYPES, type Value } from "../types/index.ts";
-import { coerce, coerceAll, required } from "./coerce.ts";
+import { coerce, coerceAll } from "./coerce.ts";
 import { junction, negation } from "./conditionals.ts";
 import { applied, computed, type Expression, invoke, isUntyped, relationsUsed } from "./expression.ts";
 import type { Scope } from "./scope.ts";
@@ -142,7 +142,7 @@ function pairwise(left: Expression[], right: Expression[], test: (a: Expression,
   return left.map((field, index) => test(field, right[index]!));
 }
 
-export function compareRows(name: string, left: Expression[], right: Expression[]): Expression {
+function compareRows(name: string, left: Expression[], right: Expression[]): Expression {
   const each = (operator: string) => pairwise(left, right, (a, b) => binary(operator, a, b));
   if (name === "=" || name === "<>") return junction(name === "=" ? "AND" : "OR", each(name));
   if (!COMPARISONS.includes(name)) throw new UnsupportedError(`the operator ${name} on rows`);
@@ -207,19 +207,14 @@ export function bindOperator(node: A_Expr, scope: Scope): Expression {
       );
     }
     case "AEXPR_BETWEEN":
-    case "AEXPR_NOT_BETWEEN":
-    case "AEXPR_BETWEEN_SYM":
-    case "AEXPR_NOT_BETWEEN_SYM": {
+    case "AEXPR_NOT_BETWEEN": {
       const [low, high] = itemsOf(node.rexpr) as [Node, Node];
-      const bound = (operator: string, end: Node) =>
-        required(binary(operator, left(), scope.bind(end)), TYPES.bool, "AND");
-      const between = (from: Node, to: Node) => junction("AND", [bound(">=", from), bound("<=", to)]);
-      const test = node.kind.endsWith("SYM")
-        ? junction("OR", [between(low, high), between(high, low)])
-        : between(low, high);
-      return node.kind.includes("NOT") ? negation(test) : test;
+      const subject = left();
+      const above = binary(">=", subject, scope.bind(low));
+      const test = junction("AND", [above, binary("<=", isUntyped(subject) ? left() : subject, scope.bind(high))]);
+      return node.kind === "AEXPR_BETWEEN" ? test : negation(test);
     }
     default:
-      throw new UnsupportedError("SIMILAR TO");
+      throw new UnsupportedError(node.kind === "AEXPR_SIMILAR" ? "SIMILAR TO" : "BETWEEN SYMMETRIC");
   }
 }

@@ -142,7 +142,7 @@ export class Scope {
   /** The set-returning calls of the select list, and the relation that holds their values. */
   sets: { readonly relation: Relation; readonly calls: SetCall[] } | null = null;
   /** The columns of outer levels that this level and its subqueries read. */
-  readonly outerReferences: Expression[] = [];
+  readonly outerReferences: Set<Expression> = new Set();
   /** Whether this level or one of its subqueries calls a volatile function. */
   isVolatile = false;
   visible: Namespace = NO_NAMES;
@@ -197,14 +197,16 @@ export class Scope {
 
   /** This level and its ancestors, innermost first. */
   levels(): Scope[] {
-    return this.parent === null ? [this] : [this, ...this.parent.levels()];
+    const levels: Scope[] = [];
+    for (let scope: Scope | null = this; scope !== null; scope = scope.parent) levels.push(scope);
+    return levels;
   }
 
   /** Makes an expression of `owner`, which is this level or an ancestor, usable at this level. */
   reach(owner: Scope, expression: Expression): Expression {
     if (owner === this) return expression;
     const crossed = this.levels().slice(0, this.levels().indexOf(owner));
-    for (const scope of crossed) scope.outerReferences.push(expression);
+    for (const scope of crossed) scope.outerReferences.add(expression);
     return { ...expression, evaluate: (frame) => expression.evaluate(frameAbove(frame, crossed.length)) };
   }
 
@@ -254,6 +256,9 @@ export class Scope {
     if (whole?.kind === "value")
       return { ...whole.columns[0]!, expression: this.reach(whole.scope, whole.columns[0]!.expression) };
     if (whole !== undefined) throw new UnsupportedError("whole-row references");
+    // Postgres reads `t.count` as `count(t)`.
+    if (names.length > 1 && /^(count|(row_)?to_jsonb?|(array|jsonb?)_agg)$/.test(name))
+      throw new UnsupportedError(`${name} as a column of a whole row`);
     if (searched.some(({ kind }) => kind === "virtual"))
       throw new UnsupportedError(`the catalogue column ${names.join(".")}`);
     throw new SqlError("42703", `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`);

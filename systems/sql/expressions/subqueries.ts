@@ -7,8 +7,8 @@ import { collect, rowsOf, sizeOfRow } from "../query/batches.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { arrayOf, type SqlType, TYPES, type Value } from "../types/index.ts";
 import { coerce, typed } from "./coerce.ts";
-import { columnsOf, computed, type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
-import { builtInName, compareRows, fieldsOf, quantified } from "./operators.ts";
+import { columnsOf, type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
+import { builtInName, quantified } from "./operators.ts";
 import type { Query, Scope } from "./scope.ts";
 
 /** The clauses of DDL, and their names in the error. */
@@ -47,7 +47,7 @@ function fromRows(
   result: { readonly type: SqlType; readonly modifier?: number; readonly label: string },
   finish: (rows: Row[]) => Value,
 ): Expression {
-  const operands = query.scope.outerReferences;
+  const operands = [...query.scope.outerReferences];
   const evaluate = cached(query.scope.parent!, operands, async (frame, isKept) => {
     const rows = await collect(rowsOf(query, outputs, frame, limit), frame.execution, limit);
     if (!isKept) for (const row of rows) frame.execution.charge(-sizeOfRow(row));
@@ -62,6 +62,7 @@ export function bindSubquery(node: SubLink, scope: Scope): Expression {
   refuseOtherFields("a subquery", node, ["subLinkType", "testexpr", "operName", "subselect"]);
   const place = WITHOUT_SUBQUERIES[scope.clause];
   if (place !== undefined) throw new SqlError("0A000", `cannot use subquery in ${place}`);
+  const { failure } = scope.binder;
   const query = scope.binder.plan((node.subselect as { SelectStmt: SelectStmt }).SelectStmt, scope);
   const outputs = query.outputs.map(typed);
   scope.binder.subqueryNames.set(node, query.columns[0]?.name ?? "");
@@ -71,6 +72,8 @@ export function bindSubquery(node: SubLink, scope: Scope): Expression {
     fromRows(query, items, Infinity, { type, label }, (rows) => rows.map((row) => row[0]!));
   switch (node.subLinkType) {
     case "EXISTS_SUBLINK":
+      // Its outputs are never computed.
+      scope.binder.failure = failure;
       return fromRows(query, [], 1, { type: TYPES.bool, label }, (rows) => rows.length > 0);
     case "EXPR_SUBLINK":
     case "ARRAY_SUBLINK": {
@@ -90,49 +93,13 @@ export function bindSubquery(node: SubLink, scope: Scope): Expression {
     case "ALL_SUBLINK": {
       const name = node.operName === undefined ? "=" : builtInName("operator", node.operName);
       const isAny = node.subLinkType === "ANY_SUBLINK";
-      const left = fieldsOf(node.testexpr, scope) ?? [scope.bind(node.testexpr!)];
-      if (left.length !== outputs.length)
-        throw new SqlError("42601", `subquery has too ${left.length < outputs.length ? "many" : "few"} columns`);
-      // The lists are internal, so their type is only nominal.
-      if (left.length === 1)
-        return quantified(name, isAny, left[0]!, outputs[0]!.type, (type) =>
-          column([coerce(outputs[0]!, type)], TYPES.void),
-        );
-      return overRows(
-        name,
-        isAny,
-        left,
-        outputs,
-        fromRows(query, outputs, Infinity, { type: TYPES.void, label }, (rows) => rows),
-      );
+      const left = scope.bind(node.testexpr!);
+      if (outputs.length !== 1)
+        throw new SqlError("42601", `subquery has too ${outputs.length > 1 ? "many" : "few"} columns`);
+      // The list is internal, so its type is only nominal.
+      return quantified(name, isAny, left, outputs[0]!.type, (type) => column([coerce(outputs[0]!, type)], TYPES.void));
     }
     default:
       throw new UnsupportedError("this kind of subquery");
   }
-}
-
-/** `(a, b) IN (SELECT …)`: compares with each row in turn, which is the frame's subject. */
-function overRows(
-  name: string,
-  isAny: boolean,
-  left: Expression[],
-  outputs: Expression[],
-  list: Expression,
-): Expression {
-  const fields = outputs.map(({ type }, index) =>
-    expressionOf({ type, label: "subject", evaluate: (frame) => (frame.subject as Row)[index]! }),
-  );
-  const test = compareRows(name, left, fields);
-  if (test.volatility === "volatile") throw new UnsupportedError("comparing a volatile row with a subquery");
-  const { evaluate } = computed({ type: TYPES.bool, label: "rows", operands: [list] }, async ([rows], frame) => {
-    let result: Value = !isAny;
-    for (const subject of rows as readonly Row[]) {
-      const value = await test.evaluate({ ...frame, subject });
-      if (value === isAny) return isAny;
-      if (value === null) result = null;
-    }
-    await frame.execution.checkpoint();
-    return result;
-  });
-  return expressionOf({ type: TYPES.bool, label: `rows ${isAny}`, operands: [test, list], evaluate });
 }

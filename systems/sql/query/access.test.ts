@@ -123,7 +123,7 @@ test(
         const query = pick(
           `select ${keys} from TABLE x where ${where} order by ${order} limit ${pick("3", "all")}`,
           `select ${pick("min", "max")}(${keys[0]}) from TABLE x where ${where}`,
-        `select * from TABLE x where ${where} order by id`,
+          `select * from TABLE x where ${where} order by id`,
           `select x.id, y.id from TABLE x ${pick("", "left")} join TABLE y on ${on} where ${where} order by 1, 2`,
         );
         const expected = await outcomeOf(sql, query.replaceAll("TABLE", "plain"));

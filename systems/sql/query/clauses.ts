@@ -4,7 +4,7 @@ import { SqlError, UnsupportedError } from "../errors.ts";
 import { bindExpression } from "../expressions/bind.ts";
 import { hasAggregate, hasWindow, sortKeysOf } from "../expressions/calls.ts";
 import { required, typed } from "../expressions/coerce.ts";
-import { type Expression, type Frame, isSame, relationsUsed } from "../expressions/expression.ts";
+import { checkCount, type Expression, type Frame, isSame, relationsUsed } from "../expressions/expression.ts";
 import type { Query, Scope, SortKey } from "../expressions/scope.ts";
 import { namesOf } from "../syntax.ts";
 import { requireComparable, TYPES } from "../types/index.ts";
@@ -53,6 +53,7 @@ export function bindOrder(node: SelectStmt, list: SelectList, scope: Scope): Sor
 export function bindGroups(node: SelectStmt, list: SelectList, scope: Scope): Expression[] {
   const isList = (key: Node) => "RowExpr" in key && key.RowExpr.row_format === "COERCE_IMPLICIT_CAST";
   const keys = (node.groupClause ?? []).flatMap((key) => ("RowExpr" in key && isList(key) ? key.RowExpr.args! : [key]));
+  checkCount(keys.length, "keys in GROUP BY");
   return keys.map((key) => {
     const expression = bindKey(key, list, scope, "GROUP BY");
     if (hasAggregate(expression)) throw new SqlError("42803", "aggregate functions are not allowed in GROUP BY");
@@ -62,21 +63,22 @@ export function bindGroups(node: SelectStmt, list: SelectList, scope: Scope): Ex
   });
 }
 
-/** The expressions of DISTINCT or DISTINCT ON, or null. */
+/** The expressions of DISTINCT, DISTINCT ON or UNION, or null. */
 export function bindDistinct(
-  nodes: readonly Node[] | undefined,
+  { distinctClause: nodes, op, all }: SelectStmt,
   order: readonly SortKey[],
   list: SelectList,
   scope: Scope,
 ): Expression[] | null {
-  if (nodes === undefined) return null;
+  if (nodes === undefined && (op !== "SETOP_UNION" || all)) return null;
   const isIn = (keys: readonly Expression[]) => (expression: Expression) => keys.some((key) => isSame(key, expression));
   const sorted = order.map(({ expression }) => expression);
-  if (Object.keys(nodes[0]!).length === 0) {
+  if (nodes === undefined || Object.keys(nodes[0]!).length === 0) {
     if (!sorted.every(isIn(list.outputs)))
       throw new SqlError("42P10", "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
     return list.outputs.map((output, index) => comparable((list.outputs[index] = typed(output))));
   }
+  checkCount(nodes.length, "keys in DISTINCT ON");
   const keys = nodes.map((key) => comparable(bindKey(key, list, scope, "DISTINCT ON")));
   const other = sorted.findIndex((expression) => !isIn(keys)(expression));
   if (other >= 0 && !keys.every(isIn(sorted.slice(0, other))))

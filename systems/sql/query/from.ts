@@ -1,11 +1,12 @@
 /** Binds a FROM clause: its relations, the names that they make visible, and the conditions of its joins. */
 import type { Alias, JoinExpr, Node, RangeFunction, RangeSubselect, RangeVar, SelectStmt } from "libpg-query";
-import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches, Found, ResultColumn, Row } from "../execution.ts";
 import { bindCondition, bindExpression } from "../expressions/bind.ts";
 import { typed, unify } from "../expressions/coerce.ts";
 import { conjunctsOf } from "../expressions/conditionals.ts";
 import {
+  checkCount,
   computed,
   type Expression,
   evaluateAll,
@@ -31,7 +32,7 @@ import { TYPES, type Value } from "../types/index.ts";
 import { batchesOf, rowsOf } from "./batches.ts";
 import { type Group, type Leaf, leavesOf } from "./joins.ts";
 
-const MAX_RELATIONS = 100;
+export const MAX_RELATIONS = 100;
 
 export type From = Group & { readonly names: Namespace };
 
@@ -40,8 +41,7 @@ async function* unstored(rows: Batches<Row>): Batches<Found> {
 }
 
 function fromLeaf(leaf: Leaf): From {
-  if (leaf.relation.position >= MAX_RELATIONS)
-    throw new LimitError(`a query can join at most ${MAX_RELATIONS} relations`, "54001");
+  checkCount(leaf.relation.position + 1, "relations in one FROM clause", MAX_RELATIONS);
   return { items: [leaf], conditions: [], names: namespaceOf(leaf.relation) };
 }
 
@@ -98,7 +98,8 @@ function bindName(node: RangeVar, scope: Scope): From {
   if (distance >= 0) {
     const { columns, outerReferences, rows } = levels[distance]!.commonTables.get(name)!;
     if (columns === null) throw new SqlError("0A000", `WITH query "${name}" does not have a RETURNING clause`);
-    for (const level of levels.slice(0, distance)) level.outerReferences.push(...outerReferences);
+    for (const level of levels.slice(0, distance))
+      for (const reference of outerReferences) level.outerReferences.add(reference);
     return fromRows(scope, node.alias, { name, columns, rows: (frame) => rows(frameAbove(frame, distance)) });
   }
   const virtual = scope.binder.catalog.virtualTable(node);
@@ -123,7 +124,7 @@ function bindSubselect(node: RangeSubselect, scope: Scope, earlier: Namespace): 
     name: "",
     kind: "subquery",
     columns,
-    references: query.scope.outerReferences,
+    references: [...query.scope.outerReferences],
     rows,
   });
 }

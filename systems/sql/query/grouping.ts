@@ -32,7 +32,8 @@ export function checkGrouped(expressions: readonly Expression[], groups: readonl
 
 /** If the only aggregate is min or max: the order in which the first row decides it. */
 export function orderOfExtreme([call, other]: readonly AggregateCall[]): SortKey[] | null {
-  if (call === undefined || other !== undefined || call.filter !== null || !["min", "max"].includes(call.name)) return null;
+  if (call === undefined || other !== undefined || call.filter !== null || !["min", "max"].includes(call.name))
+    return null;
   return [{ expression: call.inputs[0]!, isDescending: call.name === "max", isNullsFirst: false }];
 }
 

@@ -1,6 +1,6 @@
 /** Plans the order of a FROM clause's relations, and joins them by index lookups or hash tables. */
 import type { Batches, Found } from "../execution.ts";
-import { type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
+import { checkCount, type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
 import type { Relation, Scope, SortKey } from "../expressions/scope.ts";
 import { choosePath, comparisonsOf, type Path, SCORES } from "./access.ts";
 import { batchesOf, filtered, keyOfRow, type Memory, passes, sizeOfRow } from "./batches.ts";
@@ -131,6 +131,7 @@ export function planGroup(
   order: readonly SortKey[],
   outside: ReadonlySet<Relation> | null = null,
 ): Source {
+  checkCount(group.conditions.length, "conditions joined by AND");
   const known = new Set(outside);
   const items = new Set(group.items);
   const pending = new Map(byCost(group.conditions).map((test) => [test, relationsUsed(test, scope)]));

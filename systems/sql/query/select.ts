@@ -13,7 +13,7 @@ import { bindFrom, rowsOfCalls, withWhere } from "./from.ts";
 import { checkGrouped, grouped, orderOfExtreme } from "./grouping.ts";
 import { type Group, planGroup, withRecord } from "./joins.ts";
 import { bindLocks, locked, nameOfLocking } from "./locking.ts";
-import { bindSetOperation, bindValues } from "./set-operations.ts";
+import { bindUnion, bindValues } from "./set-operations.ts";
 import { distinct, sorted, withKeys } from "./sorting.ts";
 import { windowed } from "./windows.ts";
 import { bindWith } from "./with.ts";
@@ -42,7 +42,7 @@ function bindSource(node: SelectStmt, scope: Scope): { group: Group; list: Selec
     const { columns, outputs } = bindOutputs(node.targetList ?? [], scope, "SELECT");
     return { list: { columns, outputs: [...outputs] }, group: withWhere(from, node.whereClause, scope) };
   }
-  const group = node.valuesLists === undefined ? bindSetOperation(node, scope) : bindValues(node.valuesLists, scope);
+  const group = node.valuesLists === undefined ? bindUnion(node, scope) : bindValues(node.valuesLists, scope);
   const { columns } = (scope.visible = group.names);
   return {
     group,
@@ -83,7 +83,7 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   if (node.larg !== undefined && !order.every(({ expression }) => list.outputs.includes(expression)))
     throw new SqlError("0A000", "invalid UNION/INTERSECT/EXCEPT ORDER BY clause");
   const groups = bindGroups(node, list, scope);
-  const distinctKeys = bindDistinct(node.distinctClause, order, list, scope);
+  const distinctKeys = bindDistinct(node, order, list, scope);
   const limits = bindLimits(node, scope);
   if (node.lockingClause !== undefined) checkLockable(node, scope);
   const locks = node.lockingClause === undefined ? [] : bindLocks(node.lockingClause, scope, group);

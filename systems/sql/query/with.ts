@@ -2,12 +2,13 @@
 import type { CommonTableExpr, Node, WithClause } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches, Execution, Row, Statement } from "../execution.ts";
+import { checkCount } from "../expressions/expression.ts";
 import type { CommonTable, Scope } from "../expressions/scope.ts";
 import { cached } from "../expressions/subqueries.ts";
 import { resultOf } from "../expressions/targets.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { batchesOf, batchesOfCursor, collect, rowsOf, sizeOfRow } from "./batches.ts";
-import { renamed } from "./from.ts";
+import { MAX_RELATIONS, renamed } from "./from.ts";
 
 /** Lets several readers share one stream. */
 function shared(source: Batches<Row>, execution: Execution): Batches<Row> {
@@ -49,6 +50,7 @@ export function bindWith(
   planWrite?: (node: Node) => Statement,
 ): CommonTable[] {
   if (clause?.recursive) throw new UnsupportedError("WITH RECURSIVE");
+  checkCount(clause?.ctes?.length ?? 0, "queries in one WITH clause", MAX_RELATIONS);
   const writes: CommonTable[] = [];
   for (const item of clause?.ctes ?? []) {
     const node = (item as { CommonTableExpr: CommonTableExpr }).CommonTableExpr;
@@ -57,9 +59,12 @@ export function bindWith(
     if (scope.commonTables.has(name)) throw new SqlError("42712", `WITH query name "${name}" specified more than once`);
     let table: CommonTable;
     if ("SelectStmt" in body) {
+      const { failure } = scope.binder;
       const query = scope.binder.plan(body.SelectStmt, scope);
+      // It may never be read.
+      scope.binder.failure = failure;
       const { columns, expressions } = resultOf(query);
-      const { outerReferences } = query.scope;
+      const outerReferences = [...query.scope.outerReferences];
       const rows = cached(scope, outerReferences, (frame) =>
         shared(rowsOf(query, expressions, frame), frame.execution),
       );
