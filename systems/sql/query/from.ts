@@ -197,9 +197,11 @@ function bindUsing(names: readonly string[], left: Namespace, right: Namespace, 
     if (names.indexOf(name) !== index)
       throw new SqlError("42701", `column name "${name}" appears more than once in USING clause`);
     const sides = [find(left, name, "left"), find(right, name, "right")] as const;
-    const { operands, modifier } = unify("JOIN/USING", [sides[0].expression, sides[1].expression]);
+    const { operands, type, modifier } = unify("JOIN/USING", [sides[0].expression, sides[1].expression]);
     conditions.push(binary("=", sides[0].expression, sides[1].expression));
-    return { column: sides[isRight ? 1 : 0].column, expression: { ...operands[isRight ? 1 : 0]!, modifier } };
+    const [{ column }, operand] = [sides[isRight ? 1 : 0], operands[isRight ? 1 : 0]!];
+    const isUnchanged = column.type === type && column.modifier === modifier;
+    return { column: isUnchanged ? column : { name, type, modifier }, expression: { ...operand, modifier } };
   });
   const rest = [...left.columns, ...right.columns].filter(({ column }) => !names.includes(column.name));
   return { conditions, columns: [...merged, ...rest] };
