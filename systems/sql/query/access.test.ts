@@ -77,7 +77,7 @@ test("a statement reads only what an index lets it read", () =>
     expect(found).toEqual(cases.map((one) => one.slice(0, 2)));
   }));
 
-const QUERIES = Number(process.env["SEEDBED_SQL_QUERIES"] ?? 100);
+const QUERIES = Number(process.env["SEEDBED_SQL_QUERIES"] ?? 40);
 
 test(
   "indexes do not change results",

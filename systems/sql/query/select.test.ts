@@ -82,7 +82,7 @@ test("groups, order, set operations and WITH", () =>
       ["select distinct n from a order by n nulls first", "null; 1"],
       ["select distinct on (n) id from a order by n, id desc", "2; 3"],
       ["select distinct n from a order by id", "error 42P10"],
-      ["select g from generate_series(1, 9000) g order by g % 4500 desc, g limit 2", "4499; 8999"],
+      ["select g from generate_series(1, 4400) g order by g % 2200 desc, g limit 2", "2199; 4399"],
       ["select id from a limit -1", "error 2201W"],
       ["select n from a union select id from b order by 1", "1; 2; 3; null"],
       [

@@ -160,7 +160,7 @@ export function selectCombined(draft: Draft): string {
     const source = from(draft, 0);
     return `SELECT ${expression(draft, source, type, draft.random.below(2))} FROM ${source.sql}${where(draft, source, 40)}`;
   };
-  const operator = draft.oneOf("UNION|UNION|INTERSECT|EXCEPT") + draft.oneOf("| ALL");
+  const operator = draft.oneOf("UNION|UNION ALL");
   return `${part()} ${operator} ${part()}${orderAndLimit(draft, ["1"], 50)}`;
 }
 

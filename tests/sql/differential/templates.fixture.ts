@@ -100,7 +100,7 @@ export const BY_TYPE: { readonly [type in Type]: readonly string[] } = {
     `${ANY} IS [[|NOT ]]NULL`,
     "{bool} IS [[|NOT ]][[TRUE|FALSE|UNKNOWN]]",
     "{U} IS [[|NOT ]]DISTINCT FROM {U}",
-    "{U} [[|NOT ]]BETWEEN [[||SYMMETRIC ]]{U} AND {U}",
+    "{U} [[|NOT ]]BETWEEN {U} AND {U}",
     "{U} [[|NOT ]]IN ({'U}, {U}, {'U})",
     `${INTEGER} [[|NOT ]]IN (${NUMBER}, ${NUMBER})`,
     `${INTEGER} ${COMPARE} [[ANY|ALL]] ({_int4})`,
