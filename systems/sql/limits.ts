@@ -11,10 +11,12 @@ export type SqlLimits = {
   readonly statementBytesMax: number;
   /** Levels of the parse tree. An operator or a function call takes two. */
   readonly depthMax: number;
-  /** Prepared statements of one session. Together with its portals, they may hold `messageBytesMax`. */
+  /** Prepared statements of one session. */
   readonly statementsMax: number;
   /** Open portals of one session. */
   readonly portalsMax: number;
+  /** The texts and values of a session's named statements and portals. Trees and plans are many times as large. */
+  readonly preparedBytesMax: number;
   /** Savepoints of one transaction. */
   readonly savepointsMax: number;
   /** What one statement may keep in memory to sort, group or join. */
@@ -31,6 +33,7 @@ export const SQL_LIMITS: SqlLimits = {
   depthMax: 1_000,
   statementsMax: 10_000,
   portalsMax: 100,
+  preparedBytesMax: 4 << 20,
   savepointsMax: 10_000,
   memoryBytesMax: 256 << 20,
   sequenceBlock: 32,

@@ -1,8 +1,10 @@
 /** No statement, however deep or large, harms the server or its parser, which is WebAssembly with a stack of its own. */
-import * as fs from "node:fs";
 import * as net from "node:net";
+import * as v8 from "node:v8";
+import * as vm from "node:vm";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { SQL_LIMITS } from "../../systems/sql/index.ts";
+import { loadParser } from "../../systems/sql/node/parser.ts";
 import { query, RawClient, startup } from "../../systems/sql/wire/client.fixture.ts";
 import "../cli/compiled.ts";
 import { type SqlProcess, startSql } from "./server.fixture.ts";
@@ -68,15 +70,27 @@ test("a statement or a message past the limit on size fails", async () => {
     expect(await outcomeOf(`select '${"x".repeat(size)}'`)).toBe("54000");
 });
 
-test("failed statements leak no memory", async () => {
-  const residentMb = (): number =>
-    Number(/VmRSS:\s*(\d+)/.exec(fs.readFileSync(`/proc/${server.pid}/status`, "utf8"))![1]) / 1_024;
-  const literal = `'${"x".repeat(900_000)}'`;
-  const failures = { "42601": `select ${literal} from`, "54001": `select ${literal}${"+1".repeat(20_000)}` };
-  const before = residentMb();
-  for (let round = 0; round < 30; round++) {
-    for (const [code, sql] of Object.entries(failures)) expect(await outcomeOf(sql)).toBe(code);
+test("failed statements neither corrupt the parser nor leak its memory", async () => {
+  v8.setFlagsFromString("--expose-gc");
+  const collect = vm.runInNewContext("gc");
+  // An instance of the parser has 40 MB.
+  const externalMb = (): number => {
+    collect();
+    return process.memoryUsage().external / 1e6;
+  };
+  const parse = await loadParser();
+  const sample = "with a as (select 'é', 1.5) update t set v = case when $1 then array[1] end from a returning *";
+  const [tree, before] = [parse(sample), externalMb()];
+  const literal = `'${"x".repeat(500_000)}'`;
+  for (const [sql, code, rounds] of [
+    [`select ${literal} from`, "42601", 60],
+    [`select ${literal}, ${"(".repeat(20_000)}`, "54001", 20],
+    [`select 1${"+1".repeat(50_000)}`, "54001", 10],
+  ] as const) {
+    for (let round = 0; round < rounds; round++) {
+      expect(() => parse(sql)).toThrow(expect.objectContaining({ code }));
+      expect(parse(sample)).toEqual(tree);
+    }
+    await expect.poll(externalMb, { timeout: 30_000, interval: 200 }).toBeLessThan(before + 20);
   }
-  expect(residentMb() - before).toBeLessThan(150);
-  expect(server.log()).not.toContain("internal error");
 });

@@ -95,12 +95,12 @@ export class Portals {
   /** Returns what it has counted. The unnamed statement and portal are always allowed. */
   #hold(name: string, size: number, held: ReadonlyMap<string, unknown>, countMax: number, what: string): number {
     if (name === "") return 0;
-    const { messageBytesMax } = this.#limits;
+    const { preparedBytesMax } = this.#limits;
     if (held.size - Number(held.has("")) >= countMax)
       throw new LimitError(`a session can have at most ${countMax} ${what}`);
-    if (this.#size + size > messageBytesMax)
+    if (this.#size + size > preparedBytesMax)
       throw new LimitError(
-        `the prepared statements and portals of a session can have at most ${messageBytesMax} bytes`,
+        `the prepared statements and portals of a session can have at most ${preparedBytesMax} bytes`,
       );
     this.#size += size;
     return size;

@@ -49,9 +49,8 @@ export class Run {
     const { prepared, isBinary } = this.#portal;
     const isFirst = !this.#isStarted;
     this.#isStarted = true;
-    if (isFirst) await this.#start(prepared.statement!, rowsMax);
+    if (isFirst) await this.#start(prepared.statement!, rowsMax, sink);
     else if (prepared.columns === null) throw new SqlError("55000", "portal cannot be run");
-    if (isFirst && prepared.columns !== null) sink.columns?.(prepared.columns);
     let count = 0;
     while (count < rowsMax && (this.#rows.length > 0 || this.#cursor !== null)) {
       if (this.#rows.length === 0) this.#take(await this.#cursor!.next());
@@ -74,10 +73,12 @@ export class Run {
     this.#cursor = null;
   }
 
-  async #start(statement: Statement, rowsMax: number): Promise<void> {
+  async #start(statement: Statement, rowsMax: number, sink: Sink): Promise<void> {
     const context = this.#context;
+    let { columns } = this.#portal.prepared;
     if (statement.command !== null) {
       ({ tag: this.#tag, rows: this.#rows = [] } = await statement.command.run(context));
+      if (columns !== null) sink.columns?.(columns);
       return;
     }
     const started = context.open().start();
@@ -96,6 +97,9 @@ export class Run {
         plan.check(execution);
         if (plan.writeCommand !== null) this.#requireWritable(plan.writeCommand);
         this.#cursor = plan.run(execution);
+        if (columns !== null) sink.columns?.(columns);
+        // A restart does not describe them again.
+        columns = null;
         this.#take(await this.#cursor.next());
         if (rowsMax !== Infinity && plan.writeCommand !== null) await this.#finish(execution);
         return;

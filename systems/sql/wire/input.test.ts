@@ -60,7 +60,7 @@ test("any sequence of reads on random bytes ends with a protocol or an encoding 
   expect(codes).toEqual(new Set(["08P01", "22021"]));
 });
 
-test.each([3, -1])("the length %i is a protocol error", (length) => {
+test.each([3, -1, BYTES_MAX + 5])("a start-up packet of length %i is a protocol error", (length) => {
   const reader = new MessageReader();
   reader.push(message("", (output) => output.i32(length)).subarray(4));
   expect(() => reader.take(false, BYTES_MAX)).toThrow("invalid message length");

@@ -101,7 +101,7 @@ export class MessageReader {
     const first = this.#joined(header);
     const type = hasType ? String.fromCharCode(first[this.#at]!) : "";
     const length = (getU32(first, this.#at + header - 4) | 0) - 4;
-    if (length < 0) throw protocolError("invalid message length");
+    if (length < 0 || (length > bytesMax && !hasType)) throw protocolError("invalid message length");
     const size = header + length;
     if (length > bytesMax) {
       this.#toDrop = Math.max(0, size - this.unread);

@@ -33,27 +33,30 @@ function withServer(limits: Partial<SqlLimits>, body: (served: Served) => Promis
 
 test("past a limit a statement fails, and its session carries on", () => {
   const limits = { messageBytesMax: 400, statementBytesMax: 200, depthMax: 20, statementsMax: 2, portalsMax: 1 };
-  return withServer({ ...limits, savepointsMax: 1, memoryBytesMax: 1_000 }, async ({ logIn, refused }) => {
-    const { ask } = await logIn();
-    const large = "x".repeat(250);
-    const cases: [code: string, ...messages: Uint8Array[]][] = [
-      ["54000", query(`select '${large}'`)],
-      ["54000", query(`select '${large.repeat(100)}'`)],
-      ["54000", run("select $1", [large + large]), sync()],
-      ["54001", query(`select 1${" + 1".repeat(10)}`)],
-      ["54000", query("select $65536")],
-      ["54000", parse("a", "select $1"), parse("b", "select 1"), parse("c", "select 1"), sync()],
-      ["54000", bind("p", "b"), bind("q", "b"), sync()],
-      ["54000", query("deallocate b"), bind("p", "a", [large]), parse("b", `select 1${" ".repeat(150)}`), sync()],
-      ["54000", query("begin; savepoint a; savepoint b"), query("rollback")],
-      ["54000", query("select i from generate_series(1, 500) i order by -i")],
-    ];
-    for (const [code, ...messages] of cases) {
-      expect((await ask(...messages)).filter((reply) => reply[0] === "E")).toEqual([`E ERROR ${code}`]);
-      expect(await ask(query("select 7"))).toContain("D 7");
-    }
-    expect(refused).toMatchObject(cases.map(() => ({ kind: "limit" })));
-  });
+  return withServer(
+    { ...limits, preparedBytesMax: 400, savepointsMax: 1, memoryBytesMax: 1_000 },
+    async ({ logIn, refused }) => {
+      const { ask } = await logIn();
+      const large = "x".repeat(250);
+      const cases: [code: string, ...messages: Uint8Array[]][] = [
+        ["54000", query(`select '${large}'`)],
+        ["54000", query(`select '${large.repeat(100)}'`)],
+        ["54000", run("select $1", [large + large]), sync()],
+        ["54001", query(`select 1${" + 1".repeat(10)}`)],
+        ["54000", query("select $65536")],
+        ["54000", parse("a", "select $1"), parse("b", "select 1"), parse("c", "select 1"), sync()],
+        ["54000", bind("p", "b"), bind("q", "b"), sync()],
+        ["54000", query("deallocate b"), bind("p", "a", [large]), parse("b", `select 1${" ".repeat(150)}`), sync()],
+        ["54000", query("begin; savepoint a; savepoint b"), query("rollback")],
+        ["54000", query("select i from generate_series(1, 500) i order by -i")],
+      ];
+      for (const [code, ...messages] of cases) {
+        expect((await ask(...messages)).filter((reply) => reply[0] === "E")).toEqual([`E ERROR ${code}`]);
+        expect(await ask(query("select 7"))).toContain("D 7");
+      }
+      expect(refused).toMatchObject(cases.map(() => ({ kind: "limit" })));
+    },
+  );
 });
 
 test("a cancel request needs the secret, and passes when all connections are taken", () =>
