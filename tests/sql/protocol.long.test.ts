@@ -1,6 +1,7 @@
 /** The same protocol messages get the same replies from `serve sql` and from Postgres. */
 import * as net from "node:net";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
+import { PARAMETERS } from "../../systems/sql/session/parameters.ts";
 import * as wire from "../../systems/sql/wire/client.fixture.ts";
 import "../cli/compiled.ts";
 import { type Postgres, startPostgres } from "./postgres.fixture.ts";
@@ -48,6 +49,7 @@ const SCRIPTS: { readonly [name: string]: Script } = {
     ...["show transaction isolation level", "delete from b", "begin read write; delete from b; commit"],
   ],
   settings: [
+    ...PARAMETERS.filter(({ name }) => !name.startsWith("server_version")).map(({ name }) => `show ${name}`),
     ...["set application_name = 'é!'", "begin; set application_name = a", "rollback", "reset application_name"],
     ...["set local lock_timeout = 5", "show lock_timeout", "set lock_timeout = '1.5min'", "show lock_timeout"],
     ...["begin; set lock_timeout = 2000; set local lock_timeout = 7; savepoint s; set lock_timeout = 9"],
@@ -106,6 +108,11 @@ const SCRIPTS: { readonly [name: string]: Script } = {
     `select concat_ws(',', relname, relkind, amname) from pg_class left join pg_am a on a.oid = relam
      where relnamespace = (select oid from pg_namespace where nspname = 'g') order by 1`,
     "select table_type || table_name, current_schema() from information_schema.tables where table_schema = 'g'",
+    "select concat_ws(',', schemaname, tablename, tableowner) from pg_tables where schemaname ~ '^g$'",
+    "select concat(typname, typcategory, typelem, ' ', typarray) from pg_type where oid in (23, 1009, 3802) order by oid",
+    `select quote_ident(n), n ~ '^or', n !~ 'r$', n ~ 'rd' from unnest(array['order', 'ord_1', 'A"', '1r', '']) n`,
+    "select has_schema_privilege('g', 'usage'), col_description(1, 1), pg_cancel_backend(2147483647)",
+    ...["select has_schema_privilege('none', 'usage')", "select pg_get_serial_sequence('h', 'i')"],
   ],
 };
 

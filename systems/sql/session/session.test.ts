@@ -7,7 +7,7 @@ test("a wait ends with a timeout, a cancel or a deadlock, and the failure frees 
     const other = connect();
     const lock = (key: number): string => `select pg_advisory_xact_lock(${key})`;
     await other(`begin; ${lock(1)}`);
-    await sql(`set deadlock_timeout = 10; begin; ${lock(2)}; savepoint s`);
+    await sql(`begin; ${lock(2)}; savepoint s`);
     expect((await sql.error(`set local lock_timeout = 5; ${lock(1)}`)).code).toBe("55P03");
     expect((await sql.error(`rollback to s; set local statement_timeout = 5; ${lock(1)}`)).code).toBe("57014");
 
@@ -16,13 +16,10 @@ test("a wait ends with a timeout, a cancel or a deadlock, and the failure frees 
     sql.session.cancel();
     expect((await cancelled).code).toBe("57014");
 
-    await other("set deadlock_timeout = 10");
-    await sql(`rollback to s; ${lock(3)}`);
-    const waiting = other(lock(3));
-    await sleep(100_000);
-    expect((await sql.error(lock(1))).code).toBe("40P01");
-    await waiting;
-    expect(await other("select pg_try_advisory_xact_lock(2)")).toEqual([["f"]]);
+    await Promise.all([sql(`rollback to s; ${lock(3)}`), other(`savepoint s; ${lock(4)}`)]);
+    const outcomes = await Promise.allSettled([sql(lock(4)), other(lock(3))]);
+    expect(outcomes.filter(({ status }) => status === "rejected")).toMatchObject([{ reason: { code: "40P01" } }]);
+    expect(await connect()("select pg_try_advisory_lock(1), pg_try_advisory_lock(2)")).toEqual([["f", "f"]]);
   }));
 
 test("sessions share plans only while they see the same table", () =>

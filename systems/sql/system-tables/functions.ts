@@ -46,7 +46,6 @@ function typeName([oid, modifier]: Value[]): Value {
 export const catalogueFunctionOf: ReturnType<typeof routineLookup> = routineLookup([
   stable("version", "-> text", () => "PostgreSQL 15.0 (Seedbed)"),
   stable("current_schema", "-> name", () => "public"),
-  stable("pg_is_in_recovery", "-> bool", () => false),
   stable("pg_get_userbyid", "oid -> name", ([oid], { environment }) =>
     oid === OWNER_OID ? environment.user : `unknown (OID=${oid})`,
   ),

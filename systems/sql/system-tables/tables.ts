@@ -56,7 +56,6 @@ function virtual<Item>(
 
 const yesOrNo = (isTrue: boolean): string => (isTrue ? "YES" : "NO");
 const database = (_: unknown, { environment }: Execution): string => environment.database;
-const user = (_: unknown, { environment }: Execution): string => environment.user;
 const lengthOf = ({ type, modifier }: Column): Value =>
   modifier >= 0 && (type.name === "varchar" || type.name === "bpchar") ? modifier - 4 : null;
 
@@ -66,17 +65,13 @@ const TABLES: ReadonlyMap<string, VirtualTable> = new Map(
       "oid oid": ({ oid }) => oid,
       "typname name": ({ name }) => name,
       "typnamespace oid": () => schemaOid("pg_catalog"),
-      "typlen int2": ({ length }) => length,
-      "typtype char": ({ category }) => ("PX".includes(category) ? "p" : "b"),
       "typcategory char": ({ category }) => category,
       "typelem oid": ({ element }) => element?.oid ?? 0,
       "typarray oid": ({ arrayOid }) => arrayOid,
-      "typbasetype oid": () => 0,
     }),
     "pg_catalog.pg_namespace": virtual(allSchemas, {
       "oid oid": schemaOid,
       "nspname name": (name) => name,
-      "nspowner oid": () => OWNER_OID,
     }),
     "pg_catalog.pg_am": virtual(() => ["r", "i"] as const, {
       "oid oid": (kind) => ACCESS_METHODS[kind],
@@ -103,12 +98,7 @@ const TABLES: ReadonlyMap<string, VirtualTable> = new Map(
     "pg_catalog.pg_tables": virtual(listTables, {
       "schemaname name": ({ schema }) => schema,
       "tablename name": ({ name }) => name,
-      "tableowner name": user,
-    }),
-    "information_schema.schemata": virtual(allSchemas, {
-      "catalog_name name": database,
-      "schema_name name": (name) => name,
-      "schema_owner name": user,
+      "tableowner name": (_, { environment }) => environment.user,
     }),
     "information_schema.tables": {
       hasAllColumns: true,

@@ -3,7 +3,18 @@ import { expect, test } from "vitest";
 import type { Connection } from "../../../sim/host.ts";
 import { type SqlLimits, type SqlServer, serveSql } from "../index.ts";
 import { type Stage, withSql } from "../sql.fixture.ts";
-import { bind, cancelRequest, message, parse, query, RawClient, run, startup, sync } from "./client.fixture.ts";
+import {
+  bind,
+  cancelRequest,
+  execute,
+  message,
+  parse,
+  query,
+  RawClient,
+  run,
+  startup,
+  sync,
+} from "./client.fixture.ts";
 
 const SECOND = 1_000_000;
 
@@ -108,6 +119,15 @@ test("a statement waits for a client that does not read, and input waits for the
     connection.resume();
     expect((await replies).filter((reply) => reply[0] === "C")).toEqual(["C SELECT 150", "C SELECT 1"]);
     expect(await ask(query("select 7"))).toContain("D 7");
+  }));
+
+test("a prepared statement follows a change of its table, unless its result would change", () =>
+  withServer({}, async ({ logIn }) => {
+    const { ask } = await logIn();
+    await ask(query("create table t (a int)"), parse("one", "select a from t"), parse("all", "table t"), sync());
+    await ask(query("drop table t; create table t (b text, a int); insert into t values ('x', 1)"));
+    const replies = await ask(bind("", "one"), execute(), bind("", "all"), execute(), sync());
+    expect(replies).toEqual(["2", "D 1", "C SELECT 1", "2", "E ERROR 0A000", "Z I"]);
   }));
 
 test("closing the server ends running statements and rolls back", () =>
