@@ -141,7 +141,7 @@ export function applied(name: string, routine: Routine, operands: Expression[], 
     invoke(routine, values, frame.execution.environment),
   );
   const isNull = routine.isStrict && operands.some((operand) => operand.constant === null);
-  return isNull ? { ...call, constant: null, evaluate: () => null } : call;
+  return isNull ? { ...call, volatility: "immutable", constant: null, evaluate: () => null } : call;
 }
 
 export function isSame(a: Expression, b: Expression): boolean {
