@@ -186,6 +186,17 @@ staged("a repeated commit without writes does not take its own release for a los
   expect(await isFree(stage, "a")).toBe(true);
 });
 
+staged("a commit that a lock in another range declines stays above the reads of others", async (stage) => {
+  const txn = stage.client().session().begin();
+  await txn.lock(["z"], "share");
+  await txn.statement().get("a");
+  await stage.sleep(MS);
+  const read = stage.client().begin();
+  await read.get("a");
+  txn.put("a", "1");
+  expect(await txn.commit()).toBeGreaterThan(await read.commit());
+});
+
 staged("heartbeats keep locks, and those of a silent session expire", async (stage) => {
   let isSilent = false;
   const lost: string[] = [];

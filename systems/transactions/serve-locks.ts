@@ -132,10 +132,8 @@ export function checkLocks(
   demandLife(locker);
   if (hasOthers && timestamp > request.timestamp) return { kind: "declined" };
   if (!locks.every(({ key }) => contains(holder.tenure.bounds, key))) return { kind: "declined" };
-  if (!locks.every((lock) => holder.locks.isHeld(locker.session, lock)))
-    return { kind: "refused", reason: "lock-lost" };
-  protect(holder, request.txn, locks, timestamp);
-  return null;
+  const isHeld = locks.every((lock) => holder.locks.isHeld(locker.session, lock));
+  return isHeld ? null : { kind: "refused", reason: "lock-lost" };
 }
 
 /** A commit in one phase releases its transaction's locks on this node. */
@@ -152,7 +150,7 @@ export function releasing(
 }
 
 /** Writers that take no locks must not change these keys below the commit. */
-function protect({ cache }: Leaseholder, txn: Bytes, locks: readonly HeldLock[], timestamp: Timestamp): void {
+export function protect({ cache }: Leaseholder, txn: Bytes, locks: readonly HeldLock[], timestamp: Timestamp): void {
   for (const { key } of locks) cache.add(spanOf(key), timestamp, txn);
 }
 

@@ -8,7 +8,7 @@ import { admit, BLOCKERS_MAX, demandNearExpiry, heldItems, type Leaseholder, obs
 import { sessionOf } from "./lock-table.ts";
 import type { Blocker, GuardedWrite, RequestOf, Response, Write } from "./protocol.ts";
 import { EMPTY_ROW, type Row } from "./rows.ts";
-import { checkLocks } from "./serve-locks.ts";
+import { checkLocks, protect } from "./serve-locks.ts";
 import { refresh } from "./serve-reads.ts";
 
 type Writing = { readonly txn: Bytes; readonly timestamp: Timestamp; readonly writes: readonly GuardedWrite[] };
@@ -45,7 +45,10 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
   const decide = (rows: ReadRows<Row>): Timestamp | Response => {
     if (heldWrites.length < writes.length) return { kind: "declined" };
     const timestamp = place(holder, rows, request);
-    if (typeof timestamp !== "number" || timestamp === from || reads.length === 0) return timestamp;
+    if (typeof timestamp !== "number") return timestamp;
+    // Before the refresh: a transaction that is declined goes on at `from`, so it must have no reads above that.
+    const refusal = checkLocks(holder, request, timestamp);
+    if (refusal !== null || timestamp === from || reads.length === 0) return refusal ?? timestamp;
     if (heldReads.length < reads.length) return { kind: "declined" };
     return refresh(holder, rows, { txn, spans: reads, from, timestamp, skipped: [] }) ?? timestamp;
   };
@@ -53,8 +56,7 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
     const decided = decide(rows);
     if (typeof decided !== "number")
       return { command: { kind: "answer", response: noteBlockers(holder, txn, decided) } };
-    const refusal = checkLocks(holder, request, decided);
-    if (refusal !== null) return { command: { kind: "answer", response: refusal } };
+    protect(holder, txn, request.locking?.locks ?? [], decided);
     holder.locks.noteWrites(txn, writes);
     return { command: { kind: "one-phase", txn, timestamp: decided, writes: writes.map(unguarded) } };
   };
