@@ -4,9 +4,9 @@ import * as path from "node:path";
 import { repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 
-/** Only one test file may use a folder: files run side by side. */
+/** Test files run side by side, so those that share a folder take turns. */
 export function install(folder: string): void {
   const options = { cwd: path.join(repository, folder), env: plainEnv(), stdio: "pipe" } as const;
   // Not `npm ci`, which would remove the cached bundles with the packages.
-  execFileSync("npm", ["install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund"], options);
+  execFileSync("flock", [".", "npm", "install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund"], options);
 }

@@ -87,7 +87,11 @@ export class OpenTables {
     if (!this.#holds(key, mode)) {
       const transaction = this.#transaction;
       let [locked] = await transaction.lock([key], mode, { ...waiting, wait: "skip" });
-      if (!locked && (await this.peek(name)) !== null) [locked] = await transaction.lock([key], mode, waiting);
+      if (!locked && (await this.peek(name)) !== null) {
+        // Postgres has taken the transaction's snapshot before it waits for a table.
+        if (transaction.isolation !== "read-committed") transaction.statement();
+        [locked] = await transaction.lock([key], mode, waiting);
+      }
       if (!locked || locked.value === null) {
         locked?.release();
         return null;

@@ -122,6 +122,7 @@ export async function addColumn(editor: Editor, of: RelationName, wanted: NewCol
     throw new SqlError("42701", `column name "${column.name}" conflicts with a system column name`);
   }
   if (attributes === COLUMNS_MAX) throw new SqlError("54011", `tables can have at most ${COLUMNS_MAX} columns`);
+  await editor.execution.checkpoint();
   let sequence: Sequence | null = null;
   if (column.sequence !== null) {
     const isTaken = (name: string) => editor.exists({ schema, name });

@@ -104,8 +104,9 @@ export class Editor {
   }
 
   /** All committed rows and the transaction's own, whatever its snapshot. The table's lock keeps out other writers. */
-  rows(table: Table): AsyncIterable<StoredRow[]> {
-    return scanTable(this.execution, table, null, this.execution.transaction.latest());
+  async *rows(table: Table): AsyncIterable<StoredRow[]> {
+    await this.execution.checkpoint();
+    yield* scanTable(this.execution, table, null, this.execution.transaction.latest());
   }
 
   async erase(prefix: Bytes): Promise<void> {

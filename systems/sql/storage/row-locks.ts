@@ -1,4 +1,4 @@
-/** Locks rows that a statement has read, and finds out what has become of them since. */
+/** Locks rows that a statement has read, and detects later changes to them. */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Locked, LockMode, Waiting } from "../../transactions/index.ts";
 import { differIn, type Table } from "../catalog/table.ts";
@@ -111,7 +111,7 @@ async function acquire(
     const [locked] = await lockKeys(execution, [key], { ...lock, wait: "skip" });
     if (locked) return locked;
     if (keepsSnapshot(execution)) {
-      // A row that has changed already fails at once, whoever holds it now.
+      // A row that has changed already fails without a wait for its present holder.
       const newest = await execution.transaction.latest().get(key);
       const isSame = lock.mode === "key-share" ? keepsKey(table, found, newest) : newest === found.stored;
       if (!isSame) throw concurrentUpdate();

@@ -2,7 +2,7 @@
  * Stored rows: a version byte, a byte that says whether the primary key has ever changed, the row id, and then for each
  * attribute its length plus one (0 for null; seven bits a byte, low ones first) and its bytes.
  *
- * The id stays through updates. It tells a row that was updated from one that was deleted and inserted again.
+ * Updates keep the id, which distinguishes an updated row from one that was deleted and inserted again.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { unknownFormat } from "../catalog/definition.ts";

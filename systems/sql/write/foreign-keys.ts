@@ -1,6 +1,6 @@
 /**
- * Enforces foreign keys at the end of a statement. A child locks its parent in "key-share", so whoever has deleted a
- * parent or changed its key has waited for all its children, and finds them among the newest committed rows.
+ * Enforces foreign keys at the end of a statement. A child locks its parent in "key-share", so a transaction that
+ * deletes a parent or changes its key has waited for all children, and finds them among the newest committed rows.
  */
 import type { ForeignKey, ReferentialAction, RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";

@@ -1,8 +1,8 @@
 /**
  * Writes rows with their index entries, and keeps them unique.
  *
- * A row's lock also covers its index entries. Only a new unique key is locked itself; whoever finds one taken waits for
- * the writer of the row that has it.
+ * A row's lock also covers its index entries. Only a new unique key is locked itself. If the key is taken, the
+ * statement waits for the writer of the row that has it.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { type Locked, TRANSACTION_LIMITS } from "../../transactions/index.ts";

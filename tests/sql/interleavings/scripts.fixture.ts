@@ -106,6 +106,7 @@ export const SCRIPTS: { readonly [name: string]: string } = {
   "an index waits for writers but not for readers": `3 SELECT 1 FROM t FOR KEY SHARE | 1 ${bump(1)} | 2 CREATE INDEX ON t (n) | 1 COMMIT
     | 3 SELECT id FROM t WHERE n = 0 ORDER BY id | 3 INSERT INTO t VALUES (4, 40, 0) | 2 COMMIT | 3 SELECT id FROM t WHERE n = 0 ORDER BY id`,
   "a reader commits other writes after an index is built": `1 SELECT count(*) FROM t | 1 UPDATE child SET n = 1 | 2 CREATE INDEX ON t (n) | 2 COMMIT`,
+  "the first statement waits for a table": `1 CREATE INDEX ON t (n) | 1 ${bump(1)} | 2 ${bump(1)} | 1 COMMIT`,
   "a unique index sees a writer's duplicate": `1 INSERT INTO child VALUES (7, 2) | 2 CREATE UNIQUE INDEX ON child (parent) | 1 COMMIT`,
   "a waiting writer gets the new unique index":
     "1 CREATE UNIQUE INDEX ON child (parent) | 2 INSERT INTO child VALUES (7, 2) | 1 COMMIT",
