@@ -17,6 +17,7 @@ import { benchMysql } from "./mysql.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
+import { benchSql } from "./sql.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
 import { benchTry } from "./try.ts";
@@ -42,6 +43,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["ranges", benchRanges],
   ["gateway", benchGateway],
   ["mysql", benchMysql],
+  ["sql", benchSql],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
