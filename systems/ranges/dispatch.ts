@@ -1,7 +1,9 @@
 /** What a node does with each message on its socket. */
 import type { Address } from "../../sim/host.ts";
+import type { Bytes } from "../kit/byte-string.ts";
 import type { NodeContext } from "./context.ts";
 import { contains } from "./keys.ts";
+import type { Office } from "./office.ts";
 import { type Body, bytesOf } from "./parcel.ts";
 import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
 import type { Replica } from "./replica.ts";
@@ -34,6 +36,12 @@ export function dispatchRequest(
 ): void {
   const answer = serve(context, store, request, respond);
   if (answer !== null) respond({ id: request.id, to: request.to, ...answer });
+}
+
+/** The tenure that serves a service's key in this range now, if there is one. */
+export function officeOf({ services }: NodeContext, { replicas }: Store, range: number, key: Bytes): Office | null {
+  const office = replicas.get(range)?.leader?.holder.office;
+  return office && services.has(key.charCodeAt(0)) && contains(office.descriptor, key) ? office : null;
 }
 
 /** Null if a tenure has taken the request. */

@@ -32,6 +32,10 @@ export class Latches {
 
   add(claim: Claim): void {
     const isFirst = this.#waiting.size === 0;
+    if (isFirst && !this.#isRunning && !this.#isBlocked(claim, [])) {
+      this.#runAtOnce(claim);
+      return;
+    }
     const isFree = !isFirst && !this.#isBlocked(claim, this.#waiting);
     this.#waiting.add(claim);
     if (isFirst || isFree) this.advance();
@@ -62,6 +66,19 @@ export class Latches {
   failAll(): void {
     for (const claim of this.#waiting) claim.fail();
     this.#waiting.clear();
+  }
+
+  /** As `advance` would, without the cost of the queue. */
+  #runAtOnce(claim: Claim): void {
+    const now = this.#leasedNow();
+    if (now === null) {
+      this.#waiting.add(claim);
+      return;
+    }
+    this.#isRunning = true;
+    if (claim.run(now) && claim.spans.length > 0) this.#held.add(claim);
+    this.#isRunning = false;
+    this.advance();
   }
 
   #isBlocked(claim: Claim, earlier: Iterable<Claim>): boolean {

@@ -12,7 +12,7 @@ import { Latches } from "./latches.ts";
 import { Load } from "./load.ts";
 import { type Body, Parcel, unpack } from "./parcel.ts";
 import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.ts";
-import { type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
+import { type Call, type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
 import type { RangeState } from "./state.ts";
 import { ServiceTenure, type TenureBase } from "./tenure.ts";
 import type { Answer, RequestMessage, Respond } from "./wire.ts";
@@ -33,6 +33,8 @@ type Asked = { readonly request: RequestMessage<Body>; readonly respond: Respond
 export class Office {
   readonly load: Load;
   readonly latches: Latches;
+  /** As at the start of the tenure. Its bounds stay. */
+  readonly descriptor: Descriptor;
   readonly #context: NodeContext;
   readonly #state: RangeState;
   readonly #record: Omit<RangeTenureRecord, "isOpen">;
@@ -46,6 +48,7 @@ export class Office {
     const { id: range, generation, start, end } = state.descriptor;
     this.#context = context;
     this.#state = state;
+    this.descriptor = state.descriptor;
     this.load = new Load(limits, host.clock.monotonicUs());
     this.latches = new Latches(leasedNow);
     this.#record = { host: host.name, range, generation, lease: state.lease.sequence, start, end, floor: state.floor };
@@ -77,6 +80,15 @@ export class Office {
       this.#active.set(id, asked);
       void this.#handle(this.#desks.get(service)!, asked);
     }
+  }
+
+  /**
+   * Hands the first copy of a request straight to its service, with no reply message and no redirect at the end of the
+   * tenure. Rejects as the handler does. The key is the service's own, and must be within the range.
+   */
+  call(prefix: number, body: Body, call: Call): Promise<unknown> {
+    const { protocol, handler } = this.#desks.get(prefix)!;
+    return handler.handle(decodeRequest(protocol, body), call);
   }
 
   /** Resolves once the lease covers the present, so that the range's state is the latest. */

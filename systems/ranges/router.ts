@@ -7,6 +7,7 @@ import { DATA_START, type Descriptor } from "./descriptor.ts";
 import { ignoreExpected, RangesError } from "./errors.ts";
 import { contains, type Span, serviceSpan, wholeKey } from "./keys.ts";
 import { NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
+import type { Office } from "./office.ts";
 import { type Body, bytesOf } from "./parcel.ts";
 import { bodyOf, type Pending, resultOf } from "./pending.ts";
 import { CONTROL, METADATA } from "./protocols.ts";
@@ -35,7 +36,12 @@ const PAUSE_US_FIRST = 2_000;
 const HOPS_MAX = 3;
 
 /** The node that a router runs on. */
-type Home = { readonly name: string; serve(request: RequestMessage<Body>, respond: Respond): void };
+type Home = {
+  readonly name: string;
+  serve(request: RequestMessage<Body>, respond: Respond): void;
+  /** Null unless the node is its whole cluster. Then a tenure always answers, and there is no other node to ask. */
+  soleOffice(range: number, key: Bytes): Office | null;
+};
 
 export class RangeRouter implements Router {
   readonly clock: HybridClock;
@@ -76,17 +82,31 @@ export class RangeRouter implements Router {
     protocol: Protocol<Request, Response>,
     own: Bytes,
     request: Request,
-    { timeoutUs = this.#settings.timeoutUs }: { readonly timeoutUs?: number } = {},
+    options?: { readonly timeoutUs?: number },
   ): Promise<Routed<Response>> {
+    const timeoutUs = options?.timeoutUs ?? this.#settings.timeoutUs;
     const { prefix: service } = protocol;
     const body = bodyOf(protocol, own, request, timeoutUs);
     const key = service === CONTROL.prefix ? own : wholeKey(service, own);
     if (this.#pending.size >= REQUESTS_MAX)
       throw new RangesError("unavailable", `${REQUESTS_MAX} requests are waiting.`);
     const id = `${this.#name}.${(++this.#count).toString(36)}`;
+    const issued = this.clock.now();
+    const range = options === undefined && service !== CONTROL.prefix && !this.#isClosed ? this.cached(key) : undefined;
+    const office = range && this.#home?.soleOffice(range.id, key);
+    if (office) {
+      try {
+        const response = (await office.call(service, body, { id, issued, key: own })) as Response;
+        return { response, range: office.descriptor.id, bounds: serviceSpan(service, office.descriptor) };
+      } catch (error) {
+        if (error instanceof RangesError && error.code === "invalid") throw error;
+        // As after a redirect, the request is repeated under its id. Any other error crashes the node.
+        await new Promise<void>((resolve) => this.#host.spawn("retry", async () => resolve(ignoreExpected(error))));
+      }
+    }
     const { offsetUsMax } = this.clock;
     const pending: Pending = {
-      request: { kind: "request", id, service, key, issued: this.clock.now(), offsetUsMax, body },
+      request: { kind: "request", id, service, key, issued, offsetUsMax, body },
       deadlineUs: this.#host.clock.monotonicUs() + timeoutUs,
       asked: null,
       known: new Map(),

@@ -73,6 +73,8 @@ export type Tenure<Row, Response, Command> = {
   readonly clock: HybridClock;
   readonly host: Host;
   readonly router: Router;
+  /** Of the last command that was applied. The rows change only with it. */
+  readonly index: number;
   /** False once it has ended. */
   isOpen(): boolean;
   /** The applied rows, without any check: a hint for background work, which must not reach a client. */

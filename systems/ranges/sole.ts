@@ -22,7 +22,8 @@ const LIMITS: Partial<RangeLimits> = {
   mergeBytes: 0,
   tickUs: SECOND_US,
   resultUs: SOLE_TIMEOUT_US,
-  requestsMax: 16_384,
+  // The transaction service lets half as many requests wait for locks.
+  requestsMax: 32_768,
 };
 
 /** It starts at the wall clock, then follows the monotonic clock, and accepts every timestamp. */

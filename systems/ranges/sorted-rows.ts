@@ -24,6 +24,8 @@ const LEAF_ITEMS_MAX = 256;
 export class SortedRows {
   /** In order, and none is empty. */
   #leaves: Item[][] = [];
+  /** Between each leaf and the next: above all keys of the one, and at or below those of the other. */
+  #bounds: Bytes[] = [];
   #bytes = 0;
   #recent = 0;
 
@@ -59,7 +61,10 @@ export class SortedRows {
       this.#bytes -= old.bytes;
       leaf[place] = item;
     } else leaf.splice(place, 0, item);
-    if (leaf.length > LEAF_ITEMS_MAX) this.#leaves.splice(at + 1, 0, leaf.splice(LEAF_ITEMS_MAX / 2));
+    if (leaf.length <= LEAF_ITEMS_MAX) return;
+    const right = leaf.splice(LEAF_ITEMS_MAX / 2);
+    this.#leaves.splice(at + 1, 0, right);
+    this.#bounds.splice(at, 0, right[0]!.key);
   }
 
   delete(key: Bytes): void {
@@ -68,20 +73,24 @@ export class SortedRows {
     const place = placeOf(leaf, key);
     if (leaf[place]?.key !== key) return;
     this.#bytes -= leaf.splice(place, 1)[0]!.bytes;
-    if (leaf.length === 0) this.#leaves.splice(at, 1);
+    if (leaf.length > 0) return;
+    this.#leaves.splice(at, 1);
+    this.#bounds.splice(Math.max(0, at - 1), 1);
   }
 
   scan({ start, end }: Span, visit: (item: Item) => boolean | undefined, isBackward: boolean): void {
     const leaves = this.#leaves;
-    if (leaves.length === 0) return;
-    const first = this.#leafOf(start);
-    const last = end === null ? leaves.length - 1 : this.#leafOf(end);
-    for (let step = 0; step <= last - first; step++) {
-      const at = isBackward ? last - step : first + step;
+    const from = isBackward ? end : start;
+    const first = from === null ? leaves.length - 1 : this.#leafOf(from);
+    const step = isBackward ? -1 : 1;
+    for (let at = first; at >= 0 && at < leaves.length; at += step) {
       const leaf = leaves[at]!;
-      const from = at === first ? placeOf(leaf, start) : 0;
-      const to = at === last && end !== null ? placeOf(leaf, end) : leaf.length;
-      for (let i = 0; i < to - from; i++) if (visit(leaf[isBackward ? to - 1 - i : from + i]!) === false) return;
+      const place = at === first && from !== null ? placeOf(leaf, from) : isBackward ? leaf.length : 0;
+      for (let i = isBackward ? place - 1 : place; i >= 0 && i < leaf.length; i += step) {
+        const item = leaf[i]!;
+        const isBeyond = isBackward ? item.key < start : end !== null && item.key >= end;
+        if (isBeyond || visit(item) === false) return;
+      }
     }
   }
 
@@ -101,22 +110,38 @@ export class SortedRows {
   #fill(items: readonly Item[]): void {
     this.#leaves = [];
     for (let at = 0; at < items.length; at += LEAF_ITEMS_MAX) this.#leaves.push(items.slice(at, at + LEAF_ITEMS_MAX));
+    this.#bounds = this.#leaves.slice(1).map((leaf) => leaf[0]!.key);
     this.#bytes = items.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** The last leaf that starts at or before a key, or else the first. */
+  /** The leaf in which a key belongs. */
   #leafOf(key: Bytes): number {
-    const leaves = this.#leaves;
+    const bounds = this.#bounds;
+    const recent = this.#recent;
     // Most calls are for the key of the call before, or for one near it.
-    const isAbove = this.#recent < leaves.length && leaves[this.#recent]![0]!.key <= key;
-    if (isAbove && (this.#recent === leaves.length - 1 || key < leaves[this.#recent + 1]![0]!.key)) return this.#recent;
-    this.#recent = Math.max(0, countBefore(leaves, (leaf) => leaf[0]!.key <= key) - 1);
+    const isAbove = recent === 0 || (recent <= bounds.length && bounds[recent - 1]! <= key);
+    if (!isAbove || (recent < bounds.length && key >= bounds[recent]!)) {
+      let low = 0;
+      for (let high = bounds.length; low < high; ) {
+        const middle = (low + high) >>> 1;
+        if (bounds[middle]! <= key) low = middle + 1;
+        else high = middle;
+      }
+      this.#recent = low;
+    }
     return this.#recent;
   }
 }
 
+/** As `countBefore`, without the calls of a callback. */
 function placeOf(items: readonly Item[], key: Bytes): number {
-  return countBefore(items, (item) => item.key < key);
+  let low = 0;
+  for (let high = items.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (items[middle]!.key < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 type Table = { readonly descriptor: Span; readonly rows: SortedRows; readonly thresholds: Map<number, number> };

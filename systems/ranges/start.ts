@@ -6,7 +6,7 @@ import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { NodeContext } from "./context.ts";
 import { Custody } from "./custody.ts";
 import { DATA_START } from "./descriptor.ts";
-import { dispatch, dispatchRequest } from "./dispatch.ts";
+import { dispatch, dispatchRequest, officeOf } from "./dispatch.ts";
 import { firstRanges } from "./first-ranges.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { metadataService } from "./metadata.ts";
@@ -91,7 +91,11 @@ export async function bootNode(
   }
   isBooted = true;
   if (options.hasDirectPath === true)
-    router.settle({ name, serve: (request, respond) => dispatchRequest(context, store, request, respond) });
+    router.settle({
+      name,
+      serve: (request, respond) => dispatchRequest(context, store, request, respond),
+      soleOffice: (range, key) => (isSole ? officeOf(context, store, range, key) : null),
+    });
   if (isSole) await untilServing(host, store);
   new Upkeep(context, store, registry).start();
   const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());

@@ -61,6 +61,10 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
     this.#service = service;
   }
 
+  get index(): number {
+    return this.#base.state.index;
+  }
+
   isOpen(): boolean {
     return this.#base.isOpen();
   }

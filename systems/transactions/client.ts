@@ -2,7 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
-import { backOff } from "./coordinator.ts";
+import { backOff, type Coordinator } from "./coordinator.ts";
 import type { Encoding } from "./encoding.ts";
 import { TransactionRetryError } from "./errors.ts";
 import type { Session, SessionOptions } from "./locking.ts";
@@ -38,14 +38,24 @@ export function transactionClient(
   router: Router,
   options: TransactionClientOptions = {},
 ): TransactionClient {
+  return listingClient(host, router, options, null);
+}
+
+/** A client that keeps its open transactions in `open`. */
+export function listingClient(
+  host: Host,
+  router: Router,
+  options: TransactionClientOptions,
+  open: Coordinator["open"],
+): TransactionClient {
   const { encoding = "utf8", ...given } = options;
   if (encoding !== "utf8" && encoding !== "latin1") throw new RangeError('encoding must be "utf8" or "latin1".');
   const limits = clientLimitsOf(given);
   const newId = (): string => `${router.clock.now().toString(36)}.${host.random.uint32().toString(36)}`;
   const begin = (wanted: TransactionOptions, priority: Timestamp): Transaction =>
-    new Attempt({ host, router, limits, self: { id: newId(), priority } }, isolationOf(wanted), encoding);
+    new Attempt({ host, router, limits, open, self: { id: newId(), priority } }, isolationOf(wanted), encoding);
   return {
-    session: (wanted = {}) => new LockingSession({ host, router, limits }, newId(), encoding, wanted),
+    session: (wanted = {}) => new LockingSession({ host, router, limits, open }, newId(), encoding, wanted),
     begin: (wanted = {}) => begin(wanted, router.clock.now()),
     run: async (body, wanted = {}) => {
       // Every attempt has the age of the first, so it wins its conflicts in the end.

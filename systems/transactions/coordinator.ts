@@ -1,6 +1,7 @@
 /** What the parts of one transaction share in its client. */
 import type { CoordinatorRecord } from "../../checkers/txn/record.ts";
 import type { Host } from "../../sim/host.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
 import { TransactionRetryError } from "./errors.ts";
 import type { ClientLimits } from "./options.ts";
@@ -11,6 +12,8 @@ export type Coordinator = {
   readonly router: Router;
   readonly limits: ClientLimits;
   readonly self: Contender;
+  /** Where the client lists its open transactions, if its store asks for them. */
+  readonly open: Set<Contender> | null;
 };
 
 type Step<Record = CoordinatorRecord> = Record extends unknown ? Omit<Record, "txn"> : never;
@@ -20,6 +23,15 @@ const PAUSE_US_MAX = 64_000;
 
 export function observeStep({ host, self }: Coordinator, step: Step): void {
   host.observe("txn.coordinator", (): CoordinatorRecord => ({ ...step, txn: self.id }));
+}
+
+export function noteOutcome(
+  coordinator: Coordinator,
+  outcome: "committed" | "aborted" | "ambiguous",
+  timestamp: Timestamp,
+): void {
+  coordinator.open?.delete(coordinator.self);
+  observeStep(coordinator, { kind: "outcome", outcome, timestamp });
 }
 
 /** A random pause that doubles with each of the `count` earlier ones. */

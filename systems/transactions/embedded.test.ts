@@ -4,7 +4,9 @@ import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { replaceFile } from "../kit/files.ts";
 import { adminOf, PREFIXES, wholeKey } from "../ranges/index.ts";
+import { spanOf } from "../ranges/keys.ts";
 import { type EmbeddedStore, startEmbeddedStore, transactionClient } from "./index.ts";
+import { send } from "./scatter.ts";
 
 const SECOND = 1_000_000;
 const DAY = 86_400 * SECOND;
@@ -61,6 +63,34 @@ test("a transaction outlasts clock steps and a pause", async () => {
     return db.run((later) => later.get("a"));
   };
   expect(await boots([script])).toEqual(["1"]);
+});
+
+test("old versions are kept for an open transaction, and collected once it ends", async () => {
+  const script: Script = async (store, host, control) => {
+    const ask = async (timestamp: number): Promise<string> => {
+      const span = spanOf("count");
+      const reading = {
+        span,
+        timestamp,
+        limit: timestamp,
+        observations: [],
+        skipped: [],
+        entriesMax: 1,
+        isBackward: false,
+      };
+      return (await send(store.router, "count", { kind: "read", txn: "probe", ...reading })).kind;
+    };
+    await increment(store, host, control);
+    const txn = store.db.session().begin({ isolation: "snapshot" });
+    const [reader, timestamp] = [txn.statement(), store.router.clock.now()];
+    await increment(store, host, control);
+    await host.timers.sleep(90 * SECOND);
+    const seen = [await reader.get("count"), await ask(timestamp)];
+    txn.rollback();
+    await host.timers.sleep(12 * SECOND);
+    return [...seen, await ask(timestamp)];
+  };
+  expect(await boots([script])).toEqual([["1", "entries", "refused"]]);
 });
 
 test("a read takes no event, and an idle minute about one a second", async () => {

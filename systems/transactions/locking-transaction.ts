@@ -4,7 +4,7 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains } from "../ranges/keys.ts";
 import { Commit, type Committing } from "./commit.ts";
 import { CommitLocks } from "./commit-locks.ts";
-import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
+import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, encodeValue } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import { HeldKeys } from "./held-keys.ts";
@@ -37,10 +37,11 @@ export class LockingAttempt implements LockingTransaction, Reads {
   #failure: unknown = null;
 
   constructor(session: LockingSession, id: Bytes, isolation: Isolation) {
-    const { host, router, limits } = session.locker.client;
+    const { host, router, limits, open } = session.locker.client;
     const priority = router.clock.now();
     this.isolation = isolation;
-    this.coordinator = { host, router, limits, self: { id, priority } };
+    this.coordinator = { host, router, limits, open, self: { id, priority } };
+    open?.add(this.coordinator.self);
     this.encoding = session.encoding;
     this.#session = session;
     this.#held = new HeldKeys(session.locker);
@@ -167,7 +168,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
   #end(outcome: "committed" | "aborted" | "ambiguous", timestamp: Timestamp, isReleased: boolean): void {
     this.#isOpen = false;
     this.isOver = true;
-    observeStep(this.coordinator, { kind: "outcome", outcome, timestamp });
+    noteOutcome(this.coordinator, outcome, timestamp);
     this.#session.locker.endTransaction(isReleased);
   }
 

@@ -11,11 +11,11 @@ export type Waiting = {
   /** For a key that another session has locked: wait, reject with LockError, or leave it out. Default: "wait". */
   readonly wait?: "wait" | "nowait" | "skip";
   /** Ends the wait. The call rejects with the signal's reason. */
-  readonly signal?: Cancellation;
+  readonly signal?: Cancellation | undefined;
   /** After waiting this long for one key, the call rejects with LockError. Default: no limit. */
-  readonly timeoutUs?: number;
+  readonly timeoutUs?: number | undefined;
   /** How long it waits for one key before it looks for a deadlock. Default: 1 s. */
-  readonly deadlockUs?: number;
+  readonly deadlockUs?: number | undefined;
   /** Marks the lock as a writer's, for which `inspect` waits. */
   readonly isWrite?: boolean;
   /** It waits only for holders, not behind other waiters. */

@@ -14,11 +14,16 @@ import { serveRead, serveRefresh } from "./serve-reads.ts";
 import { serveCommit, serveHeartbeat, servePush, serveRollback } from "./serve-records.ts";
 import { serveResolveSpan } from "./serve-spans.ts";
 import { serveIntents, serveOnePhase, serveResolve } from "./serve-writes.ts";
-import { Sweeper } from "./sweeper.ts";
+import { type OldestNeeded, Sweeper } from "./sweeper.ts";
 import { TimestampCache } from "./timestamp-cache.ts";
 
 /** For the `services` of every node. Throws RangeError for an unknown or invalid option. */
 export function transactionService(options: Partial<ServiceLimits> = {}): AnyService {
+  return serviceKeeping(options, (now) => now);
+}
+
+/** The service on a node that knows its clients' open transactions. */
+export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: OldestNeeded): AnyService {
   const limits = serviceLimitsOf(options);
   /** A random name for the clock of each running node. Host names would not tell two processes apart. */
   const nodes = new WeakMap<HybridClock, number>();
@@ -37,7 +42,7 @@ export function transactionService(options: Partial<ServiceLimits> = {}): AnySer
       locks.open(tenure.bounds, tenure.inherited);
       const cache = new TimestampCache(tenure.floor, limits.cacheEntriesMax);
       const holder = { tenure, limits, node, cache, locks, waitingRequests: 0 };
-      const sweeper = new Sweeper(holder);
+      const sweeper = new Sweeper(holder, oldestNeeded);
       const detector = new DeadlockDetector(holder);
       return {
         handle: async (request, call) =>

@@ -164,6 +164,7 @@ export class Stage {
     this.#nodes.set(name, node);
     const { host, clock } = node;
     const { bounds } = range;
+    const { log } = this;
     const rows = this.#rowsOf(range);
     const enter = (spans: readonly Span[], timestamp: number | null): number => {
       if (!spans.every((span) => covers(bounds, span))) throw new Error("A span is outside the range.");
@@ -175,9 +176,18 @@ export class Stage {
     range.node = node;
     host.observe("ranges.tenure", () => ({ ...bounds, host: name, isOpen: true }));
     range.handler = this.#service.open({
-      ...{ range: range.id, bounds, floor, clock, host, rows, isOpen: () => true },
+      range: range.id,
+      bounds,
+      floor,
+      clock,
+      host,
+      rows,
+      isOpen: () => true,
       inherited,
       requestsMax: 1_024,
+      get index() {
+        return log.length;
+      },
       router: this.#router(node, (request, deliver) => this.nodeTap(request, deliver)),
       read: async (spans, timestamp, query) => {
         enter(spans, timestamp);

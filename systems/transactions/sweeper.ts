@@ -21,17 +21,24 @@ const TASKS_MAX = 256;
 
 type Found = { garbage: Bytes[]; removable: Bytes[]; unfinished: TransactionRecord[]; intents: Blocker[] };
 
+/** The lowest timestamp at which a client may still read, if that is known. Versions are kept from there on. */
+export type OldestNeeded = (now: Timestamp) => Timestamp;
+
 export class Sweeper {
   readonly #holder: Leaseholder;
+  readonly #oldestNeeded: OldestNeeded;
   /** The ids of committed transactions that have a record here and no intent left. */
   readonly #resolved = new Set<Bytes>();
   readonly #tasks = new Set<string>();
   /** Where the current sweep continues; null between sweeps. */
   #cursor: Bytes | null = null;
   #dueUs = 0;
+  /** The range's index at the start of the last sweep, unless that sweep has met a row that will need work. */
+  #tidyIndex: number | null = null;
 
-  constructor(holder: Leaseholder) {
+  constructor(holder: Leaseholder, oldestNeeded: OldestNeeded) {
     this.#holder = holder;
+    this.#oldestNeeded = oldestNeeded;
   }
 
   /** Starts to resolve the intents of a transaction that has committed at `timestamp`, or (null) was aborted. */
@@ -45,8 +52,11 @@ export class Sweeper {
   }
 
   async tick(): Promise<void> {
-    const { host } = this.#holder.tenure;
-    if (this.#cursor === null && host.clock.monotonicUs() < this.#dueUs) return;
+    const { host, index } = this.#holder.tenure;
+    if (this.#cursor === null) {
+      if (host.clock.monotonicUs() < this.#dueUs || this.#tidyIndex === index) return;
+      this.#tidyIndex = index;
+    }
     await this.#step();
     while (this.#cursor !== null) {
       await host.timers.sleep(STEP_PAUSE_US);
@@ -59,7 +69,7 @@ export class Sweeper {
     const { tenure, limits } = this.#holder;
     this.#dueUs = tenure.host.clock.monotonicUs() + limits.sweepUs;
     const now = tenure.clock.now();
-    const threshold = now - limits.retentionUs;
+    const threshold = Math.min(now - limits.retentionUs, this.#oldestNeeded(now));
     const { garbage, removable, unfinished, intents } = this.#search(now, threshold);
     for (const { owner, status, timestamp, keys, spans } of unfinished) {
       if (status === "committed") this.finish(owner, timestamp, { keys, spans });
@@ -89,6 +99,7 @@ export class Sweeper {
   }
 
   #examine(key: Bytes, { history, intent, record }: Row, found: Found, now: Timestamp, threshold: Timestamp): void {
+    if (intent !== null || record !== null || history?.older !== null || history.value === null) this.#tidyIndex = null;
     if (hasGarbage(history, threshold)) found.garbage.push(key);
     if (intent !== null && now >= intent.owner.expires)
       found.intents.push({ key, timestamp: intent.timestamp, owner: intent.owner });

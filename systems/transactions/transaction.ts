@@ -3,7 +3,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
 import { Commit } from "./commit.ts";
-import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
+import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, encodeValue, type ScanOptions, spanOfScan } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import type { Entry } from "./protocol.ts";
@@ -61,6 +61,7 @@ export class Attempt implements Transaction {
     this.isolation = isolation;
     this.#coordinator = coordinator;
     this.#encoding = encoding;
+    coordinator.open?.add(coordinator.self);
     observeStep(coordinator, { kind: "begin", isolation, priority: coordinator.self.priority });
     this.#snapshot = isolation === "read-committed" ? null : new Snapshot(coordinator);
   }
@@ -109,17 +110,17 @@ export class Attempt implements Transaction {
     try {
       const timestamp = await this.#commitWrites();
       this.#coordinator.router.clock.update(timestamp);
-      observeStep(this.#coordinator, { kind: "outcome", outcome: "committed", timestamp });
+      noteOutcome(this.#coordinator, "committed", timestamp);
       return timestamp;
     } catch (error) {
       const outcome = error instanceof AmbiguousCommitError ? "ambiguous" : "aborted";
-      observeStep(this.#coordinator, { kind: "outcome", outcome, timestamp: 0 });
+      noteOutcome(this.#coordinator, outcome, 0);
       throw asFailure(error);
     }
   }
 
   rollback(): void {
-    if (this.#isOpen) observeStep(this.#coordinator, { kind: "outcome", outcome: "aborted", timestamp: 0 });
+    if (this.#isOpen) noteOutcome(this.#coordinator, "aborted", 0);
     this.#isOpen = false;
   }
 

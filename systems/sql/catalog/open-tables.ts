@@ -86,7 +86,7 @@ export class OpenTables {
     const key = relationKey(name);
     if (!this.#holds(key, mode)) {
       const transaction = this.#transaction;
-      let [locked] = await transaction.lock([key], mode, { ...waiting, wait: "skip" });
+      let [locked] = await transaction.lock([key], mode, { signal: waiting.signal, wait: "skip" });
       if (!locked && (await this.peek(name)) !== null) {
         // Postgres has taken the transaction's snapshot before it waits for a table.
         if (transaction.isolation !== "read-committed") transaction.statement();

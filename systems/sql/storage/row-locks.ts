@@ -27,7 +27,9 @@ export function keepsSnapshot({ transaction }: Execution): boolean {
 /** As in Postgres, a request for a row does not queue behind waiters if it is compatible with the holders. */
 export function lockKeys(execution: Execution, keys: readonly Bytes[], lock: RowLock): Promise<(Locked | null)[]> {
   const { mode, wait = "wait", isWrite = false } = lock;
-  return execution.transaction.lock(keys, mode, { ...execution.waiting, wait, isWrite, isOvertaking: true });
+  const { signal, timeoutUs, deadlockUs } = execution.waiting;
+  // Fields after a spread are slow, and this runs for each row.
+  return execution.transaction.lock(keys, mode, { signal, timeoutUs, deadlockUs, wait, isWrite, isOvertaking: true });
 }
 
 /**

@@ -203,7 +203,7 @@ export class RowWriter {
   async #claim(bound: BoundIndex, key: Bytes): Promise<Locked | Holder> {
     const execution = this.#execution;
     for (let wait: RowLock["wait"] = "skip"; ; wait = "wait") {
-      const locked = this.#useAhead(key) ?? (await lockKeys(execution, [key], { ...EXCLUSIVE, wait }))[0];
+      const locked = this.#useAhead(key) ?? (await lockKeys(execution, [key], { wait, ...EXCLUSIVE }))[0];
       if (locked?.value === null) {
         // Postgres would let the snapshot see two rows with one key.
         const isStale = locked.isChanged && keepsSnapshot(execution);
