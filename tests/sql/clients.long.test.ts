@@ -57,6 +57,12 @@ test.each([
   [{ PGSSLMODE: "require" }, "server does not support SSL"],
 ])("psql with %j is refused", (env, message) => expect(psql(guarded, ["select 1"], env)).rejects.toThrow(message));
 
+test("with its own store, the server listens on nothing but its SQL port", async () => {
+  const { stdout } = await run("ss", ["--listening", "--tcp", "--udp", "--numeric", "--processes"]);
+  const own = stdout.split("\n").filter((line) => line.includes(`pid=${guarded.pid},`));
+  expect(own).toEqual([expect.stringMatching(`^tcp .* 127.0.0.1:${guarded.port} `)]);
+});
+
 test("committed rows survive SIGKILL, and SIGTERM ends a running statement", async () => {
   const directory = temporaryFolder();
   const first = await start({ directory });

@@ -6,7 +6,7 @@ export type Parameter = {
   /** As SHOW spells it. */
   readonly name: string;
   readonly initial: string;
-  /** The client is told of every change. */
+  /** The server sends ParameterStatus for every change. */
   readonly isReported?: boolean;
   /** Returns the value as SHOW prints it. Absent if the parameter cannot be changed. */
   readonly read?: (text: string, name: string) => string;

@@ -38,6 +38,7 @@ export class Settings {
 
   durationUs(name: string): number {
     const text = this.get(name);
+    // Every statement reads these, mostly with their default values.
     return text === "0" ? 0 : text === "1s" ? 1_000_000 : 1_000 * millisecondsOf(text);
   }
 

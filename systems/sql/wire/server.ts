@@ -21,7 +21,7 @@ export type SqlServer = {
   close(): Promise<void>;
 };
 
-/** A client that has vanished must not hold its locks for ever. */
+/** A client that has vanished must not hold its locks forever. */
 const KEEP_ALIVE: KeepAliveOptions = { idleUs: 60_000_000, intervalUs: 10_000_000, probesMax: 6 };
 /** Connections without a session, which cancel requests need when all sessions are taken. */
 const HANDSHAKES_MAX = 1_024;
