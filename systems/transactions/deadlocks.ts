@@ -15,7 +15,8 @@ const WAITS_MAX = 16_384;
 /** A wait that is not reported for this long has ended. */
 const REPORT_LIFE_US = 1_000_000;
 
-type Wait = RequestOf<"report"> & { readonly first: Timestamp; readonly heardUs: number };
+/** `first` is the time of its first report, and `due` that of the first with `isChecking`. */
+type Wait = RequestOf<"report"> & { readonly first: Timestamp; readonly due: Timestamp; readonly heardUs: number };
 
 export class DeadlockDetector {
   readonly #tenure: Leaseholder["tenure"];
@@ -46,7 +47,8 @@ export class DeadlockDetector {
     const { session, number } = report.waiter;
     const known = this.#waits.get(session);
     if (known === undefined ? this.#waits.size >= WAITS_MAX : known.waiter.number > number) return null;
-    const wait = { ...report, first: known?.waiter.number === number ? known.first : now, heardUs };
+    const same = known?.waiter.number === number ? known : undefined;
+    const wait = { ...report, first: same?.first ?? now, due: same?.isChecking ? same.due : now, heardUs };
     this.#waits.delete(session);
     this.#waits.set(session, wait);
     return wait;
@@ -59,6 +61,8 @@ export class DeadlockDetector {
     if (cycle === null) return "wait";
     const begun = Math.max(...cycle.map(({ first }) => first));
     if (cycle.some(({ ticket }) => ticket < begun)) return "wait";
+    // As in Postgres, a waiter that was due before the cycle closed is not its victim.
+    if (wait.due < begun) return "wait";
     // Without it, the other members find no cycle.
     this.#waits.delete(wait.waiter.session);
     return "deadlock";

@@ -113,17 +113,22 @@ staged("a failed call locks nothing, and the transaction goes on", async (stage)
   await txn.commit();
 });
 
-staged("a deadlock over two nodes has one victim", async (stage) => {
-  const keys = ["a", "z", "b"];
-  const txns = await Promise.all(keys.map((key) => holder(stage, key, "update")));
-  const outcomes = txns.map(async (txn, i) => {
-    await stage.sleep(i * 50 * MS);
-    const outcome = await outcomeOf(txn.lock([keys[(i + 1) % 3]!], "update"));
-    txn.rollback();
-    return outcome;
+for (const [apartUs, victim] of [
+  [50 * MS, 0],
+  [2 * SECOND, 2],
+] as const) {
+  staged(`a deadlock has one victim, the first that is due after it closes: ${victim}`, async (stage) => {
+    const keys = ["a", "z", "b"];
+    const txns = await Promise.all(keys.map((key) => holder(stage, key, "update")));
+    const outcomes = txns.map(async (txn, i) => {
+      await stage.sleep(i * apartUs);
+      const outcome = await outcomeOf(txn.lock([keys[(i + 1) % 3]!], "update"));
+      txn.rollback();
+      return outcome;
+    });
+    expect(await Promise.all(outcomes)).toEqual(keys.map((_, i) => (i === victim ? "deadlock" : "done")));
   });
-  expect(await Promise.all(outcomes)).toEqual(["deadlock", "done", "done"]);
-});
+}
 
 staged("a cycle through the order of a queue has no victim", async (stage) => {
   const [first, third] = [await holder(stage, "a", "share"), await holder(stage, "z", "update")];
