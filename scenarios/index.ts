@@ -14,6 +14,7 @@ import * as mysql from "./mysql/index.ts";
 import * as supervisor from "./supervisor/index.ts";
 import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
+import * as sql from "./sql/index.ts";
 import * as txn from "./txn/index.ts";
 
 const SYSTEMS = [
@@ -26,6 +27,7 @@ const SYSTEMS = [
   blink,
   ranges,
   txn,
+  sql,
   supervisor,
   mysql,
   gateway,

@@ -20,6 +20,9 @@ export const GUEST_PACKAGES: { readonly [scenario: string]: readonly string[] } 
   "guest-write-file-atomic": ["express", "write-file-atomic"],
   "guest-postgres": ["@electric-sql/pglite", "pg"],
   "guest-etcd": ["@grpc/grpc-js", "etcd3"],
+  ...Object.fromEntries(
+    ["bank", "append", "unique", "queue", "served", "joined"].map((name) => [`sql-${name}`, ["pg"]]),
+  ),
   gateway: GATEWAY,
   "gateway-calm": GATEWAY,
   "gateway-cluster": GATEWAY,

@@ -37,6 +37,8 @@ export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   readonly hasDirectPath?: (context: RangesContext<Own>) => boolean;
   /** Whole keys at which the first ranges are divided, and at which the operator splits. */
   readonly splitKeys: (context: RangesContext<Own>) => readonly Bytes[];
+  /** Starts what else runs on a node, once its replicas have recovered. */
+  readonly onNodeStart?: (host: Host, router: Router, context: RangesContext<Own>) => void;
   readonly client: (host: Host, router: Router, context: RangesContext<Own>) => Client;
   readonly operations: (random: Random, context: RangesContext<Own>) => readonly PlannedOperation[];
   readonly livenessOperations: (process: number, context: RangesContext<Own>) => readonly PlannedOperation[];
@@ -123,7 +125,7 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
   const joinUs = new Random(String(settings.operatorDraw), `join/${name}`).between(0, settings.chaosUs);
   return async (host) => {
     if (host.boot.isClusterFirst && !router.nodes.includes(name)) await host.timers.sleep(joinUs);
-    await startRangeNode(host, {
+    const node = await startRangeNode(host, {
       ...router,
       services: variant.services(context),
       initialSplits,
@@ -131,6 +133,7 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
       limits: rangeLimits(context),
       raft: groupOptions(context),
     });
+    variant.onNodeStart?.(host, node.router, context);
   };
 }
 

@@ -6,7 +6,6 @@ import type { Control } from "../../sim/control.ts";
 import { PREFIXES } from "../../systems/ranges/keys.ts";
 import type { Row } from "../../systems/transactions/rows.ts";
 import { inspectNodes, type LiveNodes, rowsOf } from "../ranges/nodes.ts";
-import type { TxnContext } from "./settings.ts";
 
 /** For the ranges to recover, and then for an expiry, the retention time and three sweeps. */
 const CLEAN_WITHIN_US = 10_000_000;
@@ -32,7 +31,7 @@ export const LOCKING_PATHS: readonly string[] = ALL_PATHS.filter((path) => path 
 
 export function watchTransactions(
   control: Control,
-  { nodes, settings }: TxnContext,
+  { nodes, settings }: { readonly nodes: readonly string[]; readonly settings: { readonly retentionUs: number } },
   options: WatchOptions,
   paths: readonly string[],
 ): Watch {

@@ -21,6 +21,11 @@ const ZONES: readonly Zone[] = [
     path,
     imports: [...scenarios.imports, "scenarios", "runtime/guests"],
   })),
+  {
+    ...scenarios,
+    path: "scenarios/sql",
+    imports: [...scenarios.imports, "scenarios", "runtime/guests", "systems/sql/node/parser.ts"],
+  },
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
 ];

@@ -1,0 +1,105 @@
+/** Transactions that append to lists and read them, by the primary key or through an index, for the checker `list-append`. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { satisfies } from "../../run/checks.ts";
+import type { Check, Outcome } from "../../run/scenario.ts";
+import { seesCompletedAppends } from "../txn/isolation.ts";
+import type { Schema } from "./audit.ts";
+import type { SqlContext } from "./settings.ts";
+import type { Transaction } from "./transaction.ts";
+import type { Workload } from "./workload.ts";
+
+type Micro = readonly [f: "r" | "append", key: number, value: PlainJson];
+
+const UNIQUE_VIOLATION = "23505";
+const RACED = "sql: an insert loses a race, and becomes an update";
+/** The workload moves on to new lists this often, so that inserts race during the whole run. */
+const GENERATION_OPERATIONS = 30;
+
+const INSERT = "INSERT INTO lists VALUES ($1, $1, $2::int::text, $2::int)";
+const APPEND = "items = lists.items || ',' || $2::int::text, newest = $2::int";
+const UPSERT = `${INSERT} ON CONFLICT (id) DO UPDATE SET ${APPEND}`;
+
+const SCHEMA: Schema = {
+  tables: [
+    {
+      name: "lists",
+      columns: "id int PRIMARY KEY, alias int NOT NULL, items text NOT NULL, newest int",
+      indexes: ["(alias)", "(newest)", "(alias, newest)"],
+      lookups: ["alias >= 0", "newest > -100", "alias = 0 AND newest > -100"],
+    },
+  ],
+  setUp: ["CREATE INDEX lists_1 ON lists (newest)"],
+  probe: "UPDATE lists SET newest = newest",
+  problems: ({ lists }) =>
+    lists!
+      .filter(({ items, newest }) => items!.split(",").at(-1) !== newest)
+      .map(({ id, newest }) => `The list ${id} does not end in ${newest}.`),
+  entries: () => [],
+};
+
+async function append(transaction: Transaction, key: number, item: number): Promise<void> {
+  const { random } = transaction;
+  // The checker rejects an item that nobody has appended.
+  if (random.chance(150_000)) await transaction.undone(() => transaction.change(UPSERT, key, -1));
+  if (random.chance(500_000)) {
+    const update = `UPDATE lists SET ${APPEND} WHERE ${random.pick(["id", "alias"])} = $1`;
+    if ((await transaction.change(update, key, item)) === 1) return;
+    if ((await transaction.attempt([UNIQUE_VIOLATION], () => transaction.change(INSERT, key, item))) !== null) return;
+    transaction.host.reachable(RACED);
+  }
+  await transaction.change(UPSERT, key, item);
+}
+
+async function read(transaction: Transaction, key: number): Promise<PlainJson> {
+  const column = transaction.random.pick(["id", "alias"]);
+  const [row] = await transaction.rows(`SELECT items FROM lists WHERE ${column} = $1`, key);
+  return row === undefined ? null : row["items"]!.split(",").map(Number);
+}
+
+async function perform(transaction: Transaction, planned: readonly Micro[]): Promise<Outcome> {
+  const done: Micro[] = [];
+  for (const [f, key, item] of planned) {
+    if (done.length > 0) await transaction.pause();
+    if (f === "append") await append(transaction, key, item as number);
+    done.push([f, key, f === "r" ? await read(transaction, key) : item]);
+  }
+  return { type: "ok", value: done };
+}
+
+/** Without session guarantees: a client may move to a front end whose clock is behind. */
+const MODELS: { readonly [isolation: string]: string } = {
+  serializable: "serializable",
+  "repeatable-read": "snapshot-isolation",
+};
+
+const ISOLATED: Check = {
+  name: "list-append",
+  check: (run) => {
+    const model = MODELS[String(run.settings["isolation"])] ?? "read-committed";
+    return satisfies("list-append", { "consistency-models": model }).check(run);
+  },
+};
+
+const keysOf = ({ settings }: SqlContext): number[] => Array.from({ length: 2 * settings.keys }, (_, key) => key);
+
+export const APPEND_LISTS: Workload = {
+  schema: () => SCHEMA,
+  operations: (random, { settings }) => {
+    let items = 0;
+    return (id) => {
+      const drawStep = (): Micro[] => {
+        const key = Math.floor(id / GENERATION_OPERATIONS) + random.below(settings.keys);
+        const steps: Micro[] = [
+          ["r", key, null],
+          ["append", key, ++items],
+        ];
+        return random.pick([steps, steps.slice(0, 1), steps.slice(1), steps.toReversed()]);
+      };
+      return { f: "txn", value: Array.from({ length: random.between(1, 3) }, drawStep).flat() };
+    };
+  },
+  perform: ({ value }, session) => session.run({}, (transaction) => perform(transaction, value as unknown as Micro[])),
+  reads: (context) => [{ f: "txn", value: keysOf(context).map((key) => ["r", key, null]) }],
+  checks: [ISOLATED, seesCompletedAppends],
+  paths: [RACED],
+};

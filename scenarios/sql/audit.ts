@@ -1,0 +1,79 @@
+/** An audit reads all tables in one snapshot, checks the workload's invariants, and compares indexes with their tables. */
+import type { Outcome } from "../../run/scenario.ts";
+import type { Row } from "./driver.ts";
+import type { Session } from "./session.ts";
+import type { Transaction } from "./transaction.ts";
+
+export type Table = {
+  readonly name: string;
+  readonly columns: string;
+  /** Indexes that come and go, as in CREATE INDEX after the table's name. */
+  readonly indexes: readonly string[];
+  /** Conditions that an index can serve. Together they cover every entry of every index. */
+  readonly lookups: readonly string[];
+};
+
+export type Contents = { readonly [table: string]: readonly Row[] };
+
+export type Schema = {
+  readonly tables: readonly Table[];
+  /** Statements that follow the creation of the tables. */
+  readonly setUp: readonly string[];
+  /** A write that changes no value, and needs the locks that other transactions take. */
+  readonly probe: string;
+  /** Sentences about the invariants that do not hold. */
+  readonly problems: (contents: Contents) => readonly string[];
+  /** The numbers that operations have left; see the check `ledger`. */
+  readonly entries: (contents: Contents) => readonly number[];
+};
+
+/** The column `added_N` has the default N, and no statement sets it. */
+export const ADDED = "added_";
+
+export function numbersOf(rows: readonly Row[], column: string): number[] {
+  return rows.flatMap((row) => (row[column] === null ? [] : [Number(row[column])]));
+}
+
+/** A sentence for each value that several rows have. */
+export function repeats(what: string, values: readonly unknown[]): string[] {
+  return values.flatMap((value, i) => (values.indexOf(value) < i ? [`${what} ${value} occurs twice.`] : []));
+}
+
+/** Unless `isComplete`, it uses one lookup of each table. */
+export function audit(session: Session, schema: Schema, isComplete: boolean): Promise<Outcome> {
+  return session.run({ level: "repeatable-read" }, async (transaction) => {
+    const { host, random } = transaction;
+    // The snapshot precedes the table locks, so an index may be newer than it.
+    await transaction.rows("SELECT 1");
+    await transaction.pause();
+    const contents: { [table: string]: readonly Row[] } = {};
+    for (const { name, lookups } of schema.tables)
+      contents[name] = await readTable(transaction, name, isComplete ? lookups : [random.pick(lookups)]);
+    const problems = [...schema.problems(contents), ...Object.values(contents).flat().flatMap(wrongDefaults)];
+    host.always(problems.length === 0, "invariants-hold", () => problems[0]!);
+    if (isComplete) {
+      const [row] = await transaction.rows("SELECT seedbed_check_indexes() AS found");
+      host.always(row!["found"] === "", "indexes-agree", () => row!["found"]!);
+    }
+    return { type: "ok", result: schema.entries(contents) };
+  });
+}
+
+async function readTable(transaction: Transaction, table: string, lookups: readonly string[]): Promise<readonly Row[]> {
+  const select = `SELECT *, ${lookups.map((lookup, i) => `${lookup} AS is_${i}`).join(", ")} FROM ${table}`;
+  const scanned = await transaction.rows(select);
+  const textOf = (rows: readonly Row[]): string => `[${rows.map((row) => JSON.stringify(row)).sort()}]`;
+  for (const [i, lookup] of lookups.entries()) {
+    const found = textOf(await transaction.rows(`${select} WHERE ${lookup}`));
+    const wanted = textOf(scanned.filter((row) => row[`is_${i}`] === "t"));
+    transaction.host.always(found === wanted, "indexes-agree", () => {
+      return `In ${table}, a lookup of ${lookup} finds ${found}, and a full scan ${wanted}.`;
+    });
+  }
+  return scanned;
+}
+
+function wrongDefaults(row: Row): string[] {
+  const wrong = Object.keys(row).filter((column) => column.startsWith(ADDED) && column !== ADDED + row[column]);
+  return wrong.map((column) => `The column ${column} holds ${row[column]}.`);
+}

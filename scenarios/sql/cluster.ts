@@ -1,0 +1,98 @@
+/** Several front ends on the range store, with its operator, its faults, and the monitor of transactions. */
+import type { Scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
+import type { Router } from "../../systems/ranges/service.ts";
+import { dataPrefix, RELATIONS } from "../../systems/sql/storage/keys.ts";
+import { transactionClient, transactionService } from "../../systems/transactions/index.ts";
+import { combineWatches } from "../raft/groups.ts";
+import { rangesScenario } from "../ranges/cluster.ts";
+import type { RangesContext } from "../ranges/settings.ts";
+import { TXN_SETTINGS } from "../txn/settings.ts";
+import { watchTransactions } from "../txn/watch.ts";
+import { APPEND_LISTS } from "./append.ts";
+import { BANK } from "./bank.ts";
+import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
+import { listed } from "./index.ts";
+import { QUEUE } from "./queue.ts";
+import { SQL_SETTINGS } from "./settings.ts";
+import { UNIQUE } from "./unique.ts";
+import {
+  checksOf,
+  declarePaths,
+  drawOperations,
+  finalOperations,
+  livenessOperations,
+  sqlClient,
+  type Workload,
+} from "./workload.ts";
+
+const SETTINGS = {
+  ...SQL_SETTINGS,
+  nodes: { kind: "choice", of: [3, 3, 4], about: "nodes; each range has replicas on three" },
+  frontEnds: {
+    kind: "choice",
+    of: ["nodes", "nodes", "clients"],
+    about:
+      "the hosts of the front ends: on nodes they suffer every fault, on clients they are killed without the store",
+  },
+  splitBytes: { kind: "choice", of: [8_000, 1_000_000, 1_000_000], about: "size at which a range splits" },
+  operatorEveryUs: {
+    kind: "choice",
+    of: [0, 200_000, 600_000],
+    about: "mean interval between the operator's requests; 0 disables them",
+  },
+  heartbeatUs: { ...TXN_SETTINGS.heartbeatUs, min: 40_000, max: 150_000 },
+  retentionUs: { ...TXN_SETTINGS.retentionUs, min: 300_000 },
+  requestBytesMax: { ...TXN_SETTINGS.requestBytesMax, of: [300, 524_288, 524_288] },
+  hasDirectPath: TXN_SETTINGS.hasDirectPath,
+} as const;
+
+type Context = RangesContext<typeof SETTINGS>;
+
+/** Between the definitions and the data, and before the first tables and indexes. */
+const SPLIT_KEYS = [RELATIONS, ...[1, 2, 3, 4, 5, 6].map((id) => dataPrefix(id))].map((key) =>
+  wholeKey(PREFIXES.transactions, key),
+);
+
+function serve(host: Host, router: Router, context: Context): void {
+  const { heartbeatUs, timeoutUs, requestBytesMax } = context.settings;
+  startFrontEnd(host, transactionClient(host, router, { encoding: "latin1", heartbeatUs, timeoutUs, requestBytesMax }));
+}
+
+function clusterScenario(name: string, workload: Workload): Scenario {
+  return rangesScenario<typeof SETTINGS>({
+    ...listed(name),
+    settings: SETTINGS,
+    services: ({ settings }) => [transactionService({ retentionUs: settings.retentionUs, sweepUs: 400_000 })],
+    hasDirectPath: ({ settings }) => settings.hasDirectPath,
+    splitKeys: () => SPLIT_KEYS,
+    onNodeStart: (host, router, context) => {
+      if (context.settings.frontEnds === "nodes") serve(host, router, context);
+    },
+    client: (host, router, context) => {
+      const { frontEnds } = context.settings;
+      if (frontEnds === "clients") serve(host, router, context);
+      const deployment = { driver: driverOf(host, context), servers: context[frontEnds], isSingleNode: false };
+      declarePaths(host, workload);
+      return sqlClient(host, context, workload, deployment);
+    },
+    operations: (random, context) => drawOperations(random, context, workload),
+    livenessOperations,
+    finalOperations: (context) => finalOperations(context, workload),
+    checks: checksOf(workload),
+    watch: (control, context, options) =>
+      combineWatches(
+        watchTransactions(control, context, options, ["one-phase", "commit"]),
+        watchFrontEnds(control, options),
+      ),
+    killsClients: true,
+    intensityPerMille: 1000,
+    operationsMin: 20,
+  });
+}
+
+export const sqlBank: Scenario = clusterScenario("sql-bank", BANK);
+export const sqlAppend: Scenario = clusterScenario("sql-append", APPEND_LISTS);
+export const sqlUnique: Scenario = clusterScenario("sql-unique", UNIQUE);
+export const sqlQueue: Scenario = clusterScenario("sql-queue", QUEUE);

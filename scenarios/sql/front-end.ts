@@ -1,0 +1,38 @@
+/** Front ends on simulated hosts, their monitor, and the clients' drivers. */
+import type { Monitor, Violation } from "../../checkers/monitor.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { serveSql, sqlEngine } from "../../systems/sql/index.ts";
+import { loadParser } from "../../systems/sql/node/parser.ts";
+import type { InternalRecord } from "../../systems/sql/records.ts";
+import type { TransactionClient } from "../../systems/transactions/index.ts";
+import { type Driver, PORT } from "./driver.ts";
+import { pgDriver } from "./pg-driver.ts";
+import { PlainConnection } from "./plain-driver.ts";
+import type { SqlContext } from "./settings.ts";
+
+const parse = await loadParser();
+
+/** Small blocks make front ends compete for a sequence. */
+const LIMITS = { sequenceBlock: 2 };
+
+export function startFrontEnd(host: Host, db: TransactionClient): void {
+  serveSql(host, sqlEngine(host, db, { parse, limits: LIMITS }), { port: PORT });
+}
+
+/** An internal error fails the run even if it reaches no client. */
+export function watchFrontEnds(control: Control, options: WatchOptions): Watch {
+  const violations: Violation[] = [];
+  const monitor: Monitor<{ readonly "sql.internal": InternalRecord }> = {
+    name: "no-internal-error",
+    violations,
+    listens: { "sql.internal": ({ message, sql }) => void violations.push({ message: `${message}, in: ${sql}` }) },
+  };
+  return { monitors: watchMonitors(control, [], options, [monitor]).monitors };
+}
+
+export function driverOf(host: Host, { settings }: SqlContext): Driver {
+  return settings.driver === "pg" ? pgDriver(host) : (server) => new PlainConnection(host, server);
+}

@@ -1,0 +1,53 @@
+/** Creates a workload's tables, and changes them while other clients write. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Outcome } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import { ADDED, type Schema } from "./audit.ts";
+import type { Session } from "./session.ts";
+
+const CHANGES = ["CREATE INDEX", "DROP INDEX", "ALTER TABLE"];
+const pathOf = (change: string): string => `sql: ${change} commits during the workload`;
+
+export const CHANGE_PATHS: readonly string[] = CHANGES.map(pathOf);
+
+/** A relation or a column exists already, or an index does not. */
+const RACES = ["42P07", "23505", "42701", "42704"];
+
+/** All clients race to do this, in one transaction each. Returns whether the tables exist. */
+export async function createSchema(session: Session, { tables, setUp }: Schema): Promise<boolean> {
+  const statements = [...tables.map(({ name, columns }) => `CREATE TABLE ${name} (${columns})`), ...setUp];
+  // As in Postgres, a statement that has waited for the winner reports a duplicate key in the catalogue.
+  const expects = ["42P07", "23505"];
+  const outcome = await session.run({ isImplicit: true, expects }, async (transaction) => {
+    await transaction.change(statements.join("; "));
+    return { type: "ok" };
+  });
+  return outcome.type === "ok" || expects.includes(outcome.error);
+}
+
+/** The statements of one transaction. */
+export function drawSchemaChange(random: Random, { tables }: Schema): string[] {
+  const { name: table, indexes } = random.pick(tables.filter((each) => each.indexes.length > 0));
+  const [index, column] = [random.below(indexes.length), random.between(1, 3)];
+  const name = `${table}_${index}`;
+  const create = `CREATE INDEX ${name} ON ${table} ${indexes[index]}`;
+  const add = `ALTER TABLE ${table} ADD COLUMN ${ADDED}${column} int NOT NULL DEFAULT ${column}`;
+  return random.pick([[create], [create], [`DROP INDEX ${name}`], [`DROP INDEX IF EXISTS ${name}`, create], [add]]);
+}
+
+export async function changeSchema(session: Session, host: Host, value: PlainJson): Promise<Outcome> {
+  const statements = value as readonly string[];
+  const isImplicit = statements.length === 1 && host.random.chance(500_000);
+  const outcome = await session.run({ isImplicit, expects: RACES }, async (transaction) => {
+    if (!isImplicit && host.random.chance(500_000)) {
+      // Under a transaction snapshot, the change must also cover the rows that are written after this.
+      await transaction.rows("SELECT 1");
+      await transaction.pause();
+    }
+    for (const statement of statements) await transaction.change(statement);
+    return { type: "ok" };
+  });
+  if (outcome.type === "ok") host.reachable(pathOf(CHANGES.find((change) => statements[0]!.startsWith(change))!));
+  return outcome;
+}

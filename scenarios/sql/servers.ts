@@ -1,0 +1,181 @@
+/** The SQL layer as it is deployed: one process with its own store, or front ends that join a cluster. */
+import type { FaultKind } from "../../nemesis/index.ts";
+import { type Check, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import type { SettingsSpec } from "../../run/settings.ts";
+import { guest } from "../../runtime/guests/index.ts";
+import type { Codec, Host, Net, Program } from "../../sim/host.ts";
+import { startRangeNode } from "../../systems/ranges/index.ts";
+import { startEmbeddedStore, transactionService } from "../../systems/transactions/index.ts";
+import { floorsOf } from "../floors.ts";
+import { APPEND_LISTS } from "./append.ts";
+import { BANK } from "./bank.ts";
+import { PORT } from "./driver.ts";
+import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
+import { listed } from "./index.ts";
+import { QUEUE } from "./queue.ts";
+import { SQL_SETTINGS } from "./settings.ts";
+import { UNIQUE } from "./unique.ts";
+import {
+  checksOf,
+  declarePaths,
+  drawOperations,
+  finalOperations,
+  livenessOperations,
+  sqlClient,
+  type Workload,
+} from "./workload.ts";
+
+const WORKLOADS = { bank: BANK, append: APPEND_LISTS, unique: UNIQUE, queue: QUEUE };
+
+const SETTINGS = {
+  ...SQL_SETTINGS,
+  workload: { kind: "choice", of: ["bank", "append", "unique", "queue"], about: "that of the scenario sql-<name>" },
+  healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
+  hasFaults: { kind: "boolean", truePerMillion: 800_000, about: "whether faults are injected" },
+} as const;
+
+type Context = ScenarioContext<typeof SETTINGS>;
+
+type Variant = {
+  readonly name: string;
+  readonly settings: SettingsSpec;
+  readonly nodeNames: readonly string[];
+  readonly servers: readonly string[];
+  readonly node: (name: string) => Program;
+  readonly kinds: readonly FaultKind[];
+  /** Its runs are too short for the rare paths. */
+  readonly isBrief?: boolean;
+};
+
+const KINDS: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "kill", "power-loss", "pause"] as const),
+  ...(["disk-torn", "disk-eio", "disk-full", "disk-short-read", "disk-stall", "disk-slow"] as const),
+];
+/** One node needs no bound on the offset of its clock. */
+const SINGLE_KINDS: readonly FaultKind[] = [...KINDS, "clock-step", "clock-backward", "clock-freeze"];
+
+const OFFSET_US_MAX = 50_000;
+const STORE_NODES = ["s1", "s2", "s3"];
+const STORE_ADDRESSES = STORE_NODES.map((name) => `${name}:7400`);
+
+const workloadOf = ({ settings }: Context): Workload => WORKLOADS[settings.workload];
+
+/** The first verdict of the drawn workload's checks that is not valid. */
+const WORKLOAD_CHECKS: Check<typeof SETTINGS> = {
+  name: "workload",
+  check: (run) => {
+    const verdicts = checksOf(workloadOf(run)).map(({ check }) => check(run));
+    return (
+      verdicts.find(({ kind }) => kind === "invalid") ?? verdicts.find(({ kind }) => kind !== "valid") ?? verdicts[0]!
+    );
+  },
+};
+
+function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBrief = false }: Variant): Scenario {
+  const isSingleNode = nodeNames.length === 1;
+  return scenario<typeof SETTINGS>({
+    ...listed(name),
+    nodeNames,
+    settings: { ...SETTINGS, ...settings },
+    ...(isSingleNode ? {} : { clocks: () => ({ offsetUsMax: OFFSET_US_MAX }) }),
+    node,
+    client: (host, context) => {
+      if (!isBrief) declarePaths(host, workloadOf(context));
+      return sqlClient(host, context, workloadOf(context), { driver: driverOf(host, context), servers, isSingleNode });
+    },
+    operations: (random, context) => drawOperations(random, context, workloadOf(context)),
+    livenessOperations,
+    finalOperations: (context) => finalOperations(context, workloadOf(context)),
+    faults: { kinds, killsClients: true, points: { disk: ["write", "sync", "sync-done"], message: ["stream"] } },
+    watch: (control, _, options) => watchFrontEnds(control, options),
+    checks: [WORKLOAD_CHECKS],
+    floors: floorsOf(isBrief ? 10 : 20),
+  });
+}
+
+function served(...flags: string[]): Program {
+  const argv = ["--listen", `0.0.0.0:${PORT}`, ...flags];
+  return guest("../../systems/sql/node/guest.ts", { argv, channels: ["sql.internal"] });
+}
+
+const SINGLE = { nodeNames: ["n1"], servers: ["n1"], kinds: SINGLE_KINDS };
+const PLAIN = { driver: { ...SQL_SETTINGS.driver, of: ["plain"] } };
+const WITH_PG = { driver: { ...SQL_SETTINGS.driver, of: ["pg"] } };
+
+const withOwnStore: Program = async (host) =>
+  startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1" })).db);
+
+/** It is in the default campaign, so it is short. */
+export const sql: Scenario = serversScenario({
+  name: "sql",
+  ...SINGLE,
+  settings: {
+    ...PLAIN,
+    clients: { ...SQL_SETTINGS.clients, max: 3 },
+    chaosUs: { ...SQL_SETTINGS.chaosUs, min: 100_000, max: 200_000 },
+    thinkUsMax: { ...SQL_SETTINGS.thinkUsMax, min: 200_000, max: 300_000 },
+  },
+  node: () => withOwnStore,
+  isBrief: true,
+});
+
+export const sqlSingle: Scenario = serversScenario({
+  name: "sql-single",
+  ...SINGLE,
+  settings: {
+    ...PLAIN,
+    chaosUs: { ...SQL_SETTINGS.chaosUs, min: 600_000, max: 1_200_000 },
+    hasFaults: { ...SETTINGS.hasFaults, truePerMillion: 500_000 },
+  },
+  node: () => withOwnStore,
+});
+
+export const sqlServed: Scenario = serversScenario({
+  name: "sql-served",
+  ...SINGLE,
+  settings: WITH_PG,
+  node: () => served(),
+});
+
+const BYTES: Codec<Uint8Array> = { typeOf: () => "bytes", encode: (bytes) => bytes, decode: (bytes) => bytes };
+
+/** The simulator passes messages by reference, but a guest sends and receives bytes. */
+function encoding(host: Host): Host {
+  const open: Net["open"] = ({ port, codec, onMessage }) => {
+    const socket = host.net.open({
+      port,
+      codec: BYTES,
+      onMessage: (bytes, from) => onMessage(codec.decode(bytes), from),
+    });
+    const { address } = socket;
+    return {
+      address,
+      send: (to, message) => socket.send(to, codec.encode(message).slice()),
+      close: () => socket.close(),
+    };
+  };
+  return { ...host, net: { ...host.net, open } };
+}
+
+const storeNode: Program = async (host) => {
+  await startRangeNode(encoding(host), {
+    name: STORE_ADDRESSES[STORE_NODES.indexOf(host.name)]!,
+    nodes: STORE_ADDRESSES,
+    cluster: "seedbed",
+    services: [transactionService()],
+    limits: { leaseUs: 500_000 },
+    raft: { electionTimeoutUsMin: 200_000, electionTimeoutUsMax: 400_000, heartbeatUs: 60_000 },
+  });
+};
+
+export const sqlJoined: Scenario = serversScenario({
+  name: "sql-joined",
+  nodeNames: [...STORE_NODES, "f1", "f2"],
+  servers: ["f1", "f2"],
+  kinds: KINDS,
+  settings: WITH_PG,
+  node: (name) =>
+    STORE_NODES.includes(name)
+      ? storeNode
+      : served("--join", STORE_ADDRESSES.join(), "--max-offset-us", `${OFFSET_US_MAX}`),
+});

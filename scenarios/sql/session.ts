@@ -1,0 +1,193 @@
+/** A client's connection to some front end. It runs transactions, interrupts some, and turns errors into outcomes. */
+import { chaosEndUs } from "../../run/resolve.ts";
+import type { Outcome } from "../../run/scenario.ts";
+import { EPOCH_US } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { type Connection, type Driver, LOST, type Parameter, type Reply } from "./driver.ts";
+import { LEVELS, type Level, type SqlContext, sqlOf } from "./settings.ts";
+import { QueryError, RECOVERED, Transaction } from "./transaction.ts";
+
+export type Deployment = {
+  readonly driver: Driver;
+  /** The hosts with a front end. */
+  readonly servers: readonly string[];
+  /** The store is in the front end's process, so no lock is lost while a connection lives. */
+  readonly isSingleNode: boolean;
+};
+
+export type Terms = {
+  /** Default: that of the run. */
+  readonly level?: Level;
+  /** SQLSTATEs that the statements may cause, besides those of conflicts and faults. */
+  readonly expects?: readonly string[];
+  /** The body is one statement, which runs without BEGIN and COMMIT. */
+  readonly isImplicit?: boolean;
+};
+
+type Body = (transaction: Transaction) => Promise<Outcome>;
+
+const INTERRUPTIONS = ["statement_timeout", "lock_timeout", "cancel", "close", "stall", "rollback"] as const;
+type Interruption = (typeof INTERRUPTIONS)[number];
+
+/** What happens to one transaction. */
+type Course = { readonly level: Level; readonly interruption: Interruption | null; mayCommit: boolean };
+
+const IDLE_MS = 400;
+const PATIENCE_US = { faulty: 1_000_000, calm: 10_000_000 };
+const INTERRUPTION_MS_MAX = 30;
+
+const CODES: { readonly [code: string]: string } = {
+  "40001": "sql: a transaction fails to serialize",
+  "40P01": "sql: a deadlock is broken",
+  "55P03": "sql: a lock is not available",
+  "57014": "sql: a statement is cancelled",
+};
+const UNKNOWN = "sql: the outcome of a commit is unknown";
+
+export const SESSION_PATHS: readonly string[] = [...Object.values(CODES), UNKNOWN, RECOVERED];
+
+const isLost = (code: string): boolean => code.startsWith("08") || code === "25P03";
+
+export class Session {
+  /** Nothing but the workload disturbs the run. */
+  readonly isCalm: boolean;
+  readonly #host: Host;
+  readonly #settings: SqlContext["settings"];
+  readonly #deployment: Deployment;
+  readonly #defaultLevel: Level;
+  #connection: Connection | null = null;
+  /** A cancel request may arrive at any later time. */
+  #hasCancelled = false;
+
+  constructor(host: Host, { settings }: SqlContext, deployment: Deployment) {
+    this.isCalm = deployment.isSingleNode && !settings.hasFaults;
+    this.#host = host;
+    this.#settings = settings;
+    this.#deployment = deployment;
+    this.#defaultLevel = settings.isolation === "mixed" ? "read-committed" : settings.isolation;
+  }
+
+  /** Commits if `body` returns `ok`. An error that nothing explains fails the run. */
+  async run(terms: Terms, body: Body): Promise<Outcome> {
+    const { random, timers } = this.#host;
+    const course = this.#drawCourse(terms);
+    const { interruption } = course;
+    const isAsynchronous = interruption === "cancel" || interruption === "close";
+    const timer = isAsynchronous
+      ? timers.after(random.between(0, INTERRUPTION_MS_MAX * 1000), () => this.#interrupt(interruption))
+      : null;
+    try {
+      if (this.#connection === null) await this.#connect();
+      return await (terms.isImplicit ? this.#implicit(course, body) : this.#explicit(course, body));
+    } catch (error) {
+      if (!(error instanceof QueryError)) {
+        this.#host.always(false, "answers-are-well-formed", () => String(error));
+        throw error;
+      }
+      return await this.#failed(error, terms, course);
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  close(): void {
+    this.#connection?.close();
+    this.#connection = null;
+    this.#hasCancelled = false;
+  }
+
+  #drawCourse({ level, isImplicit = false }: Terms): Course {
+    const { random, clock } = this.#host;
+    const { isolation, interruptionsPerMille } = this.#settings;
+    const isChaos = clock.wallUs() < EPOCH_US + chaosEndUs(this.#settings);
+    const kinds: readonly Interruption[] = isImplicit ? ["cancel", "close"] : INTERRUPTIONS;
+    return {
+      level: level ?? (isolation === "mixed" && !isImplicit ? random.pick(LEVELS) : this.#defaultLevel),
+      interruption: isChaos && random.chance(interruptionsPerMille * 1000) ? random.pick(kinds) : null,
+      mayCommit: false,
+    };
+  }
+
+  async #connect(): Promise<void> {
+    const { driver, servers } = this.#deployment;
+    this.#connection = driver(this.#host.random.pick(servers));
+    const timeouts = `SET deadlock_timeout = 30; SET idle_in_transaction_session_timeout = ${IDLE_MS}`;
+    await this.#send(`${timeouts}; SET default_transaction_isolation = '${sqlOf(this.#defaultLevel)}'`).catch(
+      (error: unknown) => {
+        this.close();
+        throw error;
+      },
+    );
+  }
+
+  #interrupt(how: "cancel" | "close"): void {
+    this.#hasCancelled ||= how === "cancel";
+    this.#connection?.[how]();
+  }
+
+  #implicit(course: Course, body: Body): Promise<Outcome> {
+    course.mayCommit = true;
+    return body(this.#transaction(course.level, false));
+  }
+
+  async #explicit(course: Course, body: Body): Promise<Outcome> {
+    const { random, timers } = this.#host;
+    const { level, interruption } = course;
+    const mode = `ISOLATION LEVEL ${sqlOf(level)}`;
+    const begin = level === this.#defaultLevel ? "BEGIN" : `BEGIN; SET TRANSACTION ${mode}`;
+    const isTimed = interruption === "statement_timeout" || interruption === "lock_timeout";
+    const timeout = isTimed ? `; SET LOCAL ${interruption} = ${random.between(1, INTERRUPTION_MS_MAX)}` : "";
+    await this.#send(random.pick([begin, `BEGIN ${mode}`]) + timeout);
+    const outcome = await body(this.#transaction(level, random.chance(interruption === null ? 100_000 : 600_000)));
+    if (interruption === "stall") await timers.sleep(random.between(0, 2 * IDLE_MS * 1000));
+    if (outcome.type !== "ok" || interruption === "rollback") {
+      await this.#send("ROLLBACK");
+      return outcome.type === "ok" ? { type: "fail", error: "rolled back" } : outcome;
+    }
+    course.mayCommit = true;
+    const { command } = await this.#send("COMMIT");
+    this.#host.always(command === "COMMIT", "errors-have-a-cause", () => `COMMIT was answered with ${command}.`);
+    return outcome;
+  }
+
+  #transaction(level: Level, isRecovering: boolean): Transaction {
+    const send = (text: string, values: readonly Parameter[]): Promise<Reply> => this.#send(text, values);
+    return new Transaction(this.#host, { level, send, pauseUsMax: this.#settings.pauseUsMax, isRecovering });
+  }
+
+  async #failed(error: QueryError, terms: Terms, course: Course): Promise<Outcome> {
+    const { code } = error;
+    const isExplained = terms.expects?.includes(code) === true || this.#explains(code, course);
+    this.#host.always(isExplained, "errors-have-a-cause", () => `${error.message}, at ${sqlOf(course.level)}`);
+    if (code in CODES) this.#host.reachable(CODES[code]!);
+    // COMMIT must roll back a failed transaction too. The error may have come before BEGIN took effect.
+    if (isLost(code)) this.close();
+    else await this.#send(this.#host.random.pick(["ROLLBACK", "COMMIT"])).catch(() => this.close());
+    const isUnknown = course.mayCommit && (code === "40003" || code.startsWith("08"));
+    if (isUnknown) this.#host.reachable(UNKNOWN);
+    return { type: isUnknown ? "info" : "fail", error: code };
+  }
+
+  #explains(code: string, { level, interruption, mayCommit }: Course): boolean {
+    if (isLost(code)) return !this.isCalm || interruption === "close" || interruption === "stall";
+    if (code === "40001") return level !== "read-committed" || !this.#deployment.isSingleNode;
+    if (code === "40003") return mayCommit && !this.isCalm;
+    if (code === "55P03") return interruption === "lock_timeout";
+    if (code === "57014") return interruption === "statement_timeout" || this.#hasCancelled;
+    return code === "40P01";
+  }
+
+  async #send(text: string, values: readonly Parameter[] = []): Promise<Reply> {
+    const connection = this.#connection;
+    if (connection === null) throw new QueryError(LOST, text);
+    const reply = await new Promise<Reply>((resolve) => {
+      const timer = this.#host.timers.after(PATIENCE_US[this.isCalm ? "calm" : "faulty"], () => resolve(LOST));
+      void connection.query(text, values).then((answer) => {
+        timer.cancel();
+        resolve(answer);
+      });
+    });
+    if (reply.code !== null) throw new QueryError(reply, text);
+    return reply;
+  }
+}

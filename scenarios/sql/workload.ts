@@ -1,0 +1,119 @@
+/** What a workload defines, and what all have in common: schema changes and audits among their operations, and the ledger. */
+import { pairOperations, type PlainJson } from "../../checkers/history.ts";
+import { invalidVerdict, validVerdict } from "../../run/checks.ts";
+import type { Check, Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import { paced } from "../pace.ts";
+import { audit, type Schema } from "./audit.ts";
+import { CHANGE_PATHS, changeSchema, createSchema, drawSchemaChange } from "./schema-changes.ts";
+import { type Deployment, SESSION_PATHS, Session } from "./session.ts";
+import type { SqlContext } from "./settings.ts";
+
+export type Planned = Pick<PlannedOperation, "f" | "key" | "value">;
+
+export type Workload = {
+  readonly schema: (context: SqlContext) => Schema;
+  /** Returns a function that draws an operation. `id` is positive, and unique in the run. */
+  readonly operations: (random: Random, context: SqlContext) => (id: number) => Planned;
+  readonly perform: (operation: Planned, session: Session, performing: Performing) => Promise<Outcome>;
+  /** Reads of everything that the checks judge. They also fill the read-only periods. */
+  readonly reads: (context: SqlContext) => readonly Planned[];
+  readonly checks: readonly Check[];
+  /** The paths that a campaign must reach. */
+  readonly paths: readonly string[];
+};
+
+export type Performing = { readonly host: Host; readonly context: SqlContext };
+
+/** More than the chaos phase has room for. */
+const TURNS = 100;
+const AUDIT: Planned = { f: "audit", value: "sample" };
+const COMMON = ["audit", "schema", "probe"];
+
+export function drawOperations(random: Random, context: SqlContext, workload: Workload): PlannedOperation[] {
+  const { settings, clients } = context;
+  const [draw, schema] = [workload.operations(random, context), workload.schema(context)];
+  const drawAny = (id: number): Planned => {
+    if (random.chance(settings.schemaChangesPerMille * 1000))
+      return { f: "schema", value: drawSchemaChange(random, schema) };
+    return random.chance(80_000) ? AUDIT : draw(id);
+  };
+  const operations = Array.from({ length: TURNS * clients.length }, (_, i) => ({
+    process: i % clients.length,
+    afterUs: random.between(0, settings.thinkUsMax),
+    ...drawAny(i + 1),
+  }));
+  const reads = [...workload.reads(context), AUDIT];
+  const asRead = ({ afterUs }: PlannedOperation): Planned => reads[afterUs % reads.length]!;
+  return paced(operations, random, settings, { operationUs: 30 * settings.latencyUs + settings.pauseUsMax, asRead });
+}
+
+export function livenessOperations(process: number): PlannedOperation[] {
+  return [{ process, afterUs: 0, f: "probe", value: null }];
+}
+
+export function finalOperations(context: SqlContext, workload: Workload): PlannedOperation[] {
+  return [...workload.reads(context), { ...AUDIT, value: "all" }].map((read) => ({ process: 0, afterUs: 0, ...read }));
+}
+
+export function declarePaths(host: Host, { paths }: Workload): void {
+  for (const path of [...SESSION_PATHS, ...CHANGE_PATHS, ...paths]) host.sometimes(false, path);
+}
+
+export function sqlClient(host: Host, context: SqlContext, workload: Workload, deployment: Deployment): Client {
+  const session = new Session(host, context, deployment);
+  const schema = workload.schema(context);
+  let hasSchema = false;
+  return {
+    invoke: async (operation) => {
+      hasSchema ||= await createSchema(session, schema);
+      if (!hasSchema) return { type: "fail", error: "no schema" };
+      const { f, value } = operation;
+      if (f === "audit") return audit(session, schema, value === "all");
+      if (f === "schema") return changeSchema(session, host, value);
+      if (f !== "probe") return workload.perform(operation, session, { host, context });
+      return session.run({ level: "read-committed" }, async (transaction) => {
+        await transaction.change(schema.probe);
+        return { type: "ok" };
+      });
+    },
+  };
+}
+
+/** The workload's checks, which see only its own operations, and the ledger. */
+export function checksOf({ checks }: Workload): Check[] {
+  const own = checks.map(
+    ({ name, check }): Check => ({
+      name,
+      check: (run) => check({ ...run, history: run.history.filter(({ f }) => !COMMON.includes(f)) }),
+    }),
+  );
+  return [...own, LEDGER];
+}
+
+const entryOf = (value: PlainJson): number | undefined => (value as { readonly entry?: number } | null)?.entry;
+
+/**
+ * An operation whose value has an `entry` leaves that number in the tables for good. An audit must find it if it was
+ * acknowledged before the audit began, and never if it failed.
+ */
+const LEDGER: Check = {
+  name: "ledger",
+  check: ({ history }) => {
+    const operations = pairOperations(history);
+    const writers = operations.filter(({ input }) => entryOf(input) !== undefined);
+    const possible = new Set(writers.map(({ input }) => entryOf(input)));
+    for (const reader of operations.filter(({ f, isPending }) => f === "audit" && !isPending)) {
+      const found = reader.output as readonly number[];
+      const invalid = (line: string) => invalidVerdict("ledger", operations.length, [line], [reader]);
+      const stray = found.find((entry) => !possible.has(entry));
+      if (stray !== undefined) return invalid(`The tables hold the entry ${stray}, whose operation has failed.`);
+      const lost = writers.find(
+        (writer) => !writer.isPending && writer.return < reader.call && !found.includes(entryOf(writer.input)!),
+      );
+      if (lost !== undefined) return invalid(`The entry ${entryOf(lost.input)} was acknowledged, but is missing.`);
+    }
+    return validVerdict("ledger", operations.length);
+  },
+};
