@@ -11,6 +11,7 @@ import { BUGS as lsm } from "./lsm/bugs/index.ts";
 import { BUGS as membership } from "./membership/bugs/index.ts";
 import { BUGS as mysql } from "./mysql/bugs/index.ts";
 import { BUGS as ranges } from "./ranges/bugs/index.ts";
+import { BUGS as sql } from "./sql/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
 
@@ -27,6 +28,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   supervisor,
   mysql,
   txn,
+  sql,
   gateway,
   guests,
 };

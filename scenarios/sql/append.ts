@@ -4,7 +4,7 @@ import { satisfies } from "../../run/checks.ts";
 import type { Check, Outcome } from "../../run/scenario.ts";
 import { seesCompletedAppends } from "../txn/isolation.ts";
 import type { Schema } from "./audit.ts";
-import type { SqlContext } from "./settings.ts";
+import type { Row } from "./driver.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Workload } from "./workload.ts";
 
@@ -50,10 +50,12 @@ async function append(transaction: Transaction, key: number, item: number): Prom
   await transaction.change(UPSERT, key, item);
 }
 
+const itemsOf = (row: Row | undefined): PlainJson => (row === undefined ? null : row["items"]!.split(",").map(Number));
+
 async function read(transaction: Transaction, key: number): Promise<PlainJson> {
   const column = transaction.random.pick(["id", "alias"]);
   const [row] = await transaction.rows(`SELECT items FROM lists WHERE ${column} = $1`, key);
-  return row === undefined ? null : row["items"]!.split(",").map(Number);
+  return itemsOf(row);
 }
 
 async function perform(transaction: Transaction, planned: readonly Micro[]): Promise<Outcome> {
@@ -80,7 +82,13 @@ const ISOLATED: Check = {
   },
 };
 
-const keysOf = ({ settings }: SqlContext): number[] => Array.from({ length: 2 * settings.keys }, (_, key) => key);
+/** All lists of a run fit into one read, which scans the table. */
+const READ_ALL = { f: "txn", value: Array.from({ length: 20 }, (_, key) => ["r", key, null]) };
+
+async function readAll(transaction: Transaction): Promise<Outcome> {
+  const lists = new Map((await transaction.rows("SELECT id, items FROM lists")).map((row) => [Number(row["id"]), row]));
+  return { type: "ok", value: READ_ALL.value.map((_, key) => ["r", key, itemsOf(lists.get(key))]) };
+}
 
 export const APPEND_LISTS: Workload = {
   schema: () => SCHEMA,
@@ -98,8 +106,11 @@ export const APPEND_LISTS: Workload = {
       return { f: "txn", value: Array.from({ length: random.between(1, 3) }, drawStep).flat() };
     };
   },
-  perform: ({ value }, session) => session.run({}, (transaction) => perform(transaction, value as unknown as Micro[])),
-  reads: (context) => [{ f: "txn", value: keysOf(context).map((key) => ["r", key, null]) }],
+  perform: ({ value }, session) => {
+    const planned = value as unknown as readonly Micro[];
+    return session.run({}, planned.length === READ_ALL.value.length ? readAll : (each) => perform(each, planned));
+  },
+  reads: () => [READ_ALL],
   checks: [ISOLATED, seesCompletedAppends],
   paths: [RACED],
 };

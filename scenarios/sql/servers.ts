@@ -111,6 +111,8 @@ export const sql: Scenario = serversScenario({
   ...SINGLE,
   settings: {
     ...PLAIN,
+    // `list-append` cannot judge a run in which no append commits.
+    workload: { ...SETTINGS.workload, of: ["bank", "unique", "queue"] },
     clients: { ...SQL_SETTINGS.clients, max: 3 },
     chaosUs: { ...SQL_SETTINGS.chaosUs, min: 100_000, max: 200_000 },
     thinkUsMax: { ...SQL_SETTINGS.thinkUsMax, min: 200_000, max: 300_000 },
