@@ -2,7 +2,7 @@
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { PACE_SETTING } from "../pace.ts";
 
-export const SQL_SETTINGS = {
+const OWN_SETTINGS = {
   clients: { kind: "integer", min: 3, max: 4, about: "client processes" },
   chaosUs: { kind: "integer", min: 1_500_000, max: 2_500_000, about: "length of the chaos phase, in microseconds" },
   latencyUs: { kind: "integer", min: 200, max: 1_500, isLogarithmic: true, about: "mean one-way latency" },
@@ -27,8 +27,12 @@ export const SQL_SETTINGS = {
     about: "transactions that are cancelled, time out, stall, lose their connection, or are rolled back",
   },
   schemaChangesPerMille: { kind: "choice", of: [0, 60, 200], about: "operations that change indexes or add a column" },
-  pace: PACE_SETTING,
 } as const;
+
+export const SQL_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SETTING } = {
+  ...OWN_SETTINGS,
+  pace: PACE_SETTING,
+};
 
 export type SqlContext = ScenarioContext<typeof SQL_SETTINGS>;
 
