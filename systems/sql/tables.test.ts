@@ -108,6 +108,7 @@ test("sessions that race for one row neither deadlock nor fail to serialize at R
   }));
 
 const REFUSED = [
+  ["CREATE TABLE u AS SELECT 1", "CREATE TABLE AS"],
   ["CREATE TEMP TABLE u (a int)", "temporary"],
   ["CREATE TABLE u (a int UNIQUE DEFERRABLE)", "deferrable"],
   ["CREATE TABLE u (a int, b int GENERATED ALWAYS AS (a) STORED)", "generated columns"],

@@ -44,6 +44,7 @@ const KEYWORDS = /(CREATE|ALTER|DROP) (OR REPLACE )?(MATERIALIZED |FOREIGN |EVEN
 export function requireQuery({ node, sql }: Statement): void {
   if (QUERIES.includes(kindOf(node))) return;
   const [words] = KEYWORDS.exec(sql.replace(/(--.*|\/\*[\s\S]*?(\*\/|$)|\s)+/g, " ").toUpperCase()) ?? [kindOf(node)];
+  if ("CreateTableAsStmt" in node) throw new UnsupportedError(`${words} AS`);
   throw new UnsupportedError("MergeStmt" in node ? "MERGE" : "RenameStmt" in node ? `${words} RENAME` : words);
 }
 
