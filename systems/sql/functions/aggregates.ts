@@ -15,7 +15,7 @@ import { generic, missing, type Overload } from "./overload.ts";
 import { addIntervals, divideInterval } from "./time.ts";
 
 /** The state of one group. `add` gets every row's arguments, null or not. */
-export type Accumulator = { add(args: readonly Value[]): void; result(): Value };
+type Accumulator = { add(args: readonly Value[]): void; result(): Value };
 export type Start = () => Accumulator;
 
 /** Combines the values that are not null. Without any, the result is null. */
@@ -132,6 +132,7 @@ export const AGGREGATES: readonly Overload<Start>[] = [
       folding(BigInt, addIntegers, (sum, count) => meanOf(new Decimal(sum), count)),
     ),
   ),
+  // The sum starts at 0, so the mean of -0 is 0.
   ...["float4", "float8"].map((type) =>
     aggregate(
       "avg",

@@ -14,8 +14,7 @@ import { TEXT } from "./text.ts";
 import { TIME } from "./time.ts";
 import { TIME_FIELDS } from "./time-fields.ts";
 
-export type { Accumulator } from "./aggregates.ts";
-export type { Environment, Volatility } from "./overload.ts";
+export type { Environment } from "./overload.ts";
 export { chooseOverload };
 
 /** Each argument must be cast to its parameter's type. A parameter of type unknown takes a literal's text. */

@@ -11,7 +11,7 @@ import { type Jsonb, type SqlType, unchanged, type Value } from "./type.ts";
 
 /** Never gets null. */
 export type Cast = (value: Value) => Value;
-export type CastContext = "implicit" | "assignment" | "explicit";
+type CastContext = "implicit" | "assignment" | "explicit";
 
 const RANK = { implicit: 0, assignment: 1, explicit: 2 } as const;
 

@@ -1,6 +1,6 @@
 /** SQL types and their values: what the rest of the SQL layer uses. */
-export { integerKey, invertedKey, textOfWire } from "./binary.ts";
-export { type Cast, type CastContext, castOf, commonType, isStableCast } from "./casts.ts";
+export { textOfWire } from "./binary.ts";
+export { castOf, commonType, isStableCast } from "./casts.ts";
 export { Decimal } from "./decimal.ts";
 export { constantOf, fitterOf, formatType, typeOfName } from "./modifiers.ts";
 export { ALL_TYPES, arrayOf, requireComparable, sizeOfValue, TYPES, typeByName, typeByOid } from "./registry.ts";

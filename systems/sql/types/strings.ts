@@ -127,7 +127,7 @@ export const voidType: SqlType = defineType({
 });
 
 /** Reads bytea's "escape" format. */
-export function bytesOfEscapes(input: string): Bytes {
+function bytesOfEscapes(input: string): Bytes {
   return bytesOfText(input).replace(/\\(\\|[0-3][0-7]{2})?/g, (_, escaped: string | undefined) => {
     if (escaped === undefined) throw new SqlError("22P02", "invalid input syntax for type bytea");
     return escaped === "\\" ? escaped : String.fromCharCode(Number.parseInt(escaped, 8));

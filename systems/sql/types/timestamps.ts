@@ -14,7 +14,7 @@ const DATE_END = daysOf(5_874_898, 1, 1);
 const FIRST_US = BigInt(FIRST_DAY) * DAY_US;
 const END_US = BigInt(daysOf(294_277, 1, 1)) * DAY_US;
 /** The timestamp 'infinity'; its negation is '-infinity'. It lies beyond all dates. Infinite dates are JavaScript's. */
-export const INFINITE_US: bigint = 1n << 70n;
+const INFINITE_US = 1n << 70n;
 
 export function isInfinite(us: bigint): boolean {
   return us === INFINITE_US || us === -INFINITE_US;

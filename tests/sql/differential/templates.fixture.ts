@@ -108,6 +108,7 @@ export const BY_TYPE: { readonly [type in Type]: readonly string[] } = {
     `${STRING} [[|NOT ]][[LIKE|ILIKE]] '[[a%|%b%|_|%c|A_c|x\\%|%|a\\_c|%_ %|É]]'`,
     "!{text} LIKE {text} ESCAPE '[[a|\\|%||ab]]'",
     "starts_with({text}, {text})",
+    "{text|varchar} [[~|!~]] '[[^a|b$|^ab$|a b]]'",
     "{jsonb} [[@>|<@]] {jsonb}",
     `{jsonb} ? ${KEY}`,
     "{jsonb} ?| {_text}",
