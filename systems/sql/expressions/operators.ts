@@ -1,4 +1,6 @@
-/** Operators, and the constructs that are built on them: IN, ANY, BETWEEN, IS DISTINCT FROM, NULLIF, row comparisons. */
+/**
+ * Operators, and the constructs that are built on them: IN, ANY, BETWEEN, IS DISTINCT FROM, NULLIF, row comparisons.
+ */
 import type { A_Expr, Node } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { type Routine, resolveOperator } from "../functions/index.ts";
@@ -32,7 +34,10 @@ export function binary(name: string, a: Expression, b: Expression): Expression {
   return applied(name, routine, operands, COMPARISONS.includes(name) ? comparison : undefined);
 }
 
-/** `left name ANY (list)` or ALL. `listOf` gets the type that the elements must have, and gives an expression for their array. */
+/**
+ * `left name ANY (list)` or ALL. `listOf` gets the type that the elements must have, and gives an expression for their
+ * array.
+ */
 export function quantified(
   name: string,
   isAny: boolean,
@@ -93,7 +98,10 @@ function commonTypeOrNull(expressions: readonly Expression[]): SqlType | null {
   }
 }
 
-/** As in Postgres, the items without columns become one array if they have a common type, and the others are compared singly. */
+/**
+ * As in Postgres, the items without columns become one array if they have a common type, and the others are compared
+ * singly.
+ */
 function inList(name: string, left: Expression, items: readonly Expression[], scope: Scope): Expression {
   const isAny = name === "=";
   const fixed = new Set(items.filter((item) => relationsUsed(item, scope).length === 0));

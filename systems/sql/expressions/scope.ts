@@ -1,4 +1,7 @@
-/** Query levels, and how names resolve in them. Each level has a frame at run time, and both chains have the same length. */
+/**
+ * Query levels, and how names resolve in them. Each level has a frame at run time, and both chains have the same
+ * length.
+ */
 import type { Node, RangeVar, SelectStmt, SubLink } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -8,7 +11,9 @@ import type { SqlType, Value } from "../types/index.ts";
 import { type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
 import type { Parameters } from "./parameters.ts";
 
-/** A relation of the system catalogue. It may have only some of Postgres's columns: other names are refused with 0A000. */
+/**
+ * A relation of the system catalogue. It may have only some of Postgres's columns: other names are refused with 0A000.
+ */
 export type VirtualTable = {
   readonly hasAllColumns?: boolean;
   readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
@@ -33,7 +38,9 @@ export type Catalog = {
   routine(name: string, types: readonly SqlType[]): SessionRoutine | null;
 };
 
-/** A bound SELECT. Its outputs are evaluated on its frames, and may still be untyped, so that a caller can convert them. */
+/**
+ * A bound SELECT. Its outputs are evaluated on its frames, and may still be untyped, so that a caller can convert them.
+ */
 export type Query = {
   readonly scope: Scope;
   readonly columns: readonly Omit<ResultColumn, "type" | "modifier">[];
@@ -42,7 +49,10 @@ export type Query = {
   frames(outer: Frame, wanted?: number): Batches<Frame>;
 };
 
-/** The state of binding one statement. `bind` and `plan` are passed in because expressions and queries contain each other. */
+/**
+ * The state of binding one statement. `bind` and `plan` are passed in because expressions and queries contain each
+ * other.
+ */
 export type Binder = {
   readonly catalog: Catalog;
   readonly parameters: Parameters;

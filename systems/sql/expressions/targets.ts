@@ -11,7 +11,7 @@ import type { NamedColumn, Query, Relation, Scope } from "./scope.ts";
 
 const MAX_COLUMNS = 1664;
 
-export type Outputs = Pick<Query, "columns" | "outputs">;
+type Outputs = Pick<Query, "columns" | "outputs">;
 
 /** A weak name gives way to the type of a cast around it. */
 function nameOf(node: Node | undefined, scope: Scope): { name: string; isWeak?: boolean } | undefined {

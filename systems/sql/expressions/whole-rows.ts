@@ -1,4 +1,7 @@
-/** Whole rows, as in `json_agg(t)`. There are no composite types, so only functions that turn them into JSON or count them take them. */
+/**
+ * Whole rows, as in `json_agg(t)`. There are no composite types, so only functions that turn them into JSON or count
+ * them take them.
+ */
 import type { Node } from "libpg-query";
 import { UnsupportedError } from "../errors.ts";
 import { JSON_ROW, jsonTextOf } from "../functions/json-builders.ts";

@@ -21,7 +21,7 @@ type Extend = (frame: Frame) => Batches<Frame>;
 /** Called once for each run, so that it can keep a hash table. */
 type Step = (memory: Memory, wanted?: number) => Extend;
 
-export type Source = { readonly isOrdered: boolean; readonly open: Step };
+type Source = { readonly isOrdered: boolean; readonly open: Step };
 
 /** Subqueries, functions and WITH queries are assumed to be small, and they have no index for lookups. */
 const DERIVED_SCORE = SCORES.unique / 2;
@@ -194,7 +194,8 @@ export function planGroup(
 
 /**
  * Evaluates a group's conditions again for a frame in which a locked row was replaced by a newer version, as Postgres
- * does under READ COMMITTED. The other relations keep their rows, and an optional side that stops matching becomes null.
+ * does under READ COMMITTED. The other relations keep their rows, and an optional side that stops matching becomes
+ * null.
  */
 export async function recheck(group: Group, changed: Frame): Promise<Frame | null> {
   let frame = changed;

@@ -68,7 +68,9 @@ export function bindLocks(nodes: readonly Node[], scope: Scope, group: Group): R
   });
 }
 
-/** Locks the rows of a batch. Frames drop out if a row is skipped or deleted, or if its newest version does not match. */
+/**
+ * Locks the rows of a batch. Frames drop out if a row is skipped or deleted, or if its newest version does not match.
+ */
 async function lockBatch(batch: readonly Frame[], locks: readonly RowLock[], group: Group): Promise<Frame[]> {
   const { execution } = batch[0]!;
   let current = batch.map((frame) => ({ frame, isChanged: false }));

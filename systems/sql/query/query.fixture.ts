@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import type { Sql } from "../sql.fixture.ts";
 
 /** A statement, and its rows as "a,b; c,d" or its SQLSTATE as "error 42601". */
-export type Case = readonly [statement: string, expected: string];
+type Case = readonly [statement: string, expected: string];
 
 export async function outcomeOf(sql: Sql, statement: string): Promise<string> {
   try {

@@ -1,4 +1,7 @@
-/** Plans a SELECT. It binds the clauses in Postgres's order, which decides the types of parameters and which error comes first. */
+/**
+ * Plans a SELECT. It binds the clauses in Postgres's order, which decides the types of parameters and which error comes
+ * first.
+ */
 import type { SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches } from "../execution.ts";

@@ -43,7 +43,9 @@ function changing(statement: Statement, scope: Scope): CommonTable {
   };
 }
 
-/** Adds the queries to the scope, and returns those that change data. `planWrite` is given only for the outermost level. */
+/**
+ * Adds the queries to the scope, and returns those that change data. `planWrite` is given only for the outermost level.
+ */
 export function bindWith(
   clause: WithClause | undefined,
   scope: Scope,
