@@ -138,7 +138,7 @@ export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Ex
 
 /** What aggregates and window functions share. */
 function resolveWithFilter(name: string, node: FuncCall, given: readonly Expression[], scope: Scope) {
-  checkCount(scope.aggregates.length + scope.windows.length + 1, "aggregates in one query");
+  checkCount(scope.aggregates.length + 1, "aggregates in one query");
   const { clause } = scope;
   scope.clause = "FILTER";
   const filter = node.agg_filter ? required(scope.bind(node.agg_filter), TYPES.bool, "FILTER") : null;

@@ -54,6 +54,8 @@ test("a statement reads only what an index lets it read", () =>
       ["select * from t where id = any($1)", 2, ["{4,null,5}"]],
       ["select * from t where id = null::int", 0],
       ["select * from t where id > 10 and id <= 13", 3],
+      ["select * from t where 10 <= id and 13 > id", 3],
+      ["select * from t where 10 < id and 13 >= id", 3],
       ["select * from t where a = 3::smallint", 4],
       ["select * from t where a = 3 and b = $1", 2, ["1"]],
       ["select * from t where a between 3 and 4", 8],

@@ -22,19 +22,23 @@ import { windowed } from "./windows.ts";
 import { bindWith } from "./with.ts";
 
 const FIELDS: readonly string[] = [
-  ...["withClause", "distinctClause", "targetList", "fromClause", "whereClause", "groupClause", "havingClause"],
-  ...[
-    "sortClause",
-    "limitOffset",
-    "limitCount",
-    "limitOption",
-    "lockingClause",
-    "valuesLists",
-    "op",
-    "all",
-    "larg",
-    "rarg",
-  ],
+  "withClause",
+  "distinctClause",
+  "targetList",
+  "fromClause",
+  "whereClause",
+  "groupClause",
+  "havingClause",
+  "sortClause",
+  "limitOffset",
+  "limitCount",
+  "limitOption",
+  "lockingClause",
+  "valuesLists",
+  "op",
+  "all",
+  "larg",
+  "rarg",
 ];
 const FEATURES = { intoClause: "SELECT INTO", windowClause: "named windows", groupDistinct: "GROUP BY DISTINCT" };
 const EVERYTHING = { offset: 0, limit: Infinity };
