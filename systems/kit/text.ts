@@ -102,7 +102,7 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
 }
 
 /** Null when the text is not all ASCII. */
-function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
+export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
   for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return null;
   if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
   let text = "";

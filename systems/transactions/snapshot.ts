@@ -82,7 +82,9 @@ export class Snapshot {
       const response = await send(router, firstKeyOf(reading), {
         kind: "read",
         txn: self.id,
-        ...reading,
+        span: reading.span,
+        entriesMax: reading.entriesMax,
+        isBackward: reading.isBackward,
         timestamp,
         limit: this.#limit,
         observations: [...this.#observations],
@@ -141,6 +143,7 @@ export class Snapshot {
   }
 
   #pendingAbove(timestamp: Timestamp): Bytes[] {
+    if (this.#pending.size === 0) return [];
     return [...this.#pending].filter(([, lowest]) => lowest > timestamp).map(([id]) => id);
   }
 

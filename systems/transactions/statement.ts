@@ -46,6 +46,7 @@ export class Statement implements Reader {
   }
 
   async getMany(keys: readonly string[]): Promise<(string | null)[]> {
+    if (keys.length === 1) return [await this.get(keys[0]!)];
     const values: (string | null)[] = [];
     while (values.length < keys.length) {
       const batch = keys.slice(values.length, values.length + REQUESTS_MAX);

@@ -115,9 +115,13 @@ function pathOf(relation: Relation, index: Index, comparisons: readonly Comparis
   const read = (frame: Frame, values: readonly Value[], wanted: number | undefined): Batches<Found> => {
     let prefixes = values.includes(null) ? [] : [""];
     for (const [at, { isList, rightType }] of equalities.entries()) {
-      const items = isList ? ((values[at] ?? []) as readonly Value[]).filter((item) => item !== null) : [values[at]!];
-      const parts = items.map((item) => keyPart(rightType, item));
-      const distinct = isList ? [...new Set(parts)].sort(compareBytes) : parts;
+      if (!isList) {
+        const part = keyPart(rightType, values[at]!);
+        prefixes = prefixes.map((prefix) => prefix + part);
+        continue;
+      }
+      const items = ((values[at] ?? []) as readonly Value[]).filter((item) => item !== null);
+      const distinct = [...new Set(items.map((item) => keyPart(rightType, item)))].sort(compareBytes);
       prefixes = prefixes.flatMap((prefix) => distinct.map((part) => prefix + part));
     }
     const bound = (test: Comparison | undefined) =>

@@ -61,7 +61,9 @@ async function* entriesOf(execution: Execution, reader: Reader, access: Access):
   if (index.isUnique && access.length === index.columns.length) {
     for (let at = 0; at < prefixes.length; at += LOOKUPS_MAX) {
       const values = await reader.getMany(prefixes.slice(at, at + LOOKUPS_MAX));
-      const page = values.flatMap((value, offset) => (value === null ? [] : { key: prefixes[at + offset]!, value }));
+      const page: KeyValue[] = [];
+      for (const [offset, value] of values.entries())
+        if (value !== null) page.push({ key: prefixes[at + offset]!, value });
       if (page.length > 0) yield page;
       else await execution.checkpoint();
     }

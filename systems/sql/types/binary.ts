@@ -1,5 +1,6 @@
 /** Building blocks of binary forms and keys. */
 import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
+import { readAscii } from "../../kit/text.ts";
 import { SqlError } from "../errors.ts";
 
 const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -26,6 +27,9 @@ export function written(length: number, write: (view: DataView) => void): Uint8A
 export function textOfWire(bytes: Uint8Array): string {
   const message = 'invalid byte sequence for encoding "UTF8"';
   if (bytes.includes(0)) throw new SqlError("22021", `${message}: 0x00`);
+  // Most are short names and numbers, for which the call of the decoder costs more than its work.
+  const ascii = readAscii(bytes, 0, bytes.length);
+  if (ascii !== null) return ascii;
   try {
     return DECODER.decode(bytes);
   } catch {

@@ -69,6 +69,12 @@ export class Link {
     }
   }
 
+  /** As `next` for a message with a type, if that would neither wait nor write. Otherwise null. */
+  poll(bytesMax: number): Message | null {
+    const isClear = this.output.length < BATCH_BYTES && !this.#isFull && this.ending === null;
+    return isClear ? this.#reader.take(true, bytesMax) : null;
+  }
+
   flush(): void {
     if (this.output.length > 0) this.#isFull = !this.#connection.write(this.output.take());
   }

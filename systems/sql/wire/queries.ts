@@ -32,7 +32,7 @@ export async function serveQueries(link: Link, session: Backend, messageBytesMax
   };
   ready();
   for (let isSkipping = false; ; ) {
-    const message = await link.next(true, messageBytesMax);
+    const message = link.poll(messageBytesMax) ?? (await link.next(true, messageBytesMax));
     const { type } = message;
     if (type === "X") return;
     if (type === "H") link.flush();

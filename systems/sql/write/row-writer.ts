@@ -203,7 +203,8 @@ export class RowWriter {
   async #claim(bound: BoundIndex, key: Bytes): Promise<Locked | Holder> {
     const execution = this.#execution;
     for (let wait: RowLock["wait"] = "skip"; ; wait = "wait") {
-      const locked = this.#useAhead(key) ?? (await lockKeys(execution, [key], { wait, ...EXCLUSIVE }))[0];
+      const locked =
+        this.#useAhead(key) ?? (await lockKeys(execution, [key], { mode: EXCLUSIVE.mode, isWrite: true, wait }))[0];
       if (locked?.value === null) {
         // Postgres would let the snapshot see two rows with one key.
         const isStale = locked.isChanged && keepsSnapshot(execution);
