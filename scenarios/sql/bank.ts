@@ -103,7 +103,7 @@ function schema({ settings }: SqlContext): Schema {
         name: "accounts",
         columns: "id int PRIMARY KEY, balance int NOT NULL CHECK (balance >= 0)",
         indexes: ["(balance)", "(balance DESC, id)"],
-        lookups: ["balance >= 0", `balance < ${OPENING_BALANCE}`, `balance = ${OPENING_BALANCE}`],
+        lookups: ["balance >= 0", "balance < 4", "balance IN (3, 4)", "balance > 2 AND balance <= 5"],
       },
       {
         name: "transfers",

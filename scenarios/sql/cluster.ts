@@ -3,7 +3,9 @@ import type { Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
 import type { Router } from "../../systems/ranges/service.ts";
-import { dataPrefix, RELATIONS } from "../../systems/sql/storage/keys.ts";
+import { FIRST_ID } from "../../systems/sql/catalog/database.ts";
+import { dataPrefix, keyPart, RELATIONS } from "../../systems/sql/storage/keys.ts";
+import { TYPES } from "../../systems/sql/types/index.ts";
 import { transactionClient, transactionService } from "../../systems/transactions/index.ts";
 import { combineWatches } from "../raft/groups.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
@@ -36,6 +38,7 @@ const SETTINGS = {
     about:
       "the hosts of the front ends: on nodes they suffer every fault, on clients they are killed without the store",
   },
+  firstRanges: TXN_SETTINGS.firstRanges,
   splitBytes: { kind: "choice", of: [8_000, 1_000_000, 1_000_000], about: "size at which a range splits" },
   operatorEveryUs: {
     kind: "choice",
@@ -50,9 +53,10 @@ const SETTINGS = {
 
 type Context = RangesContext<typeof SETTINGS>;
 
-/** Between the definitions and the data, and before the first tables and indexes. */
-const SPLIT_KEYS = [RELATIONS, ...[1, 2, 3, 4, 5, 6].map((id) => dataPrefix(id))].map((key) =>
-  wholeKey(PREFIXES.transactions, key),
+const DATA_PREFIXES = Array.from({ length: 8 }, (_, i) => dataPrefix(FIRST_ID + i));
+/** Before the definitions, before each of the first tables and indexes, and within them. */
+const SPLIT_KEYS = [RELATIONS, ...DATA_PREFIXES.flatMap((prefix) => [prefix, prefix + keyPart(TYPES.int4, 2)])].map(
+  (key) => wholeKey(PREFIXES.transactions, key),
 );
 
 function serve(host: Host, router: Router, context: Context): void {

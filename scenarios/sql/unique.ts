@@ -19,8 +19,8 @@ const OK: Outcome = { type: "ok" };
 const INSERT = "INSERT INTO users (name, token) VALUES ($1, $2)";
 
 function problems({ users, posts, pins, tickets }: Contents): string[] {
-  const ids = numbersOf(users!, "id");
-  const references = [...numbersOf(posts!, "author"), ...numbersOf(posts!, "editor"), ...numbersOf(pins!, "owner")];
+  const keys = users!.flatMap(({ id, name }) => [id, name]);
+  const references = [...posts!.flatMap(({ author, editor }) => [author, editor]), ...pins!.map(({ name }) => name)];
   return [
     ...repeats(
       "The name",
@@ -28,7 +28,7 @@ function problems({ users, posts, pins, tickets }: Contents): string[] {
     ),
     ...repeats("The seat", numbersOf(users!, "seat")),
     ...repeats("The ticket", numbersOf(tickets!, "number")),
-    ...references.filter((id) => !ids.includes(id)).map((id) => `A row refers to the missing user ${id}.`),
+    ...references.filter((key) => key !== null && !keys.includes(key)).map((key) => `The user ${key} is missing.`),
   ];
 }
 
@@ -38,15 +38,16 @@ const SCHEMA: Schema = {
       name: "users",
       columns: "id serial PRIMARY KEY, name text NOT NULL UNIQUE, token int NOT NULL, seat int UNIQUE",
       indexes: ["(token)", "(token, seat)"],
-      lookups: ["name >= ''", "token > 0", "seat >= 0"],
+      lookups: ["name >= ''", "token > 0", "seat >= 0", "seat IN (1, 2)"],
     },
     {
       name: "posts",
-      columns: "author int REFERENCES users ON DELETE CASCADE, editor int REFERENCES users ON DELETE SET NULL",
+      columns: `author int REFERENCES users ON DELETE CASCADE ON UPDATE CASCADE,
+        editor int REFERENCES users ON DELETE SET NULL`,
       indexes: ["(author)", "(editor)"],
       lookups: ["author > -1000", "editor > -1000"],
     },
-    { name: "pins", columns: "owner int PRIMARY KEY REFERENCES users", indexes: [], lookups: ["owner > 0"] },
+    { name: "pins", columns: "name text PRIMARY KEY REFERENCES users (name)", indexes: [], lookups: ["name > ''"] },
     { name: "tickets", columns: "id int PRIMARY KEY, number int", indexes: ["(number)"], lookups: ["number > 0"] },
   ],
   setUp: [],
@@ -92,13 +93,16 @@ async function claim(transaction: Transaction, name: string, token: number): Pro
 
 /** The users are read without a lock, so they may be gone by the time of the insert. */
 async function refer(transaction: Transaction, f: string): Promise<Outcome> {
-  const ids = numbersOf(await transaction.rows("SELECT id FROM users"), "id");
-  if (ids.length === 0) return { type: "fail", error: "no user" };
-  const [first, second] = [transaction.random.pick(ids), transaction.random.pick(ids)];
+  const users = await transaction.rows("SELECT id, name FROM users");
+  if (users.length === 0) return { type: "fail", error: "no user" };
+  const [first, second] = [0, 1].map(() => transaction.random.pick(users)[f === "pin" ? "name" : "id"]!) as [
+    string,
+    string,
+  ];
   await transaction.pause();
-  if (f === "pin") await transaction.change("INSERT INTO pins VALUES ($1) ON CONFLICT DO NOTHING", first);
+  if (f === "pin") await transaction.change("INSERT INTO pins VALUES ($1), ($2) ON CONFLICT DO NOTHING", first, second);
   else if (first === second) await transaction.change("UPDATE posts SET editor = $1", first);
-  else await transaction.change("INSERT INTO posts VALUES ($1, $2)", first, second);
+  else await transaction.change("INSERT INTO posts VALUES ($1, $2), ($2, NULL)", first, second);
   return OK;
 }
 

@@ -22,7 +22,7 @@ type Block = { next: number; end: number; reserved: number; refill: Promise<void
 const CACHED_MAX = 4_096;
 const BLOCK_MAX = 4_096;
 /** Postgres's first OID for users' objects. */
-const FIRST_ID = 16_384;
+export const FIRST_ID = 16_384;
 const TWO_TO_32 = 0x1_0000_0000;
 
 export class Database {
