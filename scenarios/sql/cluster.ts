@@ -1,5 +1,6 @@
 /** Several front ends on the range store, with its operator, its faults, and the monitor of transactions. */
 import type { Scenario } from "../../run/scenario.ts";
+import type { SettingsSpec } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
 import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
 import type { Router } from "../../systems/ranges/service.ts";
@@ -14,10 +15,11 @@ import { TXN_SETTINGS } from "../txn/settings.ts";
 import { watchTransactions } from "../txn/watch.ts";
 import { APPEND_LISTS } from "./append.ts";
 import { BANK } from "./bank.ts";
+import { DRAWN_CHECKS, drawnWorkload, WORKLOAD_SETTING } from "./drawn.ts";
 import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
 import { listed } from "./index.ts";
 import { QUEUE } from "./queue.ts";
-import { SQL_SETTINGS } from "./settings.ts";
+import { PLAIN_DRIVER, SQL_SETTINGS } from "./settings.ts";
 import { UNIQUE } from "./unique.ts";
 import {
   checksOf,
@@ -64,10 +66,13 @@ function serve(host: Host, router: Router, context: Context): void {
   startFrontEnd(host, transactionClient(host, router, { encoding: "latin1", heartbeatUs, timeoutUs, requestBytesMax }));
 }
 
-function clusterScenario(name: string, workload: Workload): Scenario {
+/** Without a workload, each run draws one. */
+function clusterScenario(name: string, workload?: Workload): Scenario {
+  const workloadOf = (context: Context): Workload => workload ?? drawnWorkload(context);
+  const own: SettingsSpec = workload === undefined ? { workload: WORKLOAD_SETTING, driver: PLAIN_DRIVER } : {};
   return rangesScenario<typeof SETTINGS>({
     ...listed(name),
-    settings: SETTINGS,
+    settings: { ...SETTINGS, ...own },
     services: ({ settings }) => [transactionService({ retentionUs: settings.retentionUs, sweepUs: 400_000 })],
     hasDirectPath: ({ settings }) => settings.hasDirectPath,
     splitKeys: () => SPLIT_KEYS,
@@ -78,13 +83,13 @@ function clusterScenario(name: string, workload: Workload): Scenario {
       const { frontEnds } = context.settings;
       if (frontEnds === "clients") serve(host, router, context);
       const deployment = { driver: driverOf(host, context), servers: context[frontEnds], isSingleNode: false };
-      declarePaths(host, workload);
-      return sqlClient(host, context, workload, deployment);
+      declarePaths(host, workloadOf(context));
+      return sqlClient(host, context, workloadOf(context), deployment);
     },
-    operations: (random, context) => drawOperations(random, context, workload),
+    operations: (random, context) => drawOperations(random, context, workloadOf(context)),
     livenessOperations,
-    finalOperations: (context) => finalOperations(context, workload),
-    checks: checksOf(workload),
+    finalOperations: (context) => finalOperations(context, workloadOf(context)),
+    checks: workload === undefined ? [DRAWN_CHECKS] : checksOf(workload),
     watch: (control, context, options) =>
       combineWatches(
         watchTransactions(control, context, options, ["one-phase", "commit"]),
@@ -96,6 +101,7 @@ function clusterScenario(name: string, workload: Workload): Scenario {
   });
 }
 
+export const sqlCluster: Scenario = clusterScenario("sql-cluster");
 export const sqlBank: Scenario = clusterScenario("sql-bank", BANK);
 export const sqlAppend: Scenario = clusterScenario("sql-append", APPEND_LISTS);
 export const sqlUnique: Scenario = clusterScenario("sql-unique", UNIQUE);

@@ -15,6 +15,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./servers.ts")).sqlSingle,
   },
   {
+    name: "sql-cluster",
+    title: "SQL on a faulty cluster: each workload, with a built-in client",
+    default: false,
+    load: async () => (await import("./cluster.ts")).sqlCluster,
+  },
+  {
     name: "sql-bank",
     title: "SQL on a faulty cluster: transfers keep the total, and agree with their ledger",
     default: false,

@@ -1,40 +1,25 @@
 /** The SQL layer as it is deployed: one process with its own store, or front ends that join a cluster. */
 import type { FaultKind } from "../../nemesis/index.ts";
-import { type Check, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
 import { guest } from "../../runtime/guests/index.ts";
 import type { Codec, Host, Net, Program } from "../../sim/host.ts";
 import { startRangeNode } from "../../systems/ranges/index.ts";
 import { startEmbeddedStore, transactionService } from "../../systems/transactions/index.ts";
 import { floorsOf } from "../floors.ts";
-import { APPEND_LISTS } from "./append.ts";
-import { BANK } from "./bank.ts";
+import { DRAWN_CHECKS, drawnWorkload, WORKLOAD_SETTING } from "./drawn.ts";
 import { PORT } from "./driver.ts";
 import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
 import { listed } from "./index.ts";
-import { QUEUE } from "./queue.ts";
-import { SQL_SETTINGS } from "./settings.ts";
-import { UNIQUE } from "./unique.ts";
-import {
-  checksOf,
-  declarePaths,
-  drawOperations,
-  finalOperations,
-  livenessOperations,
-  sqlClient,
-  type Workload,
-} from "./workload.ts";
-
-const WORKLOADS = { bank: BANK, append: APPEND_LISTS, unique: UNIQUE, queue: QUEUE };
+import { PLAIN_DRIVER, SQL_SETTINGS } from "./settings.ts";
+import { declarePaths, drawOperations, finalOperations, livenessOperations, sqlClient } from "./workload.ts";
 
 const SETTINGS = {
   ...SQL_SETTINGS,
-  workload: { kind: "choice", of: ["bank", "append", "unique", "queue"], about: "that of the scenario sql-<name>" },
+  workload: WORKLOAD_SETTING,
   healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
   hasFaults: { kind: "boolean", truePerMillion: 800_000, about: "whether faults are injected" },
 } as const;
-
-type Context = ScenarioContext<typeof SETTINGS>;
 
 type Variant = {
   readonly name: string;
@@ -58,19 +43,6 @@ const OFFSET_US_MAX = 50_000;
 const STORE_NODES = ["s1", "s2", "s3"];
 const STORE_ADDRESSES = STORE_NODES.map((name) => `${name}:7400`);
 
-const workloadOf = ({ settings }: Context): Workload => WORKLOADS[settings.workload];
-
-/** The first verdict of the drawn workload's checks that is not valid. */
-const WORKLOAD_CHECKS: Check<typeof SETTINGS> = {
-  name: "workload",
-  check: (run) => {
-    const verdicts = checksOf(workloadOf(run)).map(({ check }) => check(run));
-    return (
-      verdicts.find(({ kind }) => kind === "invalid") ?? verdicts.find(({ kind }) => kind !== "valid") ?? verdicts[0]!
-    );
-  },
-};
-
 function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBrief = false }: Variant): Scenario {
   const isSingleNode = nodeNames.length === 1;
   return scenario<typeof SETTINGS>({
@@ -80,15 +52,19 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
     ...(isSingleNode ? {} : { clocks: () => ({ offsetUsMax: OFFSET_US_MAX }) }),
     node,
     client: (host, context) => {
-      if (!isBrief) declarePaths(host, workloadOf(context));
-      return sqlClient(host, context, workloadOf(context), { driver: driverOf(host, context), servers, isSingleNode });
+      if (!isBrief) declarePaths(host, drawnWorkload(context));
+      return sqlClient(host, context, drawnWorkload(context), {
+        driver: driverOf(host, context),
+        servers,
+        isSingleNode,
+      });
     },
-    operations: (random, context) => drawOperations(random, context, workloadOf(context)),
+    operations: (random, context) => drawOperations(random, context, drawnWorkload(context)),
     livenessOperations,
-    finalOperations: (context) => finalOperations(context, workloadOf(context)),
+    finalOperations: (context) => finalOperations(context, drawnWorkload(context)),
     faults: { kinds, killsClients: true, points: { disk: ["write", "sync", "sync-done"], message: ["stream"] } },
     watch: (control, _, options) => watchFrontEnds(control, options),
-    checks: [WORKLOAD_CHECKS],
+    checks: [DRAWN_CHECKS],
     floors: floorsOf(isBrief ? 10 : 20),
   });
 }
@@ -99,7 +75,6 @@ function served(...flags: string[]): Program {
 }
 
 const SINGLE = { nodeNames: ["n1"], servers: ["n1"], kinds: SINGLE_KINDS };
-const PLAIN = { driver: { ...SQL_SETTINGS.driver, of: ["plain"] } };
 const WITH_PG = { driver: { ...SQL_SETTINGS.driver, of: ["pg"] } };
 
 const withOwnStore: Program = async (host) =>
@@ -110,7 +85,7 @@ export const sql: Scenario = serversScenario({
   name: "sql",
   ...SINGLE,
   settings: {
-    ...PLAIN,
+    driver: PLAIN_DRIVER,
     // `list-append` cannot judge a run in which no append commits.
     workload: { ...SETTINGS.workload, of: ["bank", "unique", "queue"] },
     clients: { ...SQL_SETTINGS.clients, max: 3 },
@@ -125,7 +100,7 @@ export const sqlSingle: Scenario = serversScenario({
   name: "sql-single",
   ...SINGLE,
   settings: {
-    ...PLAIN,
+    driver: PLAIN_DRIVER,
     chaosUs: { ...SQL_SETTINGS.chaosUs, min: 600_000, max: 1_200_000 },
     hasFaults: { ...SETTINGS.hasFaults, truePerMillion: 500_000 },
   },

@@ -34,6 +34,9 @@ export const SQL_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SE
   pace: PACE_SETTING,
 };
 
+/** For a scenario that needs no optional package. */
+export const PLAIN_DRIVER = { kind: "choice", of: ["plain"], about: "plain: a built-in client" } as const;
+
 export type SqlContext = ScenarioContext<typeof SQL_SETTINGS>;
 
 export const LEVELS = ["read-committed", "repeatable-read", "serializable"] as const;

@@ -71,9 +71,9 @@ export const BUGS: readonly Bug[] = [
     source: "reported: cockroachdb/cockroach#10154, #10703",
     mechanism: "The commit applies, but its response is lost. The client is told that it may repeat the transaction.",
     invariant: "a transaction that fails with 40001 has no effect",
-    scenario: "sql-queue",
-    settings: { driver: "plain", timeoutUs: "300000" },
-    checks: ["ledger"],
+    scenario: "sql-cluster",
+    settings: { timeoutUs: "300000" },
+    checks: CHECKS,
     difficulty: "medium",
   },
   {
