@@ -93,6 +93,7 @@ it("refuses input that Postgres may accept as unsupported, not as invalid", () =
   }
   expect(() => TYPES.interval.parse("1-2")).toThrow(UnsupportedError);
   expect(() => arrayOf(TYPES.int4).parse("{{1},{2}}")).toThrow(UnsupportedError);
+  expect(() => arrayOf(arrayOf(TYPES.int4))).toThrow("not supported: multidimensional arrays");
   expect(() => TYPES.timestamptz.parse("soon")).toThrow(
     'invalid input syntax for type timestamp with time zone: "soon"',
   );
