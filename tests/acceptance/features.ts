@@ -77,6 +77,7 @@ export type FeatureName =
   | "supervisor"
   | "mysql"
   | "serveRanges"
+  | "sql"
   | "serveSql"
   | "serveSupervisor"
   | "gateway"
@@ -177,6 +178,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const locking = blocksOf(readPage("docs/locks.md")).find(({ info }) => info === "js withdraw.mjs")!;
     own.write({ "withdraw.mjs": locking.text });
     expect(await own.expect("node withdraw.mjs")).toBe("70\n");
+  },
+  sql: async (project) => {
+    const { text } = blocksOf(readPage("docs/sql.md")).find(({ info }) => info === "js stock.mjs")!;
+    const own = project.at("sql");
+    own.write({ "stock.mjs": text });
+    expect(await own.expect("node stock.mjs")).toBe("7\n");
+    expect(await own.expect("node stock.mjs")).toBe("4\n");
   },
   blink: async (project) => {
     const { text } = blocksOf(readPage("docs/blink.md")).find(({ info }) => info === "js blink.mjs")!;

@@ -163,6 +163,8 @@ test("the target of live.md runs", () => FEATURES.live(project));
 
 test("the example of serve.md runs", () => FEATURES.serve(project));
 
+test("the example of sql.md runs, and finds its data again", () => FEATURES.sql(project));
+
 test("the example of ranges.md runs, and finds its data again", () => FEATURES.ranges(project));
 
 test("the example of serve-ranges.md runs", () => FEATURES.serveRanges(project));
