@@ -14,14 +14,11 @@ export const ACCESS: keyof AccessRecords = "sql.access";
 /** A statement, by its connection and a time at which it ran. */
 export type Place = { readonly host: string; readonly port: number; readonly timeUs: number };
 
-/** The `details` of the evidence. `lost` was overwritten by `write`, which rests on `read`. */
-export type LostUpdate = {
-  readonly read: Place;
-  readonly write: Place;
-  readonly lost: Place;
-  /** Null if the client of `lost` had not read the column. */
-  readonly lostRead: Place | null;
-};
+/** A write, and the reads that it may rest on. Through a pool, other requests may have read the same value. */
+export type Update = { readonly write: Place; readonly reads: readonly Place[] };
+
+/** The `details` of the evidence. */
+export type LostUpdate = { readonly lost: Update; readonly overwriting: Update };
 
 type Read = Place & { readonly transaction: string; readonly value: string | null };
 
@@ -69,8 +66,10 @@ export class LostUpdates {
       const { sql, before, supplied } = access;
       const reads = supplied.includes(name) ? readsBefore(common, cell) : [];
       cell.last = { ...common, sql, column, row, before: before[name]!, after: value, reads, previous: cell.last };
-      if (value !== null && reads.length > 0)
-        entry(this.#statements, `${column} ${sql.replace(LITERAL, "")}`, []).push(cell.last);
+      if (value === null || reads.length === 0) continue;
+      // A transaction that found no row to read must not spoil the rule of those that found one.
+      const isOwnRead = reads[0]!.transaction === transaction;
+      entry(this.#statements, `${column} ${isOwnRead} ${sql.replace(LITERAL, "")}`, []).push(cell.last);
     }
   }
 
@@ -137,15 +136,13 @@ function violation(read: Read, write: Write, lost: Write, operations: number): V
     `A: ${oneLine(lost.sql)}`,
     `B: ${oneLine(write.sql)}`,
   ];
-  const lostRead = lost.reads.findLast((each) => each !== read);
-  const details: LostUpdate = {
-    read: placeOf(read),
-    write: placeOf(write),
-    lost: placeOf(lost),
-    lostRead: lostRead === undefined ? null : placeOf(lostRead),
-  };
+  const details: LostUpdate = { lost: updateOf(lost, lost.before), overwriting: updateOf(write, read.value) };
   const evidence = { property: NO_LOST_UPDATE, sentence, lines, proof: [], details };
   return { kind: "invalid", checker: NO_LOST_UPDATE, operations, evidence };
+}
+
+function updateOf(write: Write, valueRead: string | null): Update {
+  return { write: placeOf(write), reads: write.reads.filter(({ value }) => value === valueRead).map(placeOf) };
 }
 
 function placeOf({ host, port, timeUs }: Place): Place {

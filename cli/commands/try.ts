@@ -64,7 +64,7 @@ async function tryOnce(args: TryArguments, terminal: Terminal, refused: string |
   const reporter = briefly(terminal, kinds, () => refusal !== null);
   const { exitCode, shrunk } = await campaignWithShrinking(campaign, [reporter], { ...wanted, endsAt });
   if (refusal !== null && refused === null) {
-    terminal.out("a run needs more than Seedbed's SQL engine offers: starting again with PGlite\n");
+    terminal.out("Seedbed's SQL engine could not serve a run: starting again with PGlite\n");
     for (const { signature } of kinds.list())
       terminal.out(`  another run failed (${signature}); to see it again, set engine: "seedbed" in ${scenario}\n`);
     forgetUserFile(scenario);

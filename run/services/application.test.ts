@@ -130,3 +130,12 @@ test("a start that hangs on its server is repeated, and an invariant asks the da
   );
   expect([failures(result), result.restarts]).toEqual([[], { api: 1 }]);
 });
+
+test("with Seedbed's SQL engine, all clients begin with the same write at once", () => {
+  const hosts = { db: { server: "postgres", engine: "seedbed" }, api: { entry: "./fixtures/counter.cjs", port: 80 } };
+  const scenario = application({ name: "a", hosts, requests: { "GET /": {}, "POST /a": {}, "POST /b": {} } });
+  const first = resolveInput(scenario, { seed: "1", settings: SHORT }).workload.slice(0, 16);
+  expect([...new Set(first.map(({ f, afterUs }) => `${f} ${afterUs}`))]).toEqual([
+    expect.stringMatching(/^POST \/. 200$/),
+  ]);
+});

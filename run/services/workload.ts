@@ -1,7 +1,7 @@
 /** The operations of an application: bursts of requests, and after healing the invariants and one of each request. */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../scenario.ts";
-import { type Application, routeOf } from "./definition.ts";
+import { type Application, hasOwnEngine, routeOf } from "./definition.ts";
 import type { ClientRequest } from "./http-client.ts";
 import { wordOf } from "./http-request.ts";
 import { QUERY } from "./invariants.ts";
@@ -26,6 +26,7 @@ function targetsOf({ requests = {} }: Application, layout: Layout, f: string): r
 /**
  * Clients send at about the same times, so that requests overlap even in a chaos phase of minutes. A write is twice as
  * likely as a GET. Between two bursts the first client reads alone, before a new write can repair what the last one left.
+ * Where transactions can overlap, all clients begin with the same write and no pauses, so that they meet on its rows.
  */
 export function drawOperations(
   application: Application,
@@ -34,10 +35,12 @@ export function drawOperations(
   { clients, settings }: ScenarioContext,
   startupUs: number,
 ): PlannedOperation[] {
-  const { requests = {}, operations: count = OPERATIONS } = application;
+  const { hosts, requests = {}, operations: count = OPERATIONS } = application;
   const names = Object.keys(requests).flatMap((f) => (routeOf(f)?.method === "GET" ? [f] : [f, f]));
   if (names.length === 0) return [];
   const reads = names.filter((f) => routeOf(f)?.method === "GET");
+  const writes = names.filter((f) => !reads.includes(f));
+  const contended = writes.length > 0 && Object.values(hosts).some(hasOwnEngine) ? random.pick(writes) : null;
   const bursts = Math.ceil(count / (2 * clients.length));
   const gapUsMax = Math.max(1, Math.floor((3 * Math.max(0, settings.chaosUs - startupUs)) / (2 * bursts)));
   const operations: PlannedOperation[] = [];
@@ -45,11 +48,12 @@ export function drawOperations(
     const gapUs = burst < CALM_BURSTS ? 0 : random.below(gapUsMax);
     for (let i = 0; i < 2 * clients.length && operations.length < count; i++) {
       const readsAlone = reads.length > 0 && gapUs > 0 && i % clients.length === 0;
-      const f = random.pick(readsAlone && i === 0 ? reads : names);
+      const isContended = contended !== null && burst < CALM_BURSTS;
+      const f = isContended ? contended : random.pick(readsAlone && i === 0 ? reads : names);
       const waitUs = readsAlone ? Math.floor(gapUs / 2) : i < clients.length ? gapUs : 0;
       operations.push({
         process: i % clients.length,
-        afterUs: waitUs + random.logarithmic(GAP_US.min, GAP_US.max),
+        afterUs: isContended ? GAP_US.min : waitUs + random.logarithmic(GAP_US.min, GAP_US.max),
         f: requests[f]!.f ?? f,
         key: random.pick(targetsOf(application, layout, f)).name,
         value: argumentOf(application, f, operations.length + 1),

@@ -86,6 +86,7 @@ export type FeatureName =
   | "live"
   | "lua"
   | "postgres"
+  | "postgresEngine"
   | "postgresFromWorkspaceRoot"
   | "services"
   | "builtInGuest"
@@ -232,6 +233,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
+  },
+  postgresEngine: async (project) => {
+    const scenario = project.read("postgres.scenario.mjs").replace("postgres({", 'postgres({ engine: "seedbed",');
+    project.write({ "engine.scenario.mjs": scenario });
+    expect(await project.expect("seedbed run engine.scenario.mjs --seed 1")).toContain("answer 42");
   },
   postgresFromWorkspaceRoot: async (project) => {
     const command = `seedbed run ${project.folder}/postgres.scenario.mjs --seed 1`;

@@ -69,7 +69,7 @@ const LAYOUTS: readonly Layout[] = [
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
-    features: [...WITH_PACKAGES, "coverage", "services", "crashCheck", "supervisor", "mysql"],
+    features: [...WITH_PACKAGES, "coverage", "services", "postgresEngine", "crashCheck", "supervisor", "mysql"],
   },
   {
     name: "in an npm workspace, next to the oldest versions, which are not hoisted",

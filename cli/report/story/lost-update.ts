@@ -17,14 +17,22 @@ const REMEDY =
 export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidence): readonly StoryLine[] | null {
   if (evidence.property !== NO_LOST_UPDATE || evidence.details === undefined) return null;
   const all = allExchangesOf(trace).filter(isExecuted);
-  const statementAt = (place: Place | null): Exchange | undefined =>
-    all.find(
-      ({ record: { host, data }, respondedUs }) =>
-        host === place?.host && data!["port"] === place.port && respondedUs >= place.timeUs,
+  const statementsAt = (places: readonly Place[]): Exchange[] =>
+    places.flatMap(
+      ({ host, port, timeUs }) =>
+        all.find(
+          ({ record, respondedUs }) => record.host === host && record.data!["port"] === port && respondedUs >= timeUs,
+        ) ?? [],
     );
-  const details = evidence.details as LostUpdate;
-  const [read, write, lost] = [details.read, details.write, details.lost].map(statementAt);
-  if (read === undefined || write === undefined || lost === undefined) return null;
+  const { lost: first, overwriting: second } = evidence.details as LostUpdate;
+  const [lost, write] = statementsAt([first.write, second.write]);
+  if (lost === undefined || write === undefined) return null;
+  const read = nearestInSource(statementsAt(second.reads), write);
+  if (read === undefined) return null;
+  const lostRead = nearestInSource(
+    statementsAt(first.reads).filter((each) => each !== read),
+    lost,
+  );
   const marks = new Map([
     [read, "B reads the old value"],
     [lost, "this update is lost"],
@@ -36,8 +44,20 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
       const text = `${name}: ${exchangeText(withCode(each, all))}`;
       return [all.indexOf(each), { part: "step", text, step: { event, timeUs, mark: marks.get(each) ?? "" } }];
     });
-  const steps = [...linesOf("A", [statementAt(details.lostRead), lost]), ...linesOf("B", [read, write])];
+  const steps = [...linesOf("A", [lostRead, lost]), ...linesOf("B", [read, write])];
   return [...steps.sort(([x], [y]) => x - y).map(([, line]) => line), { part: "note", text: REMEDY, step: null }];
+}
+
+/** The last of the reads whose source line is closest above that of the write. */
+function nearestInSource(reads: readonly Exchange[], write: Exchange): Exchange | undefined {
+  const placeOf = ({ record }: Exchange): string[] => /^(.+?):(\d+)/.exec(String(record.data!["code"]))?.slice(1) ?? [];
+  const [file, line] = placeOf(write);
+  const distanceOf = (read: Exchange): number => {
+    const [ownFile, ownLine] = placeOf(read);
+    return ownFile === file && Number(ownLine) <= Number(line) ? Number(line) - Number(ownLine) : Infinity;
+  };
+  const least = Math.min(...reads.map(distanceOf));
+  return reads.findLast((read) => distanceOf(read) === least);
 }
 
 function transactionsOf(statements: readonly Exchange[]): Exchange[] {

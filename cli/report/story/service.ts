@@ -174,8 +174,8 @@ function faultLines({ trace, strikes: known, end }: ServiceFailure, near: readon
   const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
   return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
     const { action, host, data = {}, timeUs } = record;
-    // Postgres restores its tables from the log.
-    const isLoss = ({ text }: Line): boolean => !text.includes("/pgdata/") || text.includes("/pg_wal/");
+    // Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced.
+    const isLoss = ({ text }: Line): boolean => !/\/(?:pgdata|sqldata)\//.test(text) || text.includes("/pg_wal/");
     if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at).filter(isLoss);
     if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
     const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);

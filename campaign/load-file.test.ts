@@ -1,0 +1,16 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { forgetUserFile, loadUserFile } from "./load-file.ts";
+
+test("a rewritten file is loaded again once it has been forgotten", async () => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-forget-"));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const file = path.join(folder, "a.mjs");
+  fs.writeFileSync(file, "export const edition = 1;");
+  expect((await loadUserFile(file)).edition).toBe(1);
+  fs.writeFileSync(file, "export const edition = 2;");
+  forgetUserFile(file);
+  expect((await loadUserFile(file)).edition).toBe(2);
+});

@@ -1,0 +1,61 @@
+/** `try` on Seedbed's SQL engine, in a project that has no PGlite until the last test. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const TRY = "seedbed try --base bank --workers 1";
+
+const project = Project.create();
+beforeAll(async () => {
+  await project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 knex@3.3.0 pg@8.23.1`);
+}, 600_000);
+afterAll(() => project.remove(), 120_000);
+
+/** The bank of services.md, with one change to its server. */
+function bank(name: string, text = "", replacement = ""): Project {
+  const blocks = blocksOf(readPage("docs/services.md"));
+  const fileOf = (file: string): string => blocks.find(({ info }) => info.endsWith(` bank/${file}`))!.text;
+  expect(fileOf("server.js")).toContain(text);
+  const folder = project.at(name);
+  folder.write({
+    "package.json": '{ "name": "bank" }',
+    "schema.sql": fileOf("schema.sql"),
+    "server.js": fileOf("server.js").replace(text, replacement),
+  });
+  return folder;
+}
+
+test("try finds a lost update without an invariant, and shows the statements of both transactions", async () => {
+  const output = (await bank("wrong").expect(`${TRY} --seeds 5`, 1)).replace(/\s+/g, " ");
+  expect(output).toContain("Postgres is Seedbed's SQL engine");
+  expect(output).toContain("no-lost-update fails: a committed change of accounts.balance was overwritten");
+  const steps = [
+    String.raw`B: api \(\S*server\.js:6[^)]*\) to db: select .*?<- B reads the old value`,
+    String.raw`A: api \(\S*server\.js:7[^)]*\) to db: update .*?<- this update is lost`,
+    String.raw`A: api (?:\([^)]*\) )?to db: COMMIT`,
+    String.raw`B: api (?:\([^)]*\) )?to db: COMMIT`,
+  ];
+  expect(output).toMatch(new RegExp(steps.join(".*")));
+  expect(output).toMatch(/B: api \(\S*server\.js:7[^)]*\) to db: update .*?<- overwrites A's update/);
+}, 600_000);
+
+test("with FOR UPDATE it holds", async () => {
+  const folder = bank("fixed", ".first()", ".forUpdate().first()");
+  expect(await folder.expect(`${TRY} --seeds 3 --setup schema.sql`)).toContain("3 runs: none failed\n");
+}, 600_000);
+
+test("a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error", async () => {
+  // The probe sends fewer requests.
+  const late = `if ((globalThis.count = (globalThis.count ?? 0) + 1) === 12)
+    await db.raw("SELECT to_tsvector('a')").catch(() => {});`;
+  const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
+  const command = `${TRY} --seeds 1 --setup schema.sql`;
+  const missing = await folder.expect(command, 64);
+  expect(missing).toMatch(/does not support .*to_tsvector.*\nThe fallback to PGlite needs @electric-sql\/pglite/);
+  await project.follow(missing);
+  const output = await folder.expect(command);
+  expect(output).toMatch(
+    /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
+  );
+  expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
+}, 600_000);
