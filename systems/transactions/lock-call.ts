@@ -28,9 +28,13 @@ const WAITING_OPTIONS = ["wait", "signal", "timeoutUs", "deadlockUs", "isWrite",
 const WAITS = [undefined, "wait", "nowait", "skip"];
 
 /** Throws TransactionUsageError. */
-export function checkWaiting(mode: LockMode | null, waiting: Waiting): void {
-  if (mode !== null && !Object.hasOwn(RANKS, mode))
+export function checkMode(mode: LockMode): void {
+  if (!Object.hasOwn(RANKS, mode))
     throw new TransactionUsageError(`The modes of a lock are ${Object.keys(RANKS).join(", ")}.`);
+}
+
+/** Throws TransactionUsageError. */
+export function checkWaiting(waiting: Waiting): void {
   for (const name in waiting)
     if (!WAITING_OPTIONS.includes(name)) throw new TransactionUsageError(`A lock has no option ${name}.`);
   if (!WAITS.includes(waiting.wait)) throw new TransactionUsageError('wait must be "wait", "nowait" or "skip".');

@@ -8,7 +8,7 @@ import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordina
 import { decodeText, type Encoding, encodeKey, encodeValue } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import { HeldKeys } from "./held-keys.ts";
-import { type Answer, checkWaiting } from "./lock-call.ts";
+import { type Answer, checkMode, checkWaiting } from "./lock-call.ts";
 import type { Grant } from "./locker.ts";
 import type { Locked, LockingTransaction, LockMode, Reader, Savepoint, Waiting } from "./locking.ts";
 import type { LockingSession } from "./session.ts";
@@ -48,8 +48,9 @@ export class LockingAttempt implements LockingTransaction, Reads {
     observeStep(this.coordinator, { kind: "begin", isolation, priority, isLocking: true });
   }
 
-  lock(keys: readonly string[], mode: LockMode, waiting: Waiting = {}): Promise<(Locked | null)[]> {
-    return this.#lock(keys, mode, waiting);
+  async lock(keys: readonly string[], mode: LockMode, waiting: Waiting = {}): Promise<(Locked | null)[]> {
+    checkMode(mode);
+    return await this.#lock(keys, mode, waiting);
   }
 
   async inspect(keys: readonly string[], waiting: Waiting = {}): Promise<Locked[]> {
@@ -153,13 +154,10 @@ export class LockingAttempt implements LockingTransaction, Reads {
   /** A serializable transaction stays at its snapshot if it can, since its reads need no refresh there. */
   async #commitWrites(writes: Committing["writes"], snapshot: Snapshot, locks: CommitLocks): Promise<Timestamp> {
     const { coordinator } = this;
-    if (this.isolation !== "serializable" || snapshot.spans().length === 0)
-      return new Commit(coordinator, {
-        writes,
-        timestamp: coordinator.router.clock.now(),
-        snapshot: null,
-        locks,
-      }).run();
+    if (this.isolation !== "serializable" || snapshot.spans().length === 0) {
+      const timestamp = coordinator.router.clock.now();
+      return new Commit(coordinator, { writes, timestamp, snapshot: null, locks }).run();
+    }
     const seen = Math.max(this.#seen, this.#latest?.timestamp ?? 0);
     if (seen > snapshot.timestamp) await snapshot.advance(seen, new Patience(coordinator));
     return new Commit(coordinator, { writes, timestamp: snapshot.timestamp, snapshot, locks }).run();
@@ -174,7 +172,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
 
   async #lock(texts: readonly string[], mode: LockMode | null, waiting: Waiting): Promise<(Locked | null)[]> {
     this.demandOpen();
-    checkWaiting(mode, waiting);
+    checkWaiting(waiting);
     const all = texts.map((text) => encodeKey(text, this.encoding));
     const results = new Map<Bytes, Locked | null>();
     const keys: { readonly key: Bytes; readonly grant: Grant | undefined }[] = [];

@@ -319,7 +319,7 @@ staged(
     await expect(txn.lock(["a", "b", "c"], "share")).rejects.toThrow(system.TransactionLimitError);
     await stage.sleep(MS);
     await txn.lock(["b", "c"], "share");
-    await expect(txn.lock(["b"], "exclusive" as LockMode)).rejects.toThrow(/modes of a lock/);
+    await expect(txn.lock(["b"], null as never)).rejects.toThrow(/modes of a lock/);
   },
   { service: { locksMax: 2 } },
 );

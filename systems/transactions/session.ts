@@ -3,7 +3,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import { ignoreExpected } from "../ranges/errors.ts";
 import { decodeText, type Encoding, encodeKey } from "./encoding.ts";
 import { TransactionLimitError, TransactionUsageError } from "./errors.ts";
-import { type Answer, checkWaiting, LockCall, type Wanted } from "./lock-call.ts";
+import { type Answer, checkMode, checkWaiting, LockCall, type Wanted } from "./lock-call.ts";
 import { type Client, type Grant, LOCK_HEARTBEATS_MISSED_MAX, Locker } from "./locker.ts";
 import type { LockingTransaction, LockMode, Session, SessionOptions, Waiting } from "./locking.ts";
 import { LockingAttempt } from "./locking-transaction.ts";
@@ -46,7 +46,8 @@ export class LockingSession implements Session {
 
   async lock(text: string, mode: LockMode, waiting: Waiting = {}): Promise<boolean> {
     this.#demandOpen();
-    checkWaiting(mode, waiting);
+    checkMode(mode);
+    checkWaiting(waiting);
     const key = encodeKey(text, this.encoding);
     const known = this.#find(key, mode);
     if (known !== undefined) {
