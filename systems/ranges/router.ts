@@ -92,6 +92,7 @@ export class RangeRouter implements Router {
       throw new RangesError("unavailable", `${REQUESTS_MAX} requests are waiting.`);
     const id = `${this.#name}.${(++this.#count).toString(36)}`;
     const issued = this.clock.now();
+    // A sole node needs no attempts and no deadline, unless the caller sets one.
     const range = options === undefined && service !== CONTROL.prefix && !this.#isClosed ? this.cached(key) : undefined;
     const office = range && this.#home?.soleOffice(range.id, key);
     if (office) {
