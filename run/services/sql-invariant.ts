@@ -25,10 +25,12 @@ export async function selectOnPglite(host: Host, server: Address, sql: string): 
 export async function selectOnOwnEngine(host: Host, server: Address, sql: string): Promise<Selected> {
   const listTables = `SELECT table_schema, table_name FROM information_schema.tables
     WHERE table_schema NOT IN ('pg_catalog', 'information_schema')`;
-  const shape = await askPostgres(host, server, `${listTables}; SELECT * FROM ${subquery(sql)} LIMIT 0`);
+  const shape = await askPostgres(host, server, `SELECT * FROM ${subquery(sql)} LIMIT 0`);
   if ("error" in shape) return shape;
+  const tables = await askPostgres(host, server, listTables);
+  if ("error" in tables) return tables;
   const names = new Set(sql.match(/"(?:[^"]|"")*"|[\p{L}\p{N}_$]+/gu)?.map(folded));
-  const counts = shape.rows
+  const counts = tables.rows
     .filter(([, table]) => names.has(table!))
     .map((path) => `(SELECT count(*) FROM ${path.map((name) => `"${name!.replaceAll('"', '""')}"`).join(".")})`);
   const aliases = shape.columns.map((_, i) => `c${i}`);
