@@ -25,6 +25,8 @@ test("a password file has one line, and takes precedence over the variable", () 
   const listen = "0.0.0.0:1";
   expect(optionsOf({ listen }, "variable").password).toBe("variable");
   expect(optionsOf({ listen, passwordFile: fileWith("\ufeff a b \r\n") }, "variable").password).toBe(" a b ");
+  for (const text of ["a", "a\r", "a\n\n", "\na\n \n"])
+    expect(optionsOf({ passwordFile: fileWith(text) }).password).toBe("a");
   for (const text of ["", "\n", "a\nb"])
     expect(() => optionsOf({ passwordFile: fileWith(text) })).toThrow(/one line|empty/);
   expect(() => optionsOf({}, "")).toThrow("SEEDBED_SQL_PASSWORD is empty");

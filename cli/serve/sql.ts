@@ -35,8 +35,10 @@ function passwordOf(file: string | undefined, variable: string | undefined): str
     if (variable === "") throw new UsageError(`${PASSWORD_VARIABLE} is empty. Give it a value, or unset it.`);
     return variable ?? null;
   }
-  const password = readTextFile(file, { bytesMax: MIB }).replace(/\r?\n$/, "");
-  if (/^[^\r\n]+$/.test(password)) return password;
+  const lines = readTextFile(file, { bytesMax: MIB })
+    .split(/[\r\n]/)
+    .filter((line) => line.trim() !== "");
+  if (lines.length === 1) return lines[0]!;
   throw new UsageError(`--password-file: ${shownPath(file)} must contain one line, the password.`);
 }
 
