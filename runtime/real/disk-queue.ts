@@ -39,14 +39,16 @@ function toDiskError(error: unknown): DiskError {
 
 export class DiskQueue {
   readonly #life: Life;
+  readonly #onFull: () => void;
   #waiting: Job[] = [];
   #head = 0;
   #state: "idle" | "syncing" | "yielding" = "idle";
   #inlineLeft = INLINE_MAX;
   #onIdle: (() => void) | null = null;
 
-  constructor(life: Life) {
+  constructor(life: Life, onFull: () => void) {
     this.#life = life;
+    this.#onFull = onFull;
   }
 
   change<T>(work: () => T): Promise<T> {
@@ -75,7 +77,7 @@ export class DiskQueue {
     try {
       return Promise.resolve(work());
     } catch (error) {
-      return Promise.reject(toDiskError(error));
+      return Promise.reject(this.#failure(error));
     }
   }
 
@@ -107,13 +109,19 @@ export class DiskQueue {
   #run({ work, isSync, resolve, reject }: Job): void {
     try {
       const result = work((error) => {
-        if (this.#life.isAlive) error ? reject(toDiskError(error)) : resolve(undefined as never);
+        if (this.#life.isAlive) error ? reject(this.#failure(error)) : resolve(undefined as never);
         this.#drain();
       });
       if (isSync) this.#state = "syncing";
       else resolve(result as never);
     } catch (error) {
-      reject(toDiskError(error));
+      reject(this.#failure(error));
     }
+  }
+
+  #failure(error: unknown): DiskError {
+    const failure = toDiskError(error);
+    if (failure.code === "ENOSPC") this.#onFull();
+    return failure;
   }
 }

@@ -8,6 +8,7 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
 const CANONICAL = /^(?:\/(?!\.\.?(?:\/|$))[^/\0]{1,255})+$/;
 /** A longer read first asks for the size of the file, so as not to allocate more than there is. */
 const BLIND_READ_BYTES_MAX = 1 << 20;
+const WARN_EVERY_MS = 60_000;
 
 export type RealDisk = {
   readonly disk: Disk;
@@ -15,13 +16,27 @@ export type RealDisk = {
   close(): Promise<void>;
 };
 
-export function realDisk(life: Life, root: string, isOrdered: boolean = true, access: number = O_RDWR): RealDisk {
-  const queue = new DiskQueue(life);
+type RealDiskOptions = {
+  readonly isOrdered?: boolean | undefined;
+  readonly access?: number;
+  readonly warn?: (message: string) => void;
+};
+
+export function realDisk(life: Life, root: string, options: RealDiskOptions = {}): RealDisk {
+  const { isOrdered = true, access = O_RDWR, warn } = options;
+  let warnedMs = -Infinity;
+  // Programs wait for space, which otherwise looks like a hang.
+  const onFull = (): void => {
+    if (performance.now() - warnedMs < WARN_EVERY_MS) return;
+    warnedMs = performance.now();
+    warn?.(`The disk of ${root} is full.`);
+  };
+  const queue = new DiskQueue(life, onFull);
   const queues = new Set([queue]);
   /** The queue for one open file or one sync of a directory, and the function that gives it up. */
   const lend = (): readonly [DiskQueue, () => void] => {
     if (isOrdered) return [queue, () => {}];
-    const own = new DiskQueue(life);
+    const own = new DiskQueue(life, onFull);
     queues.add(own);
     return [own, () => void queues.delete(own)];
   };

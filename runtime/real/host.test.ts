@@ -264,3 +264,14 @@ it("a log line is one line of printable JSON", () => {
   expect(line).toMatch(/^[ -~]+\n$/);
   expect(JSON.parse(line)).toEqual({ ...record, details: "AQ==" });
 });
+
+it.runIf(fs.existsSync("/dev/full"))("warns once about a full disk", async () => {
+  const [directory, records]: [string, LogRecord[]] = [place(), []];
+  const { host } = await open({ directory, onLog: (record) => records.push(record) });
+  fs.symlinkSync("/dev/full", join(directory, "data", "full"));
+  const file = await host.disk.open("/full");
+  for (let i = 0; i < 2; i++) await expect(file.write(0, new Uint8Array(1))).rejects.toMatchObject({ code: "ENOSPC" });
+  expect(records.filter(({ level }) => level === "warn")).toMatchObject([
+    { message: expect.stringMatching(/is full/) },
+  ]);
+});

@@ -61,7 +61,8 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
 
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
-  const net = new RealNet({ life, name, own, names, warn: (message) => log("warn", message) });
+  const warn = (message: string): void => log("warn", message);
+  const net = new RealNet({ life, name, own, names, warn });
   let directory: DataDirectory | null = null;
   try {
     for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
@@ -81,7 +82,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     throw error;
   }
   const { disk, close: closeDisk } =
-    directory === null ? noDisk() : realDisk(life, directory.root, options.isDiskOrdered);
+    directory === null ? noDisk() : realDisk(life, directory.root, { isOrdered: options.isDiskOrdered, warn });
   const releaseLock = (): void => directory?.release();
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {

@@ -17,7 +17,7 @@ export async function inspectDirectory<T>(
 ): Promise<T> {
   const before = await peekDirectory(directory, format);
   const life = new Life(() => {});
-  const { disk, close } = realDisk(life, before.root, true, fs.constants.O_RDONLY);
+  const { disk, close } = realDisk(life, before.root, { access: fs.constants.O_RDONLY });
   const [outcome] = await Promise.allSettled([read(disk)]);
   life.end({ kind: "stopped", reason: "inspected" });
   await close();
