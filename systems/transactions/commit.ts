@@ -12,13 +12,12 @@ import type { Footprint, Request, Response } from "./protocol.ts";
 import { bestEffort, obstaclesOf, push } from "./recovery.ts";
 import { batchesOf, expected, resolveSpans, scatter, send } from "./scatter.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { sizeOfWrite } from "./write-buffer.ts";
 
 /** Others may abort a transaction once it has missed this many. */
 const HEARTBEATS_MISSED_MAX = 4;
 /** In the record of a large transaction. */
 const SPANS_MAX = 64;
-/** More than the encoding adds to a key and its value. */
-const WRITE_BYTES = 16;
 
 export type Committing = {
   /** Ascending, and at least one. */
@@ -176,10 +175,6 @@ export class Commit {
       return bestEffort(beat());
     });
   }
-}
-
-function sizeOfWrite({ key, value }: GuardedWrite): number {
-  return key.length + (value?.length ?? 0) + WRITE_BYTES;
 }
 
 function footprintOf(batches: readonly (readonly GuardedWrite[])[]): Footprint {

@@ -10,6 +10,7 @@ import { type Entry, type GuardedWrite, TRANSACTION_LIMITS, type Write } from ".
 export type Buffered = GuardedWrite & { readonly epoch: number; readonly older: Buffered | undefined };
 
 export const ALL_KEYS: Span = { start: "", end: null };
+/** More than the encoding adds to a key and its value. */
 const BYTES_PER_WRITE = 16;
 const UNSORTED_MIN = 32;
 
@@ -41,7 +42,7 @@ export class WriteBuffer {
     const replaced = before?.epoch === this.#epoch ? before : undefined;
     const older = replaced === undefined ? before : replaced.older;
     const write = { key, value, since: before === undefined ? since : before.since, epoch: this.#epoch, older };
-    const bytes = this.#bytes + sizeOf(write) - (replaced === undefined ? 0 : sizeOf(replaced));
+    const bytes = this.#bytes + sizeOfWrite(write) - (replaced === undefined ? 0 : sizeOfWrite(replaced));
     if (bytes > TRANSACTION_LIMITS.writtenBytes)
       throw new TransactionLimitError(`A transaction can write at most ${TRANSACTION_LIMITS.writtenBytes} bytes.`);
     this.#writes.set(key, write);
@@ -56,7 +57,7 @@ export class WriteBuffer {
       const write = this.#writes.get(key)!;
       if (write.epoch < epoch) break;
       this.#log.pop();
-      this.#bytes -= sizeOf(write);
+      this.#bytes -= sizeOfWrite(write);
       if (write.older !== undefined) this.#writes.set(key, write.older);
       else {
         this.#writes.delete(key);
@@ -96,6 +97,6 @@ function byKey(a: Write, b: Write): number {
   return compareBytes(a.key, b.key);
 }
 
-function sizeOf({ key, value }: Write): number {
+export function sizeOfWrite({ key, value }: Write): number {
   return key.length + (value?.length ?? 0) + BYTES_PER_WRITE;
 }

@@ -2,11 +2,12 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { residentBytes } from "../../runtime/spawn.ts";
 import { repository, stage } from "../package/pack.ts";
 import { startPostgres } from "../sql/postgres.fixture.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";
 import { median, row } from "./measure.ts";
-import { residentBytes, scan } from "./sql/scan.ts";
+import { scan } from "./sql/scan.ts";
 import { checkBalances, load, psql, type Round, runRound, type Server } from "./sql/tpcb.ts";
 
 export type SqlSizes = {
@@ -61,7 +62,7 @@ export async function measureSql(main: string, sizes: SqlSizes, print: typeof ro
     await ours.kill();
     const startMs = performance.now();
     ours = await startSql({ main, directory });
-    print("restart after a kill", since(startMs), `${megabytes(residentBytes(ours.pid))} resident`);
+    print("restart after a kill", since(startMs), `${megabytes(residentBytes(ours.pid)!)} resident`);
     const readers = { fast: {}, slow: { stallMs: sizes.stallMs, pauseMs: 2 } };
     for (const [name, pace] of Object.entries(readers)) {
       const { rows, addedBytes, seconds } = await scan(ours, "accounts", pace);

@@ -1,6 +1,7 @@
 /** Runs a front end as a process: with a store of its own, or on a cluster of `seedbed serve ranges`. */
 import { randomUUID } from "node:crypto";
 import { isIPv4 } from "node:net";
+import { join } from "node:path";
 import { type ProgramOptions, runProgram, runStateless } from "../../../runtime/real/run-program.ts";
 import type { Address, Host } from "../../../sim/host.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
@@ -46,7 +47,7 @@ export async function runFrontEnd(
   const parse = await loadParser();
   const authenticator = password === null ? undefined : scramAuthenticator(password);
   const program = async (host: Host): Promise<void> => {
-    const db = await ("directory" in store ? openStore(host) : joinCluster(host, store));
+    const db = await ("directory" in store ? openStore(host, store.directory) : joinCluster(host, store));
     if (db === null) return;
     const channel: Host["channel"] = (kind) => ({ ...host.channel(kind), hasSubscribers: observed.includes(kind) });
     const engine = sqlEngine({ ...host, channel }, db, { ...options, parse });
@@ -75,12 +76,12 @@ export async function runFrontEnd(
   await runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
 }
 
-async function openStore(host: Host): Promise<TransactionClient | null> {
+async function openStore(host: Host, directory: string): Promise<TransactionClient | null> {
   try {
     return (await startEmbeddedStore(host, { encoding: "latin1" })).db;
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    host.exit(error.message);
+    host.exit(`In ${join(directory, "data")}, ${error.message} Restore the whole directory from a backup.`);
     return null;
   }
 }

@@ -1,7 +1,7 @@
 /** What a server's resident memory grows by while it sends a whole table. psql cannot read slowly, so this is the client. */
-import * as fs from "node:fs";
 import * as net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { residentBytes } from "../../../runtime/spawn.ts";
 import type { Server } from "./tpcb.ts";
 
 export type Scan = { readonly rows: number; readonly addedBytes: number; readonly seconds: number };
@@ -10,15 +10,11 @@ const PROTOCOL_3 = "\0\x03\0\0";
 const HEADER_BYTES = 5;
 const SAMPLE_MS = 10;
 
-export function residentBytes(pid: number): number {
-  return 1_024 * Number(/^VmRSS:\s+(\d+)/m.exec(fs.readFileSync(`/proc/${pid}/status`, "utf8"))![1]);
-}
-
 /** The reader stops for `stallMs` at its first row, and then for `pauseMs` after each chunk from the socket. */
 export async function scan({ port, pid }: Server, table: string, { stallMs = 0, pauseMs = 0 } = {}): Promise<Scan> {
-  const [before, startMs] = [residentBytes(pid), performance.now()];
+  const [before, startMs] = [residentBytes(pid)!, performance.now()];
   let peak = before;
-  const sampler = setInterval(() => (peak = Math.max(peak, residentBytes(pid))), SAMPLE_MS);
+  const sampler = setInterval(() => (peak = Math.max(peak, residentBytes(pid)!)), SAMPLE_MS);
   const socket = net.connect(port, "127.0.0.1");
   socket.write(message("", `${PROTOCOL_3}user\0postgres\0\0`));
   let rows = 0;
