@@ -5,6 +5,7 @@
 import { linearizable } from "../../run/checks.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { type Contents, numbersOf, repeats, type Schema } from "./audit.ts";
+import type { Row } from "./driver.ts";
 import type { Session } from "./session.ts";
 import type { SqlContext } from "./settings.ts";
 import type { Transaction } from "./transaction.ts";
@@ -16,6 +17,7 @@ const [FOREIGN_KEY_VIOLATION, UNIQUE_VIOLATION] = ["23503", "23505"];
 const TAKEN = "sql: a unique index refuses a row";
 const REFERENCED = "sql: a foreign key refuses a change";
 const OK: Outcome = { type: "ok" };
+const NOBODY: Row = { id: "0", name: "nobody" };
 const INSERT = "INSERT INTO users (name, token) VALUES ($1, $2)";
 
 function problems({ users, posts, pins, tickets }: Contents): string[] {
@@ -42,7 +44,7 @@ const SCHEMA: Schema = {
     },
     {
       name: "posts",
-      columns: `author int REFERENCES users ON DELETE CASCADE ON UPDATE CASCADE,
+      columns: `author int NOT NULL REFERENCES users ON DELETE CASCADE ON UPDATE CASCADE,
         editor int REFERENCES users ON DELETE SET NULL`,
       indexes: ["(author)", "(editor)"],
       lookups: ["author > -1000", "editor > -1000"],
@@ -91,10 +93,10 @@ async function claim(transaction: Transaction, name: string, token: number): Pro
   return { type: "ok", result: count !== null };
 }
 
-/** The users are read without a lock, so they may be gone by the time of the insert. */
+/** The users are read without a lock, so they may be gone by the time of the insert. One never exists. */
 async function refer(transaction: Transaction, f: string): Promise<Outcome> {
-  const users = await transaction.rows("SELECT id, name FROM users");
-  if (users.length === 0) return { type: "fail", error: "no user" };
+  const found = await transaction.rows("SELECT id, name FROM users");
+  const users = found.length > 0 && transaction.random.chance(800_000) ? found : [...found, NOBODY];
   const [first, second] = [0, 1].map(() => transaction.random.pick(users)[f === "pin" ? "name" : "id"]!) as [
     string,
     string,
