@@ -41,3 +41,16 @@ test("with mustTest, they make a campaign unknown if they are most of its runs",
   ]);
   expect(mostlyUntested(await reportOf(true, 2))).toEqual([]);
 });
+
+test("an exit after SIGTERM is not counted as a restart, but a crash then is", async () => {
+  const restartsWith = async (onStop) => {
+    const node = () => (host) => void host.onStop(() => onStop(host));
+    const plan = { format: 1, faults: [{ kind: "stop", hosts: ["db"], atUs: 300_000, forUs: 10_000 }] };
+    const stopped = { ...crashing(false), node, faults: { kinds: ["stop"] } };
+    const { faults, restarts } = await run(stopped, { seed: "1", settings: { healing: "all" }, plan });
+    expect(faults.stop.injected).toBe(1);
+    return restarts;
+  };
+  expect(await restartsWith((host) => host.exit("done"))).toBeUndefined();
+  expect(await restartsWith(() => JSON.parse(""))).toEqual({ db: 1 });
+});

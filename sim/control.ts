@@ -53,7 +53,7 @@ const EXITS_MAX = 10_000;
 
 /** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
 export class Control {
-  /** When programs exited or crashed by themselves; the first 10,000 times. */
+  /** When programs exited or crashed by themselves; the first 10,000 times. An exit after SIGTERM does not count. */
   readonly exits: Exit[] = [];
   readonly world: World;
   readonly network: Network;
@@ -131,7 +131,7 @@ export class Control {
       driftPpmMax,
       offsetUsMax,
       isBuggified: this.#options.isBuggified ?? false,
-      onExit: (reason) => this.#exited(machine, reason),
+      onExit: (reason, isAsked) => this.#exited(machine, reason, isAsked),
       onChange: (change) => {
         for (const listener of this.#lifecycleListeners) listener(spec.name, change);
       },
@@ -256,9 +256,9 @@ export class Control {
     this.#exited(machine, `uncaught ${name}`);
   }
 
-  /** The program has ended by itself: the supervisor boots it again. */
-  #exited(machine: Machine, reason: string): void {
-    if (this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
+  /** The program has ended: the supervisor boots it again. */
+  #exited(machine: Machine, reason: string, isAsked = false): void {
+    if (!isAsked && this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;

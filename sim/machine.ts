@@ -29,8 +29,8 @@ export type MachineParts = {
   readonly offsetUsMax?: number | undefined;
   /** One site in four of `buggify` is active when on. */
   readonly isBuggified: boolean;
-  /** Called when the program exits by itself. */
-  readonly onExit: (reason: string) => void;
+  /** Called when the program exits. `isAsked`: it has received SIGTERM. */
+  readonly onExit: (reason: string, isAsked: boolean) => void;
   /** The state of the machine has changed. For the test side: it must change nothing in the world. */
   readonly onChange: (change: LifecycleChange) => void;
 };
@@ -62,6 +62,8 @@ export class Machine {
   #incarnation: (Incarnation & { readonly globals: HostGlobals }) | null = null;
   #host: SimulatedHost | null = null;
   #boots = 0;
+  /** The last boot that received SIGTERM. */
+  #askedBoot = 0;
   #parked: Parked[] = [];
 
   constructor(parts: MachineParts) {
@@ -100,7 +102,7 @@ export class Machine {
     this.#host = host;
     const face = host.face(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
       this.end("kill", reason);
-      this.#parts.onExit(reason);
+      this.#parts.onExit(reason, this.#askedBoot === number);
     });
     world.trace("host.boot", this.name, { incarnation: number, isClusterFirst });
     this.#parts.onChange("up");
@@ -142,6 +144,7 @@ export class Machine {
     const { world } = this.#parts;
     world.trace("host.stop", this.name, { incarnation: incarnation.number });
     const ask = (): void => {
+      this.#askedBoot = incarnation.number;
       if (incarnation.onStop?.() !== true && this.#incarnation === incarnation) this.end("kill", "SIGTERM");
     };
     world.at(world.nowUs, { owner: incarnation, kind: STOP, a: ask });
