@@ -55,7 +55,7 @@ function translate(argv: readonly string[]): string[] {
 }
 
 /** The same host, on which a refused statement or a bug in the engine makes the run unknown. */
-function reporting(host: Host): Host {
+export function reporting(host: Host): Host {
   const report = (cause: string, remedy: string): void =>
     host.observe(UNDECIDED, (): Undecided => ({ property: SQL_ENGINE, cause, remedy }));
   const reportBug = (what: string): void =>
