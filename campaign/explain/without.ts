@@ -1,5 +1,6 @@
 /** The same run without one fault: same seed and same schedule, up to the first effect of that fault. */
 import type { RunInput, RunOutcome } from "../../run/result.ts";
+import { violationUs } from "../../run/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { Failing } from "../shrink/failing.ts";
 import type { Explanation } from "./explain.ts";
@@ -16,12 +17,20 @@ export function isTelling(all: Explanation["whole"], without: Explanation["whole
   return all.failed >= TELLING_MIN && without.of > 0;
 }
 
+/** The faults that struck before the failure, as indexes in the plan. */
+export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
+  const wrongUs = violationUs(outcome) ?? Number.POSITIVE_INFINITY;
+  return outcome.trace.flatMap(({ action, timeUs, data }) =>
+    action === "nemesis.strike" && timeUs <= wrongUs ? [Number(data!["fault"])] : [],
+  );
+}
+
 /**
  * What the failure may depend on, the likeliest first: what the reruns showed to be needed, and then, the latest first,
  * the injected faults about which they could not tell.
  */
-export function suspectsOf({ faults, redundant, messages }: Explanation, { trace }: RunOutcome): readonly Suspect[] {
-  const struck = trace.flatMap(({ action, data }) => (action === "nemesis.strike" ? [Number(data!["fault"])] : []));
+export function suspectsOf({ faults, redundant, messages }: Explanation, outcome: RunOutcome): readonly Suspect[] {
+  const struck = struckBeforeFailure(outcome);
   const needed = struck.filter((index) => faults[index]!.isNeeded);
   const open = struck.filter(
     (index) => !needed.includes(index) && !isTelling(faults[index]!.with, faults[index]!.without),

@@ -2,6 +2,7 @@
 import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
+import { violationUs } from "../../run/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { FailureDetails } from "../protocol.ts";
 import type { InputSize } from "../repro.ts";
@@ -93,11 +94,12 @@ export function withFaults(input: WholeInput, kept: WholeInput["plan"]["faults"]
 }
 
 /**
- * When it went wrong: at the last answer of a check's proof, or else at the end of the run, which a monitor has
- * stopped.
+ * When it went wrong: at the last answer of a check's proof, at the time that a monitor gives, or else at the end of
+ * the run, which a monitor has stopped.
  */
 export function failedUs({ details }: Failing): number {
   const proof = details.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
   const times = proof.map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));
-  return times.length === 0 ? details.result.virtualUs : times.reduce((latest, timeUs) => Math.max(latest, timeUs));
+  if (times.length === 0) return violationUs(details) ?? details.result.virtualUs;
+  return times.reduce((latest, timeUs) => Math.max(latest, timeUs));
 }

@@ -18,7 +18,7 @@ import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
 import { anchoredFaults, milderFaults, type Rename, withHosts } from "./plans.ts";
-import { aroundFailure, chaos, lately, sooner } from "./time.ts";
+import { aroundFailure, chaos, lateFaults, lately, sooner } from "./time.ts";
 
 const faults = removing(
   "faults",
@@ -252,6 +252,7 @@ export function everyPass(scenario: Scenario): Pass {
   const coarse = [faults, fewerOperations(COARSE_PIECES_MAX), fewerSorts("key"), fewerSorts("f"), ...hosts];
   const fine = [faults, fewerOperations(PIECES_MAX), ...hosts];
   return inTurn([
+    lateFaults,
     uncalled,
     chaos,
     stubbornly(plainSettings),

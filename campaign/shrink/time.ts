@@ -1,11 +1,24 @@
 /** Passes that take time out of a run: at its end, at its beginning, or all but the moments before its failure. */
 import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
+import { violationUs } from "../../run/violation-time.ts";
 import { type Pass, replacing } from "./attempts.ts";
 import { calledIn, type Failing, failedUs, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { planSince, roundedDown } from "./plans.ts";
 
 /** Less time is not worth an attempt. */
 const IDLE_US_MIN = 300_000;
+
+/** Faults that had not struck by the violation cannot be its cause, and they make every attempt slower. */
+export const lateFaults: Pass = replacing(
+  "faults",
+  () => 1,
+  ({ input, details }) => {
+    const wrongUs = violationUs(details);
+    if (wrongUs === null) return [];
+    const kept = input.plan.faults.filter(({ struck }) => struck !== undefined && struck.timeUs <= wrongUs);
+    return kept.length === input.plan.faults.length ? [] : [withFaults(input, kept)];
+  },
+);
 
 /** The chaos ends at the failure, right after the last operation, or earlier. */
 export const chaos: Pass = replacing(

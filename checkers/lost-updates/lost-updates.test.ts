@@ -85,6 +85,11 @@ test.each(Object.keys(CORRECT))("no lost update is reported: %s", (name) => {
   expect(SEEDS.filter((seed) => verdictOf(CORRECT[name]!, seed).kind !== "valid")).toEqual([]);
 });
 
+test("the evidence has the time of the overwriting commit", () => {
+  const { timeUs, details } = verdictOf({ write: increment }, 1).evidence;
+  expect(timeUs).toBe(details.overwriting.write.timeUs + 1);
+});
+
 test("the evidence names the column, the row and the values", () => {
   expect(verdictOf({ write: increment }, 1).evidence.lines[0]).toMatch(
     /^a committed change of t\.n .*: in the row with id = 1, B read (\d+), A changed \1 to (\d+), and B wrote \2\.$/,

@@ -35,6 +35,9 @@ type Write = Place & {
   readonly previous: Write | undefined;
 };
 
+/** `write` rests on `read` and has replaced `lost`. It committed at `timeUs`. */
+type Found = { readonly read: Read; readonly write: Write; readonly lost: Write; readonly timeUs: number };
+
 /** One column of one row. */
 type Cell = { readonly reads: Read[]; last?: Write };
 
@@ -48,11 +51,12 @@ export class LostUpdates {
   readonly #cells: Map<string, Cell> = new Map();
   /** The writes of supplied values after a read, by statement and column. */
   readonly #statements: Map<string, Write[]> = new Map();
-  readonly #committed: Set<string> = new Set();
+  /** When each transaction committed. */
+  readonly #committed: Map<string, number> = new Map();
 
   add(access: Access, { host: server, incarnation, timeUs }: Moment): void {
     const transaction = `${server} ${incarnation} ${access.transaction}`;
-    if (access.type === "commit") return void this.#committed.add(transaction);
+    if (access.type === "commit") return void this.#committed.set(transaction, timeUs);
     const { client, table, row } = access;
     const [host, port] = client.split(":") as [string, string];
     const common = { host, port: Number(port), timeUs, transaction };
@@ -73,10 +77,11 @@ export class LostUpdates {
     }
   }
 
-  /** `requestedAt` returns the words of the requests that were in progress at a time. */
+  /** Reports the earliest one. `requestedAt` returns the words of the requests that were in progress at a time. */
   verdict(requestedAt: (timeUs: number) => ReadonlySet<string>): Verdict {
     const statements = [...this.#statements.values()];
     const operations = statements.reduce((sum, writes) => sum + writes.length, 0);
+    let first: Found | undefined;
     for (const writes of statements) {
       const samples = writes.map(({ reads, after, timeUs }) => ({
         bases: reads.map(({ value }) => value!),
@@ -90,10 +95,12 @@ export class LostUpdates {
       for (const [i, write] of writes.entries()) {
         const read = outdatedRead(write, samples[i]!, rule, alwaysChanges);
         const lost = read === undefined ? undefined : this.#overwrittenBy(write);
-        if (lost !== undefined) return violation(read!, write, lost, operations);
+        if (lost === undefined) continue;
+        const timeUs = this.#committed.get(write.transaction)!;
+        if (first === undefined || timeUs < first.timeUs) first = { read: read!, write, lost, timeUs };
       }
     }
-    return { kind: "valid", checker: NO_LOST_UPDATE, operations };
+    return first === undefined ? { kind: "valid", checker: NO_LOST_UPDATE, operations } : violation(first, operations);
   }
 
   /** The committed change of another transaction that this write has replaced for good. */
@@ -129,7 +136,7 @@ function isChange(rule: Rule, base: string, sample: Sample): boolean {
   return base !== sample.written && rule.explains(base, sample);
 }
 
-function violation(read: Read, write: Write, lost: Write, operations: number): Verdict {
+function violation({ read, write, lost, timeUs }: Found, operations: number): Verdict {
   const sentence = `a committed change of ${write.column} was overwritten with a value computed from an older read`;
   const lines = [
     `${sentence}: in the row with ${write.row}, B read ${shown(read.value)}, A changed ${shown(lost.before)} to ${shown(lost.after)}, and B wrote ${shown(write.after)}.`,
@@ -137,7 +144,7 @@ function violation(read: Read, write: Write, lost: Write, operations: number): V
     `B: ${oneLine(write.sql)}`,
   ];
   const details: LostUpdate = { lost: updateOf(lost, lost.before), overwriting: updateOf(write, read.value) };
-  const evidence = { property: NO_LOST_UPDATE, sentence, lines, proof: [], details };
+  const evidence = { property: NO_LOST_UPDATE, sentence, lines, proof: [], timeUs, details };
   return { kind: "invalid", checker: NO_LOST_UPDATE, operations, evidence };
 }
 

@@ -2,15 +2,17 @@ import { expect, test } from "vitest";
 import type { Explanation } from "../../campaign/explain/explain.ts";
 import { STALE_READ } from "../../campaign/explain/stale-read.fixture.ts";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { everyPass } from "../../campaign/shrink/passes.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
-import { explainIn } from "../explain-run.ts";
+import { explainIn, failingIn } from "../explain-run.ts";
 import { explanationLines } from "./explanation.ts";
 import { explanationPart } from "./html/explanation-data.ts";
+import { runPage } from "./html/run-data.ts";
 import { warningsOf } from "./run.ts";
-import { counterScenario } from "./story/counter.fixture.ts";
+import { counterScenario, judgedLate } from "./story/counter.fixture.ts";
 
 type Explained = { outcome: RunOutcome; explanation: Explanation; lines: readonly string[]; progress: string[] };
 
@@ -81,6 +83,18 @@ test("a fault that replay calls ineffective is never called needed", async () =>
   expect(lines.filter((line) => line.includes("partition"))).toEqual([
     "1 other fault (partition) had no observable effect before the failure.",
   ]);
+});
+
+test("a fault after the violation is no suspect, and is the first thing that shrinking removes", async () => {
+  const scenario = judgedLate(300_000);
+  const { lines, outcome } = await explained(scenario, counterInput({ ...KILL, atUs: 400_000 }));
+  expect(lines[1]).toBe("Needs no fault: it happened at 300.000 ms, before the first fault.");
+  expect(runPage(outcome, { replay: "" }).page.properties).toContainEqual(
+    expect.objectContaining({ name: "late", timeUs: 300_000 }),
+  );
+  const both = await execute(scenario, counterInput({ ...KILL, atUs: 280_000 }, { ...KILL, atUs: 400_000 }));
+  const attempt = everyPass(scenario)(failingIn(both)!, () => null);
+  expect(attempt!.input.plan.faults).toMatchObject([{ atUs: 280_000 }]);
 });
 
 test("a system that reports nothing is explained by its messages, with the step whose timing decides", async () => {

@@ -8,6 +8,7 @@ import type { Settings } from "../../../run/settings.ts";
 import { HEADINGS } from "../explanation.ts";
 import { hasEffect } from "../story/faults.ts";
 import { wrongRecord } from "../story/leads.ts";
+import { lostUpdateSteps } from "../story/lost-update.ts";
 import { serviceSteps } from "../story/service.ts";
 import { DECISIVE, failedIn } from "../story/story.ts";
 import type { PageExplanation } from "./page-data.ts";
@@ -20,9 +21,13 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   const { trace, result } = outcome;
   const wrong = firstWrong(scenario, outcome);
   const end = wrongRecord(outcome, wrong);
+  const evidence = wrong?.evidence ?? failedIn(outcome).evidence;
+  const ofLostUpdate = lostUpdateSteps(trace, evidence);
+  if (ofLostUpdate !== null)
+    return { lines: ofLostUpdate.map(({ text, step }) => ({ text, step })), curve: [], decisiveEvent: null };
   const steps = serviceSteps({
     trace,
-    evidence: wrong?.evidence ?? failedIn(outcome).evidence,
+    evidence,
     end,
     clients: contextOf(result.input.settings as Settings, scenario).clients,
     strikes: trace

@@ -75,6 +75,8 @@ export type PageProperty = {
   readonly reason: string;
   /** Indexes in `operations`: those that prove it. */
   readonly proof: readonly number[];
+  /** When it was violated, if the run went on afterwards. */
+  readonly timeUs?: number;
 };
 
 /** Why the run failed (campaign/explain). */

@@ -1,6 +1,7 @@
 /** The data of a run's page, from what the run left behind. */
 import type { Fault } from "../../../nemesis/index.ts";
 import type { RunOutcome, RunResult } from "../../../run/result.ts";
+import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import type { Comparison } from "../comparison.ts";
 import { describeFates } from "../fates.ts";
@@ -40,7 +41,9 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
   const properties = result.properties.map(({ name, verdict, reason }): PageProperty => {
     const evidence = verdicts.find((each) => each.name === name)?.verdict;
     const proof = evidence?.kind === "invalid" ? evidence.evidence.proof : [];
-    return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)) };
+    const timeUs = evidence?.kind === "invalid" ? evidence.evidence.timeUs : undefined;
+    const when = timeUs === undefined ? {} : { timeUs };
+    return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)), ...when };
   });
   const { actions, columns, window, part, texts } = recordsOf(
     trace,
@@ -89,12 +92,14 @@ function hostsOf(trace: readonly TraceRecord[]): string[] {
 
 /** The record that a long run's page has to hold: the last answer that proves the failure, or where it was stopped. */
 function aroundOf(
-  { trace, result }: PageSource,
+  { trace, result, verdicts }: PageSource,
   operations: readonly PageOperation[],
   properties: readonly PageProperty[],
   { around }: PageOptions,
 ): number {
   if (around !== undefined) return indexFrom(trace, ({ event }) => event >= around);
+  const wrongUs = violationUs({ verdicts });
+  if (wrongUs !== null) return indexFrom(trace, ({ timeUs }) => timeUs >= wrongUs);
   const [last] = properties.flatMap(({ proof }) => proof.slice(-1));
   if (last === undefined) return result.verdict === "failed" ? trace.length : 0;
   const { callUs, returnUs } = operations[last]!;

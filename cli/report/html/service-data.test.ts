@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { OVERWRITES } from "../story/lost-update.ts";
 import { pollingIn } from "./polling.ts";
 import { expiredLockPage } from "./service.fixture.ts";
 import { serviceOf } from "./service-data.ts";
@@ -47,4 +48,15 @@ test("a JSON log line begins with its message, and a part of a run numbers its o
   const { activity } = serviceOf(trace, null, { from: 1, to: 4 });
   expect(activity.map((row) => `${row.record} ${row.text}`)).toEqual(['0 paid {"level":30}', "2 {broken"]);
   expect(serviceOf(trace.slice(1), null, { from: 0, to: 3 })).toBeNull();
+});
+
+test("the cause of a lost update is the overwriting statement, though the database observes its rows", () => {
+  const record = (event, action, data) => ({ event, timeUs: event, host: "api", action, data, cause: 0 });
+  const write = (event) =>
+    record(event, "net.write", { to: "db", protocol: "postgres", connection: event, requests: ["UPDATE t SET n = 1"] });
+  const trace = [write(1), record(2, "host.observe", { observed: "sql.access" }), write(3)];
+  const line = (name, event, mark) => ({ text: `${name}: api to db: UPDATE t SET n = 1`, step: { event, mark } });
+  const lines = [line("A", 1, "this update is lost"), line("B", 3, OVERWRITES)];
+  const { steps, cause } = serviceOf(trace, { lines }, { from: 0, to: 3 });
+  expect(steps[cause]).toMatchObject({ record: 2, text: "B: UPDATE t SET n = 1" });
 });

@@ -1,7 +1,9 @@
 /** The run of a service as its page shows it: requests with their responses, log lines and faults. */
+import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, exchangesOf } from "../story/exchanges.ts";
 import { NOT_SYNCED } from "../story/lost-data.ts";
+import { OVERWRITES, TRANSACTION_NAME } from "../story/lost-update.ts";
 import { UNANSWERED, UNFINISHED, WRONG_WRITE } from "../story/service.ts";
 import { cut } from "../story/words.ts";
 import { describeRecord } from "../trace/describe.ts";
@@ -11,7 +13,7 @@ import { noiseOf, pollingIn } from "./polling.ts";
 const TOLD =
   /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
 /** The marks of steps that can be the cause, the most telling first. */
-const CAUSES = [WRONG_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
+const CAUSES = [OVERWRITES, WRONG_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
 /** Fields of a JSON log line that the page shows in other ways, or that are the same in every line. */
 const LOG_FIELDS = ["msg", "message", "time", "timestamp", "pid", "hostname"];
 const TEXT_MAX = 400;
@@ -25,7 +27,8 @@ export function serviceOf(
   { from, to }: { readonly from: number; readonly to: number },
 ): PageService | null {
   const exchanges = exchangesOf(trace);
-  if (exchanges.length === 0 || trace.some(({ action }) => action === "host.observe")) return null;
+  const reportsState = trace.some(({ action, data }) => action === "host.observe" && data!["observed"] !== ACCESS);
+  if (exchanges.length === 0 || reportsState) return null;
   const clients = new Set(trace.filter(({ action }) => action === "client.invoke").map(({ host }) => host));
   const polling = pollingIn(exchanges, clients);
   const rowAt = (at: number, text: string): PageActivity => {
@@ -52,7 +55,11 @@ export function serviceOf(
     const { host, action } = trace[at]!;
     const withoutHost = text.startsWith(`${host} `) ? text.slice(host!.length + 1) : text;
     const own = action === "host.print" ? textOf(trace[at]!) : withoutHost;
-    const row = { ...(exchange === undefined ? rowAt(at, own) : rowOf(exchange)), mark };
+    const name = TRANSACTION_NAME.exec(text)?.[0] ?? "";
+    const row =
+      exchange === undefined
+        ? { ...rowAt(at, own), mark }
+        : { ...rowOf(exchange), text: name + exchange.request, mark };
     told.set(exchange ?? at, row);
     return [row];
   });

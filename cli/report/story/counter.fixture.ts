@@ -1,4 +1,5 @@
 /** A small system that reports its state: n1 counts and copies each count to n2, which keeps it only in memory. */
+import type { Verdict } from "../../../checkers/verdict.ts";
 import { validVerdict } from "../../../run/checks.ts";
 import { type Scenario, scenario } from "../../../run/scenario.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -55,4 +56,11 @@ export function counterScenario(isAsserting: boolean): Scenario {
     },
     checks: [{ name: "nothing", check: () => validVerdict("nothing", 0) }],
   });
+}
+
+/** Every run fails, by a monitor that judges at the end and dates the violation at `timeUs`. */
+export function judgedLate(timeUs: number): Scenario {
+  const evidence = { property: "late", lines: ["it went wrong early"], proof: [], timeUs };
+  const verdict = (): Verdict => ({ kind: "invalid", checker: "late", operations: 1, evidence });
+  return { ...counterScenario(false), watch: () => ({ monitors: [{ name: "late", verdict }] }) };
 }

@@ -1,8 +1,9 @@
 /** The faults of a failing run in sentences: where and how long each struck, what it did, and whether it is needed. */
 import type { Explanation } from "../../../campaign/explain/explain.ts";
 import type { Share } from "../../../campaign/explain/futures.ts";
-import { isTelling, type Suspect } from "../../../campaign/explain/without.ts";
+import { isTelling, type Suspect, struckBeforeFailure } from "../../../campaign/explain/without.ts";
 import type { RunOutcome } from "../../../run/result.ts";
+import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeFates } from "../fates.ts";
 import { counted } from "../numbers.ts";
@@ -46,16 +47,15 @@ export function otherFaultsSentence(
   outcome: RunOutcome,
 ): string | null {
   const { faults, whole } = explanation;
-  const struck = strikesOf(
-    faults.map(({ index }) => index),
-    outcome.trace,
-  ).map(({ data }) => faults[Number(data!["fault"])]!);
+  const struck = struckBeforeFailure(outcome).map((index) => faults[index]!);
   const others = struck.filter(
     ({ index }) => !told.some((suspect) => suspect !== "messages" && suspect.includes(index)),
   );
   const fates = told.includes("messages") ? null : describeFates(outcome.result.input.choices);
   if (others.length === 0 && fates === null) {
     if (told.length > 0) return null;
+    if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
+      return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
     return `Fails without any injected fault.${whole.of === 0 ? "" : ` ${rerunsText(whole)} fail.`}`;
   }
   const named = (parts: typeof others): string =>

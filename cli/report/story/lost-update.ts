@@ -9,6 +9,11 @@ import { allExchangesOf, type Exchange, exchangeText, withCode } from "./exchang
 /** A longer transaction is shown only by its ends and its statements on the row. */
 const STATEMENTS_MAX = 8;
 
+/** The mark of the write that loses the update. */
+export const OVERWRITES = "overwrites A's update, once that is committed";
+/** The text of a step begins with the name of its transaction. */
+export const TRANSACTION_NAME: RegExp = /^[AB]: /;
+
 const REMEDY =
   "To fix it, lock the row when reading it (SELECT … FOR UPDATE, in the transaction that writes it), or compute the " +
   "value in the UPDATE (SET n = n + 1), or use REPEATABLE READ and retry after error 40001.";
@@ -36,7 +41,7 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
   const marks = new Map([
     [read, "B reads the old value"],
     [lost, "this update is lost"],
-    [write, "overwrites A's update, once that is committed"],
+    [write, OVERWRITES],
   ]);
   const linesOf = (name: string, statements: readonly (Exchange | undefined)[]): [number, StoryLine][] =>
     transactionsOf(statements.filter((each) => each !== undefined)).map((each) => {

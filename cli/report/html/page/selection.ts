@@ -24,6 +24,8 @@ export function failureOf(model: RunModel): number | null {
   if (wrong !== undefined) return recordIn(model, wrong, "client.") ?? model.firstOf(wrong);
   if (proof.length > 0) return recordOf(model, proof.at(-1)!);
   if (model.page.verdict !== "failed" || model.count === 0) return null;
+  const wrongUs = model.page.properties.find(({ verdict }) => verdict === "invalid")?.timeUs;
+  if (wrongUs !== undefined) return Math.min(model.firstAt(wrongUs), model.count - 1);
   const violated = model.page.actions.indexOf("property.violated");
   const first = model.action.indexOf(violated);
   return violated < 0 || first < 0 ? model.count - 1 : first;
