@@ -18,14 +18,14 @@ export async function tryOddInput(host: Host, router: Router): Promise<void> {
     );
     expect(error instanceof TransactionUsageError && error.message !== "", `${what} was not refused`);
   };
-  const { keyBytes, valueBytes, writtenBytes } = TRANSACTION_LIMITS;
+  const { keyBytes, valueBytes, transactionBytes } = TRANSACTION_LIMITS;
   const large = "v".repeat(valueBytes);
   txn.put("y".repeat(keyBytes), large);
   txn.put("y".repeat(keyBytes), large);
   await refused("a transaction beyond its size", () => {
     const full = transactionClient(host, router, { encoding: "latin1" }).begin();
     try {
-      for (let i = 0; i < writtenBytes / valueBytes; i++) full.put(`${i}`, large);
+      for (let i = 0; i < transactionBytes / valueBytes; i++) full.put(`${i}`, large);
     } finally {
       full.rollback();
     }

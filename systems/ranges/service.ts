@@ -58,15 +58,16 @@ export type Call = { readonly key: Bytes; readonly id: string; readonly issued: 
 
 /**
  * One lease on one pair of bounds. It ends at a change of leader, a split or a merge; `read` and `write` then reject
- * with RetryError. They reject with RangesError "invalid" for a span that is not within `bounds`.
+ * with RetryError. They reject with RangesError "invalid" for a span that is not within `bounds`. The range store sets
+ * the optional fields; a test double need not.
  */
 export type Tenure<Row, Response, Command> = {
   readonly range: number;
   readonly bounds: Span;
   /** The part of `bounds` that this node, in this boot, was the last to serve. Null if there is none, or in doubt. */
-  readonly inherited: Span | null;
+  readonly inherited?: Span | null;
   /** How many requests the range handles at a time. Those that wait must leave room for others. */
-  readonly requestsMax: number;
+  readonly requestsMax?: number;
   /** At or above every timestamp at which an earlier tenure, of any range, has read these keys or built a write. */
   readonly floor: Timestamp;
   /** The node's clock. It is at or above `floor`. Requests do not move it: use `read` or `update`. */
@@ -74,7 +75,7 @@ export type Tenure<Row, Response, Command> = {
   readonly host: Host;
   readonly router: Router;
   /** Of the last command that was applied. The rows change only with it. */
-  readonly index: number;
+  readonly index?: number;
   /** False once it has ended. */
   isOpen(): boolean;
   /** The applied rows, without any check: a hint for background work, which must not reach a client. */

@@ -138,7 +138,7 @@ export class LockTable {
   }
 
   /** A tenure begins. Another node may have granted locks on the keys that it does not inherit. */
-  open(bounds: Span, inherited: Span | null): void {
+  open(bounds: Span, inherited: Span | null = null): void {
     if (inherited !== null && covers(inherited, bounds)) return;
     for (const [key, queue] of this.#queues) {
       if (!contains(bounds, key) || (inherited !== null && contains(inherited, key))) continue;

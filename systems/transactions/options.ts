@@ -1,5 +1,6 @@
 /** The settings of the service and of a client. */
 import { checkInteger } from "../ranges/options.ts";
+import { TRANSACTION_LIMITS } from "./protocol.ts";
 
 export type ServiceLimits = {
   /** How long a replaced version is kept, which limits how long a transaction can last. Default: 60 s. */
@@ -40,7 +41,7 @@ const CLIENT_LIMITS: ClientLimits = {
   heartbeatUs: 500_000,
   attemptsMax: 20,
   readBytesMax: 65_536,
-  requestBytesMax: 524_288,
+  requestBytesMax: TRANSACTION_LIMITS.writtenBytes,
 };
 
 /** A commit carries its reads next to its writes, in one message. */

@@ -11,7 +11,9 @@ import type { LockerState, LockRequest, LockResponse } from "./lock-messages.ts"
 export const TRANSACTION_LIMITS = {
   keyBytes: 1_024,
   valueBytes: 262_144,
-  writtenBytes: 67_108_864,
+  /** The writes that one request carries by default. Larger transactions take more rounds. */
+  writtenBytes: 524_288,
+  transactionBytes: 67_108_864,
   locks: 1_048_576,
 } as const;
 

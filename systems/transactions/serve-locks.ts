@@ -38,7 +38,7 @@ export async function serveLock(holder: Leaseholder, request: RequestOf<"lock">)
   const attempt = (rows: ReadRows<Row>): Response => answer(holder, rows, request, keys);
   const response = await tenure.read(spans, null, attempt);
   if (response.kind !== "waiting" || waitUs === 0) return response;
-  if (2 * (holder.waitingRequests + 1) > tenure.requestsMax) return { ...response, isPostponed: true };
+  if (2 * (holder.waitingRequests + 1) > (tenure.requestsMax ?? Infinity)) return { ...response, isPostponed: true };
   const session = locks.hear(locker);
   holder.waitingRequests += 1;
   if (session !== null) await locks.turnOf(session, waitUs!);

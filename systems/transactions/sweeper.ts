@@ -55,7 +55,7 @@ export class Sweeper {
     const { host, index } = this.#holder.tenure;
     if (this.#cursor === null) {
       if (host.clock.monotonicUs() < this.#dueUs || this.#tidyIndex === index) return;
-      this.#tidyIndex = index;
+      this.#tidyIndex = index ?? null;
     }
     await this.#step();
     while (this.#cursor !== null) {

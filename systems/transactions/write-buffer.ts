@@ -43,8 +43,8 @@ export class WriteBuffer {
     const older = replaced === undefined ? before : replaced.older;
     const write = { key, value, since: before === undefined ? since : before.since, epoch: this.#epoch, older };
     const bytes = this.#bytes + sizeOfWrite(write) - (replaced === undefined ? 0 : sizeOfWrite(replaced));
-    if (bytes > TRANSACTION_LIMITS.writtenBytes)
-      throw new TransactionLimitError(`A transaction can write at most ${TRANSACTION_LIMITS.writtenBytes} bytes.`);
+    if (bytes > TRANSACTION_LIMITS.transactionBytes)
+      throw new TransactionLimitError(`A transaction can write at most ${TRANSACTION_LIMITS.transactionBytes} bytes.`);
     this.#writes.set(key, write);
     this.#bytes = bytes;
     if (replaced === undefined) this.#log.push(key);
