@@ -6,8 +6,11 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span } from "../ranges/keys.ts";
 
-/** `txn` is null if several transactions have read at this timestamp. */
-type Read = { readonly span: Span; readonly timestamp: Timestamp; readonly txn: Bytes | null };
+/**
+ * `txn` is null if several transactions have read at this timestamp. `order` says which reads are the oldest: to keep
+ * the Map in that order, a hot key would be deleted and set again, which lengthens its hash chain each time.
+ */
+type Read = { readonly span: Span; readonly timestamp: Timestamp; readonly txn: Bytes | null; readonly order: number };
 
 /** Every write looks through all spans that are wider than one key. */
 const SPANS_MAX = 128;
@@ -17,6 +20,7 @@ export class TimestampCache {
   readonly #points = new Map<string, Read>();
   readonly #spans = new Map<string, Read>();
   #floor: Timestamp;
+  #count = 0;
 
   /** `floor` covers the reads that were served before this cache existed. */
   constructor(floor: Timestamp, entriesMax: number) {
@@ -26,9 +30,10 @@ export class TimestampCache {
 
   add(span: Span, timestamp: Timestamp, txn: Bytes): void {
     const { start, end } = span;
-    if (end === `${start}\0`) this.#enter(this.#points, start, { span, timestamp, txn }, this.#entriesMax);
+    const read = { span, timestamp, txn, order: this.#count++ };
+    if (end === `${start}\0`) this.#enter(this.#points, start, read, this.#entriesMax);
     // U+0100 is in no byte string.
-    else this.#enter(this.#spans, `${start}\u0100${end ?? ""}`, { span, timestamp, txn }, SPANS_MAX);
+    else this.#enter(this.#spans, `${start}\u0100${end ?? ""}`, read, SPANS_MAX);
   }
 
   /**
@@ -48,14 +53,13 @@ export class TimestampCache {
     const known = reads.get(name);
     if (known !== undefined && known.timestamp > read.timestamp) return;
     const isShared = known?.timestamp === read.timestamp && known.txn !== read.txn;
-    reads.delete(name);
     reads.set(name, isShared ? { ...read, txn: null } : read);
     if (reads.size > Math.min(sizeMax, this.#entriesMax)) this.#forgetOlderHalf(reads);
   }
 
   #forgetOlderHalf(reads: Map<string, Read>): void {
     const kept = reads.size >> 1;
-    for (const [name, { timestamp }] of reads) {
+    for (const [name, { timestamp }] of [...reads].sort((a, b) => a[1].order - b[1].order)) {
       if (reads.size === kept) return;
       reads.delete(name);
       this.#floor = Math.max(this.#floor, timestamp);
