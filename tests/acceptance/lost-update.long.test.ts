@@ -29,6 +29,8 @@ test("try finds a lost update without an invariant, and shows the statements of 
   const output = (await bank("wrong").expect(`${TRY} --seeds 5`, 1)).replace(/\s+/g, " ");
   expect(output).toContain("Postgres is Seedbed's SQL engine");
   expect(output).toContain("no-lost-update fails: a committed change of accounts.balance was overwritten");
+  // The second wording is for a run that shrinking had no time for.
+  expect(output).toMatch(/Fails without any injected fault|Needs no fault/);
   const steps = [
     String.raw`B: api \(\S*server\.js:6[^)]*\) to db: select .*?<- B reads the old value`,
     String.raw`A: api \(\S*server\.js:7[^)]*\) to db: update .*?<- this update is lost`,
