@@ -26,7 +26,7 @@ export type Workload = {
 
 export type Performing = { readonly host: Host; readonly context: SqlContext };
 
-/** More than the chaos phase has room for. */
+/** More than the chaos phase can complete. */
 const TURNS = 100;
 const AUDIT: Planned = { f: "audit", value: "sample" };
 const COMMON = ["audit", "schema", "probe"];

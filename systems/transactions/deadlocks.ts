@@ -37,7 +37,7 @@ export class DeadlockDetector {
     });
   }
 
-  /** Null if the report is outdated, or there is no room for it. */
+  /** Null if the report is outdated, or the table of waits is full. */
   #enter(report: RequestOf<"report">, now: Timestamp): Wait | null {
     const heardUs = this.#tenure.host.clock.monotonicUs();
     for (const [session, wait] of this.#waits) {

@@ -55,7 +55,7 @@ export class LockQueue {
   /** Takes the waiters whose turn has come out of the queue. `grant` must add those with a mode to the holders. */
   advance(grant: (claim: Claim) => void): void {
     if (this.waiters.length === 0) return;
-    // Those who only look go first, since a series of writers would otherwise keep them waiting for ever.
+    // Claims without a mode go first, since a series of writers would otherwise starve them.
     const looking = this.waiters.filter((claim) => claim.mode === null && !this.#isObstructed(claim));
     const staying: Claim[] = [];
     let strongest: LockMode | null = null;

@@ -1,6 +1,6 @@
 /**
  * The locks of all ranges that a node serves. They are only in its memory, and outlast a tenure as far as the next one
- * inherits its keys. A lock that is lost never comes back with the same `since`, so a commit can tell.
+ * inherits its keys. A lock that is lost never comes back with the same `since`, so a commit detects the loss.
  */
 import type { LockLoss, LockTableRecord } from "../../checkers/txn/record.ts";
 import type { Host } from "../../sim/host.ts";
@@ -48,7 +48,7 @@ export class LockTable {
     return this.#count >= this.#locksMax;
   }
 
-  /** Renews a session, and takes in what it has given up. Null if it is unknown and there is no room for it. */
+  /** Renews a session, and applies its releases. Null if it is unknown and the table of sessions is full. */
   hear(state: LockerState, released: readonly number[] = []): LockHolder | null {
     const holder = this.#sessions.get(state.session) ?? this.#enter(state);
     if (holder === null) return null;

@@ -1,4 +1,4 @@
-/** The locks that a session has been granted. It keeps them alive with heartbeats, and tells the nodes when it gives them up. */
+/** The locks that a session has been granted. It keeps them alive with heartbeats, and sends the nodes their releases. */
 import type { LockerStep } from "../../checkers/txn/record.ts";
 import type { Timer } from "../../sim/host.ts";
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
