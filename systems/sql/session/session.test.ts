@@ -1,5 +1,7 @@
 /** What takes several sessions. tests/sql/protocol.long.test.ts compares a single one with Postgres. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { TransactionRetryError } from "../../transactions/errors.ts";
+import { Statement } from "../../transactions/statement.ts";
 import { withSql } from "../sql.fixture.ts";
 
 test("a wait ends with a timeout, a cancel or a deadlock, and the failure frees the locks since the savepoint", () =>
@@ -44,4 +46,32 @@ test("other statements and settings are refused by name, and published", () =>
     };
     for (const text of Object.keys(features)) expect((await sql.error(text)).code).toBe("0A000");
     expect(refused).toEqual(Object.entries(features).map(([sql, feature]) => ({ kind: "unsupported", feature, sql })));
+  }));
+
+test("a session whose advisory lock is lost ends", () =>
+  withSql(async ({ sql, db, connect, sleep }) => {
+    await sql("create table t (a int); select pg_advisory_lock(7)");
+    // A write without a lock breaks it.
+    await db.run((txn) => txn.delete("sql/a7"));
+    expect((await sql.error("insert into t values (1)")).code).toBe("40001");
+    await sleep(70_000_000);
+    expect((await sql.error("select 1")).code).toBe("08006");
+    expect(await connect()("select pg_try_advisory_lock(7), count(*) from t")).toEqual([["t", "0"]]);
+  }));
+
+test("a statement that loses its snapshot starts again without its writes, but only at read committed", () =>
+  withSql(async ({ sql }) => {
+    await sql("create table t (a int); create table log (a int); insert into t values (1)");
+    const pages = vi.spyOn(Statement.prototype, "pages");
+    onTestFinished(() => pages.mockRestore());
+    const failOnce = (): unknown =>
+      pages.mockImplementationOnce(() => {
+        throw new TransactionRetryError("conflict");
+      });
+    const logging = "with w as (insert into log values (5) returning a) select a, (select sum(a) from t) from w";
+    failOnce();
+    expect(await sql(logging)).toEqual([["5", "1"]]);
+    failOnce();
+    expect((await sql.error(`begin isolation level repeatable read; ${logging}`)).code).toBe("40001");
+    expect(await sql("rollback; select count(*) from log")).toEqual([["1"]]);
   }));
