@@ -15,8 +15,14 @@ const WAITS_MAX = 16_384;
 /** A wait that is not reported for this long has ended. */
 const REPORT_LIFE_US = 1_000_000;
 
-/** `first` is the time of its first report, and `due` that of the first with `isChecking`. */
-type Wait = RequestOf<"report"> & { readonly first: Timestamp; readonly due: Timestamp; readonly heardUs: number };
+type Wait = RequestOf<"report"> & {
+  /** When the wait began, by its first report. */
+  readonly start: Timestamp;
+  /** The times of its first report, and of the first with `isChecking`. */
+  readonly first: Timestamp;
+  readonly due: Timestamp;
+  readonly heardUs: number;
+};
 
 export class DeadlockDetector {
   readonly #tenure: Leaseholder["tenure"];
@@ -48,7 +54,8 @@ export class DeadlockDetector {
     const known = this.#waits.get(session);
     if (known === undefined ? this.#waits.size >= WAITS_MAX : known.waiter.number > number) return null;
     const same = known?.waiter.number === number ? known : undefined;
-    const wait = { ...report, first: same?.first ?? now, due: same?.isChecking ? same.due : now, heardUs };
+    const start = same?.start ?? now - report.waitedUs;
+    const wait = { ...report, start, first: same?.first ?? now, due: same?.isChecking ? same.due : now, heardUs };
     this.#waits.delete(session);
     this.#waits.set(session, wait);
     return wait;
@@ -62,7 +69,7 @@ export class DeadlockDetector {
     const begun = Math.max(...cycle.map(({ first }) => first));
     if (cycle.some(({ ticket }) => ticket < begun)) return "wait";
     // As in Postgres, a waiter that was due before the cycle closed is not its victim.
-    if (wait.due < begun) return "wait";
+    if (cycle.some(({ start }) => start > wait.due)) return "wait";
     // Without it, the other members find no cycle.
     this.#waits.delete(wait.waiter.session);
     return "deadlock";

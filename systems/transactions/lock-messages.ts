@@ -85,6 +85,7 @@ type Report = {
   /** The `ticket` of the detector's last answer, and those of its `questions` that name a lock which is still held. */
   readonly ticket: Timestamp;
   readonly admitted: readonly number[];
+  readonly waitedUs: number;
   /** It has waited long enough to be the one that gives way. */
   readonly isChecking: boolean;
 };
@@ -140,6 +141,7 @@ export const LOCK_REQUESTS: ShapesOf<Requests> = {
     isQueued: FLAG,
     ticket: UINT,
     admitted: listOf(UINT),
+    waitedUs: UINT,
     isChecking: FLAG,
   },
 };

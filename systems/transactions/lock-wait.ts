@@ -77,6 +77,7 @@ export class LockWait {
         isQueued,
         ticket,
         admitted: questions.filter((number) => locker.holds(number)),
+        waitedUs: this.#waitedUs(),
         // The verdict takes effect after the next request.
         isChecking: this.#waitedUs() + this.nextUs() >= (this.#waiting.deadlockUs ?? DEADLOCK_US),
       });

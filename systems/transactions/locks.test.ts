@@ -130,6 +130,17 @@ for (const [apartUs, victim] of [
   });
 }
 
+staged("a deadlock ends when its last waiter is due, also if an earlier one has not reported yet", async (stage) => {
+  const [patient, hasty] = [await holder(stage, "a", "update"), await holder(stage, "z", "update")];
+  const waiting = outcomeOf(patient.lock(["z"], "update", { deadlockUs: 3_600 * SECOND }));
+  await stage.sleep(5 * MS);
+  expect(await outcomeOf(hasty.lock(["a"], "update", { deadlockUs: 20 * MS, timeoutUs: 10 * SECOND }))).toBe(
+    "deadlock",
+  );
+  hasty.rollback();
+  expect(await waiting).toBe("done");
+});
+
 staged("a cycle through the order of a queue has no victim", async (stage) => {
   const [first, third] = [await holder(stage, "a", "share"), await holder(stage, "z", "update")];
   const finish = (txn: LockingTransaction, key: string, mode: LockMode) =>

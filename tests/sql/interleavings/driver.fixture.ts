@@ -72,7 +72,9 @@ export class Driver {
     if (this.#setup !== setup) await this.#monitor.query(`${RESET}; ${setup.tables}`);
     this.#setup = steps.some((step) => /CREATE|ALTER|DROP/.test(step)) ? null : setup;
     await this.#monitor.query(setup.rows);
-    for (const client of this.#clients) await client.query(`SET deadlock_timeout = '${endsAtRace ? "20ms" : "1h"}'`);
+    // With lock_timeout, a wait that never ends fails one test, instead of holding up all later ones.
+    const timeouts = `SET deadlock_timeout = '${endsAtRace ? "20ms" : "1h"}'; SET lock_timeout = ${2 * PATIENCE_MS}`;
+    for (const client of this.#clients) await client.query(timeouts);
     this.#hasDiverged = false;
     const events: Event[] = [];
     const left = [...steps];
