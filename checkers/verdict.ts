@@ -38,7 +38,7 @@ export type Evidence = {
   readonly sentence?: string;
   /** The operations that prove it, in order of invocation. */
   readonly proof: readonly Operation[];
-  /** When the violation happened, for a monitor that can judge only the whole run. No later fault can be its cause. */
+  /** When the violation happened, for a monitor that checks only at the end of the run. No later fault can be its cause. */
   readonly timeUs?: number;
   /** The evidence as structured data. */
   readonly details?: PlainJson;

@@ -49,7 +49,7 @@ type Evidence = {
   readonly soughtProperty: string | null;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
-  /** Why one of Seedbed's servers could not serve the run. Nothing else is judged then. */
+  /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
 

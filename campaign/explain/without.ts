@@ -17,7 +17,7 @@ export function isTelling(all: Explanation["whole"], without: Explanation["whole
   return all.failed >= TELLING_MIN && without.of > 0;
 }
 
-/** The faults that struck before the failure, as indexes in the plan. */
+/** The faults that were injected before the failure, as indexes in the plan. */
 export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
   const wrongUs = violationUs(outcome) ?? Number.POSITIVE_INFINITY;
   return outcome.trace.flatMap(({ action, timeUs, data }) =>

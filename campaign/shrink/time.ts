@@ -8,7 +8,7 @@ import { planSince, roundedDown } from "./plans.ts";
 /** Less time is not worth an attempt. */
 const IDLE_US_MIN = 300_000;
 
-/** Faults that had not struck by the violation cannot be its cause, and they make every attempt slower. */
+/** Faults that were not injected before the violation cannot be its cause, and they make every attempt slower. */
 export const lateFaults: Pass = replacing(
   "faults",
   () => 1,

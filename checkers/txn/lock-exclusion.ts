@@ -19,7 +19,7 @@ type Asked = {
   readonly order: number;
   readonly writes: readonly WriteRecord[];
   readonly locks: readonly Lock[];
-  /** A lock whose key no longer had the value that came with it. */
+  /** A lock whose key had another value than the one returned with the grant. */
   readonly stale: Lock | undefined;
 };
 

@@ -5,7 +5,7 @@ import { type Demand, holds, quoted } from "./ledger.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
 
-/** A tenure has begun on one boot of `node`, or (no `boot`) a step has left the lease with `node`, or with nobody. */
+/** A tenure has begun on one boot of `node`, or (no `boot`) a step has left the lease with `node`, or unheld. */
 type LeaseEvent = SpanRecord & { readonly node: string; readonly boot?: number; readonly isAcquired?: boolean };
 /** Where a lock was first granted, and the number of lease events before that. */
 type Origin = { readonly node: string; readonly boot: number; readonly events: number; isDropped: boolean };

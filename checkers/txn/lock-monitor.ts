@@ -1,5 +1,5 @@
 /**
- * The monitor of locks. It compares what sessions tell their applications with each other, with the commits that
+ * The monitor of locks. It compares the results that sessions return with each other, with the commits that
  * replicas apply, and with the leases. Its transactions are those of `TransactionMonitor`, which checks the rest.
  */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";

@@ -120,9 +120,9 @@ export type LockerStep =
   | { readonly kind: "released"; readonly numbers: readonly number[] }
   /** It was told that it must wait. With a mode of null it waits only for writers. */
   | { readonly kind: "waiting"; readonly key: string; readonly mode: ModeRecord | null }
-  /** It tells the application of a deadlock. `resumed` follows, as at the end of every wait. */
+  /** It reports a deadlock to the application. `resumed` follows, as at the end of every wait. */
   | { readonly kind: "deadlock" | "resumed" }
-  /** It tells the application of a lost lock: on `key`, or (null) on some key. `isUnconfirmed`: no leaseholder answers. */
+  /** It reports a lost lock: on `key`, or (null) on some key. `isUnconfirmed`: no leaseholder answers. */
   | { readonly kind: "lost"; readonly key: string | null; readonly isUnconfirmed: boolean };
 
 /** The session was silent, another node may have served the key, or the transaction `by` wrote it without waiting. */

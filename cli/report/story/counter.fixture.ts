@@ -58,7 +58,7 @@ export function counterScenario(isAsserting: boolean): Scenario {
   });
 }
 
-/** Every run fails, by a monitor that judges at the end and dates the violation at `timeUs`. */
+/** Every run fails, by a monitor that checks at the end and dates the violation at `timeUs`. */
 export function judgedLate(timeUs: number): Scenario {
   const evidence = { property: "late", lines: ["it went wrong early"], proof: [], timeUs };
   const verdict = (): Verdict => ({ kind: "invalid", checker: "late", operations: 1, evidence });

@@ -62,7 +62,7 @@ export function storyOf(
   const rest = otherFaultsSentence(suspects, explanation, outcome);
   const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
     texts.map((text) => ({ part, text, step: null }));
-  // A program that observes nothing is told by its requests. What its database observes does not count.
+  // A program without observations is explained by its requests. Those of its database do not count.
   const ofService = recording.reports.some(({ kind, fields }) => fields !== null && kind !== ACCESS)
     ? null
     : (lostUpdateSteps(trace, evidence) ??
