@@ -29,7 +29,7 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
     if ("server" in host) return [name, host] as const;
-    const { entry, env: _env, ...others } = host;
+    const { entry, ...others } = host;
     return [name, { entry: relative(folder, entry), ...others }] as const;
   });
   const hasServers = hosts.some(([, host]) => "server" in host);

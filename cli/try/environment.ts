@@ -1,36 +1,74 @@
-/** The environment variables that `try` gives to the programs: those of `.env` and of `--env`, without secrets. */
-import * as fs from "node:fs";
+/** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
 import * as path from "node:path";
-import { parseEnv } from "node:util";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
+import { isFile } from "./manifest.ts";
+import { Placeholders } from "./placeholders.ts";
+import type { Context } from "./scripts.ts";
 import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 
-type Variables = { readonly [name: string]: string };
+/** An example leaves these empty for the user to fill in, and programs do not start without them. */
+const OWN_SECRET = /(?:JWT|COOKIE|SESSION|TOKEN)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
+const OWN_SECRET_LENGTH = 64;
 
-export type Environment = { readonly env: Variables; readonly notices: readonly string[] };
+/** One for each project, so that a secret has the same placeholder in all programs. */
+export class Environment {
+  readonly #root: string;
+  readonly #given: Variables;
+  readonly #placeholders: Placeholders = new Placeholders();
+  readonly #notices: Set<string> = new Set();
+  readonly #replaced: Set<string> = new Set();
 
-/** With `hasClient`, secrets of `--env` are kept: the user's client has to know them, so they are test values. */
-export function environmentOf(root: string, given: Variables, hasClient: boolean): Environment {
-  const file = path.join(root, ".env");
-  const hasFile = fs.existsSync(file) && fs.statSync(file).isFile();
-  const text = hasFile ? readTextFile(file, { bytesMax: MIB }).replace(/\r\n?/g, "\n") : "";
-  const { TZ, ...read } = parseEnv(text) as Variables;
-  const all: Variables = { ...read, ...given };
-  const masked = new Map(
-    Object.entries(all).map(([name, value]) => [
-      name,
-      hasClient && Object.hasOwn(given, name) ? withoutPasswords(value) : withoutSecrets(name, value),
-    ]),
-  );
-  const replaced = [...masked].filter(([name, value]) => value !== all[name]).map(([name]) => name);
-  // As dotenv-expand would, which finds no file in the simulation.
-  const expanded = (value: string): string => value.replace(/\$\{(\w+)\}/g, (text, name) => masked.get(name) ?? text);
-  return {
-    env: Object.fromEntries([...masked].map(([name, value]) => [name, name in given ? value : expanded(value)])),
-    notices: [
-      ...(hasFile ? [`read ${path.relative(process.cwd(), file)}`] : []),
-      ...(replaced.length > 0 ? [`replaced the secrets in ${replaced.join(", ")} by placeholders`] : []),
-      ...(TZ === undefined ? [] : ["left out TZ: simulated hosts use UTC"]),
-    ],
-  };
+  /** `given`: the values of `--env`. They are meant for the test, so they lose only the passwords of servers. */
+  constructor(root: string, given: Variables) {
+    this.#root = root;
+    this.#given = given;
+  }
+
+  /** What `of` has read and changed so far. */
+  get notices(): readonly string[] {
+    const names = [...this.#replaced].join(", ");
+    return [...this.#notices, ...(names === "" ? [] : [`replaced the secrets in ${names} by placeholders`])];
+  }
+
+  /** `--env` overrides the script, which overrides the files that it names, which override `.env`. */
+  of({ folder, envFiles, variables }: Context): Variables {
+    const env = new Map<string, string>();
+    const set = (name: string, value: string, masked: string): void => {
+      if (masked !== value) this.#replaced.add(name);
+      env.set(name, masked);
+    };
+    const all = { ...this.#read(folder, envFiles), ...variables };
+    const given = Object.entries(this.#given);
+    for (const [name, value] of given) set(name, value, withoutPasswords(value, this.#placeholders));
+    // A reference yields the placeholder, so a secret cannot reach a variable with a harmless name.
+    for (const name of new Set([...Object.keys(variables), ...Object.keys(all)])) {
+      if (env.has(name)) continue;
+      const value = expanded(all[name]!, Object.fromEntries(env));
+      if (name === "TZ") this.#notices.add("left out TZ: simulated hosts use UTC");
+      else set(name, value, withoutSecrets(name, value, this.#placeholders));
+    }
+    const names = Object.keys({ ...all, ...this.#given }).filter((name) => env.has(name));
+    return Object.fromEntries(names.map((name) => [name, env.get(name)!]));
+  }
+
+  /** An argument of a script, with its variables filled in and without passwords. */
+  argument(word: string, env: Variables): string {
+    return withoutPasswords(expanded(word, env), this.#placeholders);
+  }
+
+  #read(folder: string, named: readonly string[]): Variables {
+    const shown = (file: string): string => path.relative(process.cwd(), file);
+    const files = [...new Set([path.join(this.#root, ".env"), path.join(folder, ".env"), ...named])].filter(isFile);
+    for (const file of named)
+      if (!isFile(file) && path.basename(file) !== ".env") this.#notices.add(`skipped ${shown(file)}: no such file`);
+    for (const file of files) this.#notices.add(`read ${shown(file)}`);
+    const example = files.length > 0 ? null : (exampleIn(folder) ?? exampleIn(this.#root));
+    if (example === null) return Object.assign({}, ...files.map(readEnvFile));
+    this.#notices.add(`read ${shown(example)}, because there is no .env`);
+    const entries = Object.entries(readEnvFile(example));
+    const invented = (name: string): string => name.toLowerCase().padEnd(OWN_SECRET_LENGTH, "x");
+    return Object.fromEntries(
+      entries.map(([name, value]) => [name, value || (OWN_SECRET.test(name) ? invented(name) : "")]),
+    );
+  }
 }

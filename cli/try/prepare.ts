@@ -10,7 +10,7 @@ import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
 import { engineLines, requireFallback } from "./engine.ts";
-import { environmentOf } from "./environment.ts";
+import { Environment } from "./environment.ts";
 import { failingLines, foundLines, lacksTables, troubleLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
@@ -45,21 +45,22 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
     throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
   let setup = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
   const flagged = pairs("--env", args.env);
-  const { env, notices } = environmentOf(project.root, flagged, given !== null);
-  const programs = programsOf(project, { ...args, env });
+  const environment = new Environment(project.root, flagged);
+  const programs = programsOf(project, args, environment);
+  const entries = project.launches.map(({ entry }) => entry);
   const [file, own] = [`${stem}.scenario.mjs`, `${stem}.client.mjs`];
   const scenario = path.relative(process.cwd(), file);
   const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
 
-  const { replicas = 1 } = Object.values(programs)[0]!;
+  const { replicas = 1, env = {} } = Object.values(programs)[0]!;
   const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
-  if (project.entries.length + setup.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
+  if (entries.length + setup.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false };
   }
-  if (refused === null) say(notices);
-  terminal.err(`probing ${project.entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
-  const isNumbered = project.entries.length === 1 && (replicas > 1 || given !== null);
+  if (refused === null) say(environment.notices);
+  terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
+  const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
   let refusal = refused;
   const look = (): Looked => {
     if (refusal !== null) requireFallback(refusal);

@@ -5,10 +5,11 @@ import { isNodeName } from "../../run/node-names.ts";
 import { type ProgramHost, REPLICAS_MAX } from "../../run/services/look/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { wholeNumber } from "../arguments.ts";
+import type { Environment } from "./environment.ts";
+import type { Launch } from "./launches.ts";
 import { type Project, wordsOf } from "./project.ts";
 
 export type ProgramFlags = {
-  readonly env: { readonly [name: string]: string };
   /** Each is "3" for all programs, or "worker=3". */
   readonly replicas: readonly string[];
   readonly files: readonly string[];
@@ -19,8 +20,9 @@ const USUAL_FOLDERS = ["public", "static", "views", "templates", "migrations", "
 const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;
 
 export function programsOf(
-  { root, entries }: Project,
-  { env, replicas, files }: ProgramFlags,
+  { root, launches }: Project,
+  { replicas, files }: ProgramFlags,
+  environment: Environment,
 ): { [name: string]: ProgramHost } {
   const given = files.map((file) => path.resolve(file));
   const absent = given.findIndex((file) => !fs.existsSync(file));
@@ -29,15 +31,21 @@ export function programsOf(
     ...new Set([...USUAL_FOLDERS.map((name) => path.join(root, name)).filter(fs.existsSync), ...given]),
   ];
   const names: string[] = [];
-  for (const entry of entries) names.push(nameOf(entry, root, names));
+  for (const { entry } of launches) names.push(nameOf(entry.split(`${path.sep}node_modules`)[0]!, root, names));
   const counts = replicaCounts(replicas, names);
-  const programOf = (entry: string, count: number): ProgramHost => ({
-    entry,
-    env,
+  const programOf = (launch: Launch, count: number): ProgramHost => ({
+    ...invocationOf(launch, environment),
     ...(count === 1 ? {} : { replicas: count }),
-    ...(readable.length === 0 ? {} : { files: readable.map((file) => relative(path.dirname(entry), file)) }),
+    ...(readable.length === 0 ? {} : { files: readable.map((file) => relative(path.dirname(launch.entry), file)) }),
   });
-  return Object.fromEntries(names.map((name, i) => [name, programOf(entries[i]!, counts[i]!)]));
+  return Object.fromEntries(names.map((name, i) => [name, programOf(launches[i]!, counts[i]!)]));
+}
+
+/** The fields that programs and setup steps share. */
+export function invocationOf(launch: Launch, environment: Environment): Pick<ProgramHost, "entry" | "env" | "argv"> {
+  const env = environment.of(launch);
+  const argv = launch.argv.map((word) => environment.argument(word, env));
+  return { entry: launch.entry, env, ...(argv.length === 0 ? {} : { argv }) };
 }
 
 /** "worker" for worker.js and for worker/index.js; "api" for the project's main file. */

@@ -3,8 +3,9 @@ import type { Application, Missing } from "../../run/services/look/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 export type Draft = {
-  /** File names are relative to the scenario. Every program gets `env`. */
+  /** File names are relative to the scenario. */
   readonly application: Omit<Application, "checks" | "invariants">;
+  /** The variables of the first program, which the others usually share. */
   readonly env: { readonly [name: string]: string };
   /** Requests that failed without faults. They are written as comments. */
   readonly failing: NonNullable<Application["requests"]>;
@@ -22,8 +23,9 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
   const { name, hosts, requests = {}, ...others } = application;
   const hasEnv = Object.keys(env).length > 0;
   const hostLines = Object.entries(hosts).map(([host, fields]) => {
-    const text = literal(fields);
-    return member(host, hasEnv && "entry" in fields ? `${text.slice(0, -2)}, env }` : text);
+    if ("server" in fields) return member(host, literal(fields));
+    const { env: own = {}, ...rest } = fields;
+    return member(host, `${literal(rest).slice(0, -2)}${envMember(own, env)} }`);
   });
   const standIns = missing.map(({ address }, i) =>
     member(
@@ -55,6 +57,15 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ...block("export default application({", fields, "});"),
     "",
   ].join("\n");
+}
+
+/** A program's variables, in terms of the shared ones if it has them all. */
+function envMember(own: Draft["env"], shared: Draft["env"]): string {
+  const names = Object.keys(shared);
+  if (Object.keys(own).length === 0) return "";
+  if (names.length === 0 || names.some((name) => !Object.hasOwn(own, name))) return `, env: ${literal(own)}`;
+  const changed = Object.entries(own).filter(([name, value]) => shared[name] !== value);
+  return changed.length === 0 ? ", env" : `, env: { ...env,${literal(Object.fromEntries(changed)).slice(1)}`;
 }
 
 function block(open: string, lines: readonly string[], close: string): string[] {

@@ -114,7 +114,7 @@ test("a service is at rest even if the last requests end after the bound of that
   expect(properties.find(({ name }) => name === "at-rest")).toMatchObject({ verdict: "valid" });
 });
 
-test("a start that hangs on its server is repeated, and an invariant asks the database of the URL", async () => {
+test.each(["/2", "?db=2"])("a start that hangs is repeated, and an invariant asks the database %s", async (end) => {
   const started = (name, value, more) => ({
     name,
     redis: ["GET", "started"],
@@ -123,7 +123,7 @@ test("a start that hangs on its server is repeated, and an invariant asks the da
   });
   const hosts = {
     cache: { server: "redis", at: ["localhost:6379"] },
-    api: { entry: "./fixtures/stuck.cjs", port: 80, env: { REDIS_URL: "redis://localhost:6379/2" } },
+    api: { entry: "./fixtures/stuck.cjs", port: 80, env: { REDIS_URL: `redis://localhost:6379${end}` } },
   };
   const result = await calm(
     counter({ hosts, invariants: [started("in 2", "yes"), started("not in 0", null, { database: 0 })] }),

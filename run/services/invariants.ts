@@ -39,11 +39,11 @@ export async function query(host: Host, layout: Layout, { sql, redis, on, databa
   return found;
 }
 
-/** The number in the first Redis URL among the programs' variables. */
+/** The number in the path, or else the `db` parameter, of the first Redis URL among the programs' variables. */
 function databaseOf({ programs }: Layout): number {
   const values = programs.flatMap(({ definition }) => Object.values((definition as ProgramHost).env ?? {}));
   const url = values.find((value) => /^rediss?:\/\//.test(value));
-  return Number(/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "")?.[1] ?? 0);
+  return Number((/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "") ?? /[?&]db=(\d+)/.exec(url ?? ""))?.[1] ?? 0);
 }
 
 export function checkOf(invariant: Invariant, requests: readonly string[]): Check {

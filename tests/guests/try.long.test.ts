@@ -86,7 +86,7 @@ test("try starts the programs of package.json with the Redis of .env, and keeps 
   const files = {
     "package.json": JSON.stringify({
       name: "@shop/cart",
-      scripts: { start: "node -r x dist/web.js", worker: "node jobs.js" },
+      scripts: { start: "node -r dotenv/config dist/web.js", worker: "node jobs.js" },
     }),
     ".env": "\ufeffCACHE=redis://me:hunter2@cache.internal:6380\r\nAPI_TOKEN='hunter3'\r\n",
     "dist/web.js": `${redis} ${PLAIN}`,

@@ -1,0 +1,73 @@
+/** Reads package.json files, and finds the packages of a workspace. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { parseJson } from "../../campaign/document.ts";
+import { MIB, readTextFile } from "../../runtime/text-file.ts";
+
+export type Manifest = { readonly [field: string]: unknown };
+
+/** Empty if there is no such file. Throws UsageError. */
+export function manifestOf(folder: string, name: string = "package.json"): Manifest {
+  const file = path.join(folder, name);
+  return Object(parseJson(textOf(file) || "{}", file, "Repair it, or name the entry file."));
+}
+
+export function scriptsOf(folder: string): Map<string, string> {
+  return new Map(Object.entries(manifestOf(folder)["scripts"] ?? {}).map(([name, text]) => [name, String(text)]));
+}
+
+/** The directory of the nearest package.json. */
+export function packageOf(folder: string): string | null {
+  if (isFile(path.join(folder, "package.json"))) return folder;
+  return path.dirname(folder) === folder ? null : packageOf(path.dirname(folder));
+}
+
+/** The packages that `workspaces` or pnpm-workspace.yaml lists. */
+export function workspacesOf(root: string): string[] {
+  const { workspaces } = manifestOf(root);
+  const listed: unknown = Array.isArray(workspaces) ? workspaces : Object(workspaces).packages;
+  const ofPnpm = [...textOf(path.join(root, "pnpm-workspace.yaml")).matchAll(/^\s*-\s*["']?([\w./*-]+)/gm)];
+  const patterns = Array.isArray(listed) ? listed.map(String) : ofPnpm.map((match) => match[1]!);
+  const below = (folders: string[], part: string): string[] =>
+    folders.flatMap((folder) =>
+      (part.includes("*") ? foldersIn(folder).filter((name) => matches(part, name)) : [part]).map((name) =>
+        path.join(folder, name),
+      ),
+    );
+  const folders = patterns.flatMap((pattern) => pattern.split("/").reduce(below, [root]));
+  return folders.filter((folder) => folder !== root && isFile(path.join(folder, "package.json")));
+}
+
+/** The file of a command that an installed package provides; null if it is not installed. */
+export function binOf(folder: string, name: string): string | null {
+  const home = path.join(folder, "node_modules", name);
+  const { bin } = manifestOf(home);
+  const file: unknown = typeof bin === "string" ? bin : (Object(bin)[name] ?? Object.values(bin ?? {})[0]);
+  if (typeof file === "string") return path.join(home, file);
+  return path.dirname(folder) === folder ? null : binOf(path.dirname(folder), name);
+}
+
+/** In `pattern`, "*" stands for any text. */
+export function matches(pattern: string, text: string): boolean {
+  return new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replace(/\*+/g, ".*")}$`).test(text);
+}
+
+/** Sorted, and without hidden ones and node_modules. */
+export function foldersIn(folder: string): string[] {
+  const entries = statOf(folder)?.isDirectory() === true ? fs.readdirSync(folder, { withFileTypes: true }) : [];
+  const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  return names.filter((name) => !/^\.|^node_modules$/.test(name)).sort((x, y) => (x < y ? -1 : 1));
+}
+
+/** Empty if there is no such file. */
+export function textOf(file: string): string {
+  return isFile(file) ? readTextFile(file, { bytesMax: MIB }) : "";
+}
+
+export function isFile(file: string): boolean {
+  return statOf(file)?.isFile() === true;
+}
+
+function statOf(file: string): fs.Stats | null {
+  return fs.existsSync(file) ? fs.statSync(file) : null;
+}
