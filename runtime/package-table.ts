@@ -29,7 +29,6 @@ export type PackageName =
   | "@electric-sql/pglite"
   | "@grpc/grpc-js"
   | "@stryker-mutator/instrumenter"
-  | "@swc/core"
   | "abstract-level"
   | "bullmq"
   | "cloudevents"
@@ -66,7 +65,6 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
   "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "runtime/emulators/postgres" },
   "@grpc/grpc-js": { from: "1.14.0", below: "2.0.0", install: "1" },
   "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
-  "@swc/core": { from: "1.13.0", below: "2.0.0", install: "1", folder: "tests/guests" },
   "abstract-level": {
     from: "3.1.0",
     below: "4.0.0",

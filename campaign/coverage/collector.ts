@@ -1,8 +1,9 @@
 /** Reads V8's block counters in a runner. Nothing is instrumented, so a run executes the same code as without it. */
 import { createHash } from "node:crypto";
 import { type Debugger, type Profiler, Session } from "node:inspector";
+import { guestScriptOf } from "../../runtime/guest-scripts.ts";
 import { stepsOf } from "./counts.ts";
-import { originOf, type ScriptCounts } from "./script.ts";
+import { guestOriginOf, originOf, type ScriptCounts } from "./script.ts";
 import { isSelected, type Selection } from "./selection.ts";
 
 /** V8 counts only in code that it compiles after this object is created. */
@@ -10,8 +11,8 @@ export class Collector {
   readonly #session: Session = new Session();
   /** Scripts that were compiled since the last call of `take`. */
   #parsed: Debugger.ScriptParsedEventDataType[] = [];
-  /** The keys of the scripts that hold selected files, by script id. */
-  readonly #keys = new Map<string, string>();
+  /** The scripts that hold selected files, by script id. `offset`: where their code begins, after a guest's wrapper. */
+  readonly #scripts = new Map<string, { readonly key: string; readonly offset: number }>();
 
   constructor() {
     this.#session.connect();
@@ -31,21 +32,27 @@ export class Collector {
     for (const { scriptId, functions } of this.#post<Profiler.TakePreciseCoverageReturnType>(
       "Profiler.takePreciseCoverage",
     ).result) {
-      const key = this.#keys.get(scriptId);
-      if (key !== undefined) counts.push({ key, steps: stepsOf(functions.flatMap(({ ranges }) => ranges)) });
+      const script = this.#scripts.get(scriptId);
+      if (script === undefined) continue;
+      const steps = stepsOf(functions.flatMap(({ ranges }) => ranges));
+      counts.push({ key: script.key, steps: steps.map(([at, change]) => [Math.max(0, at - script.offset), change]) });
     }
     return counts;
   }
 
   #newScripts(selection: Selection): ScriptCounts[] {
     return this.#parsed.splice(0).flatMap(({ scriptId, url, sourceMapURL = "" }) => {
-      const origin = originOf(url, sourceMapURL, (file) => isSelected(selection, file));
+      const guest = guestScriptOf(sourceMapURL);
+      const isWanted = (file: string): boolean => isSelected(selection, file);
+      const origin = guest === undefined ? originOf(url, sourceMapURL, isWanted) : guestOriginOf(guest, isWanted);
       if (origin === null) return [];
-      const code = this.#post<Debugger.GetScriptSourceReturnType>("Debugger.getScriptSource", {
-        scriptId,
-      }).scriptSource;
+      const code =
+        guest?.code ??
+        this.#post<Debugger.GetScriptSourceReturnType>("Debugger.getScriptSource", {
+          scriptId,
+        }).scriptSource;
       const key = createHash("sha256").update(origin.files.join("\0")).update(code).digest("hex");
-      this.#keys.set(scriptId, key);
+      this.#scripts.set(scriptId, { key, offset: guest?.offset ?? 0 });
       return [{ key, script: { ...origin, code }, steps: [] }];
     });
   }

@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import type { GuestScript } from "../../runtime/guest-scripts.ts";
 import type { Steps } from "./counts.ts";
 
 /** A source map whose `sources` are file URLs. */
@@ -33,13 +34,22 @@ export type ScriptCounts = {
 
 /** Null if the script holds no selected file. `mapUrl` is its `sourceMappingURL`, or empty. */
 export function originOf(url: string, mapUrl: string, isWanted: (file: string) => boolean): Origin | null {
+  const own = path.isAbsolute(url) ? pathToFileURL(url).href : url;
+  return originWith(own, mapUrl === "" ? null : readMap(mapUrl, own), isWanted);
+}
+
+/** The same for the code of a guest's module. */
+export function guestOriginOf({ file, map }: GuestScript, isWanted: (file: string) => boolean): Origin | null {
+  const found = map();
+  return originWith(pathToFileURL(file).href, found && parseMap(found.text, pathToFileURL(found.file).href), isWanted);
+}
+
+function originWith(own: string, map: SourceMap | null, isWanted: (file: string) => boolean): Origin | null {
   const existing = (urls: readonly string[]): string[] =>
     urls
       .filter((each) => each.startsWith("file:"))
       .map((each) => fileURLToPath(each))
       .filter((file) => isWanted(file) && fs.existsSync(file));
-  const own = path.isAbsolute(url) ? pathToFileURL(url).href : url;
-  const map = mapUrl === "" ? null : readMap(mapUrl, own);
   const files = existing(map?.sources ?? []);
   if (files.length > 0) return { files, map };
   const itself = existing([own]);

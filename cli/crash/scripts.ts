@@ -10,18 +10,19 @@ import type { CrashJob } from "./messages.ts";
 const LAST_LINES = 8;
 const LAST_CHARACTERS = 1_000;
 
-/** Throws UsageError if a file cannot be bundled. */
+/** Throws UsageError if a file cannot be loaded. */
 export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
   const programOf = (entry: string, stdin: string): Program =>
     guest(entry, {
       env,
       stdin,
       isScript: true,
+      seesProject: false,
       reordersFileCalls: true,
       files: files.map((file) => path.relative(path.dirname(entry), file)),
     });
   const writer = programOf(script, "");
-  // Bundles it before any simulation starts.
+  // Reports a syntax error before any simulation starts.
   programOf(verifier, "");
   const workload: Task = async (host, context) => {
     let [rest, printed] = ["", 0];

@@ -125,7 +125,13 @@ function withAbsolutePaths(definition: Application, folder: string): Application
   const { hosts, setup, client } = definition;
   const placed = Object.entries(hosts).map(([name, host]) => [
     name,
-    isServer(host) ? host : { ...host, entry: path.resolve(folder, host.entry) },
+    isServer(host)
+      ? host
+      : {
+          ...host,
+          entry: path.resolve(folder, host.entry),
+          ...(host.root && { root: path.resolve(folder, host.root) }),
+        },
   ]);
   return {
     ...definition,

@@ -29,8 +29,14 @@ export type ProgramHost = {
   readonly entry: string;
   readonly env?: { readonly [name: string]: string };
   readonly argv?: readonly string[];
-  /** Project files and directories that it may read, relative to its entry file. */
+  /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
+  readonly preload?: readonly string[];
+  /** The directory that it sees as /app, relative to the scenario (docs/guests.md). */
+  readonly root?: string;
+  /** Hidden files, or files outside of its project, that it may read. Relative to its entry file. */
   readonly files?: readonly string[];
+  /** Set to false if it may read only its packages and `files`. */
+  readonly seesProject?: boolean;
   /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
   readonly port?: number;
   /** The addresses at which other programs look for it. They lead to its first replica. */

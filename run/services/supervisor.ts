@@ -3,12 +3,12 @@
  * program that ends because another host is unreachable is restarted, each time later, and so is one whose start hangs
  * on a silent server. Any other end fails the run.
  */
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
-import { bundleOf } from "../../runtime/guests/bundle/bundle.ts";
-import { GUEST_ROOT, guestPath } from "../../runtime/guests/bundle/places.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
+import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
+import { programOf } from "../../runtime/guests/project/program.ts";
+import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
@@ -43,7 +43,7 @@ export class Supervisor {
   readonly #channels: readonly string[];
   #setupDone = 0;
 
-  /** `channels`: what monitors observe of the servers with Seedbed's SQL engine. */
+  /** `channels`: what monitors observe of the servers with Seedbed's SQL engine, and MODULE_LOADED of programs. */
   constructor(layout: Layout, setup: readonly string[], channels: readonly string[] = []) {
     this.#channels = channels;
     this.#layout = layout;
@@ -69,8 +69,10 @@ export class Supervisor {
       const server = serverOf(definition, this.#channels);
       return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
     }
-    const { entry, env = {}, argv = [], files = [] } = definition;
-    const main = guest(entry, { env, argv, files, dns, cwd: projectFolderOf(entry), reordersFileCalls: true });
+    const { entry, env = {}, argv = [], files = [], preload = [], seesProject = true } = definition;
+    const channels = this.#channels.filter((channel) => channel === MODULE_LOADED);
+    const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
+    const main = guest(entry, { ...options, ...placeOf(entry, definition) });
     const isFirst = this.#layout.programs[0] === node;
     const steps = isFirst ? this.#setup.map((file) => this.#stepOf(file, definition, dns)) : [];
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
@@ -89,7 +91,8 @@ export class Supervisor {
     };
   }
 
-  #stepOf(file: string, { entry, env = {}, files = [] }: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
+  #stepOf(file: string, program: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
+    const { entry, env = {}, files = [] } = program;
     if (!file.endsWith(".sql")) {
       const fromScript = (each: string): string =>
         path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
@@ -97,7 +100,7 @@ export class Supervisor {
         env,
         dns,
         files: files.map(fromScript),
-        cwd: projectFolderOf(file),
+        ...placeOf(file, program),
         isScript: true,
         reordersFileCalls: true,
       });
@@ -171,12 +174,17 @@ export class Supervisor {
   }
 }
 
-/** Where `npm start` would run the program. In a workspace that is below /app, which also holds the shared packages. */
-function projectFolderOf(entry: string): string {
-  const { root } = bundleOf(entry);
-  for (let folder = path.dirname(entry); folder.length > root.length; folder = path.dirname(folder))
-    if (runAs(null, () => fs.existsSync(path.join(folder, "package.json")))) return guestPath(root, folder);
-  return GUEST_ROOT;
+/**
+ * Where `npm start` would run the program, or a script of its setup. In a workspace that is below /app, which also holds
+ * the shared packages. A tool in node_modules runs where the program does.
+ */
+function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions, "root" | "cwd"> {
+  const isTool = file !== entry && isInPackages(file);
+  const shared = isTool ? programOf(entry, root).project.root : root;
+  const given = shared !== undefined && (file === entry || isWithin(file, shared)) ? { root: shared } : {};
+  const { project, entry: real } = isTool ? programOf(entry, shared) : programOf(file, given.root);
+  const folder = runAs(null, () => manifestFolder(path.dirname(real)));
+  return { ...given, cwd: folder !== null && isWithin(folder, project.root) ? project.guestPath(folder)! : GUEST_ROOT };
 }
 
 function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[]): Program {

@@ -1,9 +1,9 @@
 /** What the parts of one booted guest share. */
 import type { Host } from "../../sim/host.ts";
-import type { Bundle } from "./bundle/bundle.ts";
-import { withOwnLines } from "./bundle/lines.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
+import { withoutColumns } from "./modules/stacks.ts";
+import type { Fingerprint } from "./project/fingerprint.ts";
 
 /** Options of `guest`, `guestClient` and `postgres`. */
 export type GuestOptions = {
@@ -18,10 +18,19 @@ export type GuestOptions = {
   /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names such as n1 always resolve. */
   readonly dns?: { readonly [name: string]: string };
   /**
-   * Project files and directories that the program may read, such as "./public", relative to the entry file. They are
-   * read-only. The files of its packages are always readable.
+   * More files and directories that the program may read, relative to the entry file: those that are hidden, such as
+   * "./.env.test", or outside of its project.
    */
   readonly files?: readonly string[];
+  /** If false, the program can read only its packages and `files`, so data that a real run has left stays out. */
+  readonly seesProject?: boolean;
+  /**
+   * The directory that the program sees as /app, relative to the calling file. Default: the nearest one that holds the
+   * entry file, the files that it imports, and its node_modules.
+   */
+  readonly root?: string;
+  /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
+  readonly preload?: readonly string[];
   /**
    * If true, the run fails the property "guest-runs" whenever the program exits by itself. By default it fails only if
    * the first boot exits immediately; after any other exit, the supervisor restarts the program.
@@ -48,10 +57,7 @@ export type Boot = {
   soon(callback: () => void, delayUs?: number): void;
   /** What the program waits for: it ends when there is nothing. */
   readonly waiting: Set<Waiting>;
-  /** The program, and then the modules that it has loaded by a computed path. */
-  readonly bundles: Bundle[];
-  /** A text with the lines of the program's own files in the place of those of its bundle. */
-  readonly ownLines: (text: string) => string;
+  readonly fingerprint: Fingerprint;
   /** The program was asked to end: it may do so. */
   isStopping: boolean;
   /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
@@ -74,7 +80,7 @@ export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 /** More than a person reads, and far less than fills the memory. */
 export const PRINTED_MAX = 1_000_000;
 
-export function makeBoot(host: Host, options: GuestOptions, internals: Internals, bundle: Bundle): Boot {
+export function makeBoot(host: Host, options: GuestOptions, internals: Internals, fingerprint: Fingerprint): Boot {
   const { getErrorMap } = internals.internalBinding("uv");
   const numbers = new Map<string, number>();
   const reasons = new Map<string, string>();
@@ -85,12 +91,8 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
   const errno = (code: string): number => numbers.get(code) ?? numbers.get("EIO")!; // EIO is known everywhere
   const waiting = new Set<Waiting>();
   let printed = 0;
-  const bundles = [bundle];
-  const ownLines = (text: string): string =>
-    bundles.reduce((each, { name, lines }) => withOwnLines(each, name, lines), text);
   const boot: Boot = {
-    bundles,
-    ownLines,
+    fingerprint,
     isStopping: false,
     hasExited: false,
     isAwaiting: false,
@@ -109,7 +111,7 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
     },
     print: (stream, output) => {
       if (boot.hasExited || printed > PRINTED_MAX) return;
-      const chunk = typeof output === "string" ? ownLines(output) : output;
+      const chunk = typeof output === "string" ? withoutColumns(output) : output;
       printed += chunk.length;
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
       if (printed > PRINTED_MAX)

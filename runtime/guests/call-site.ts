@@ -6,9 +6,8 @@
 import { promiseHooks } from "node:v8";
 import { eventHooks } from "../event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
-import type { Boot } from "./boot.ts";
-import { GUEST_ROOT } from "./bundle/places.ts";
 import type { Internal } from "./internals.ts";
+import { GUEST_ROOT } from "./project/project.ts";
 
 /** V8 formats `stack` when it is first read, so keeping one is cheap. */
 type Origin = { readonly stack?: string; readonly earlier: Origin | null; readonly promised: Origin | null };
@@ -17,12 +16,12 @@ const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
 /** A function that wraps the driver says less than its caller. */
 const PLACES_MAX = 2;
-const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+)\\)?$`, "gm");
+const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+):\\d+\\)?$`, "gm");
 /** Packages, and Seedbed's own guests in a clone. */
 const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(?!fixtures\/))/;
 
 /** Call it in the first event of the boot, before the program's code runs. */
-export function followCallSites({ ownLines }: Boot, process: Internal, globals: Internal): void {
+export function followCallSites(process: Internal, globals: Internal): void {
   let current: Origin | null = null;
   let promised: Origin | null = null;
   const here = (): Origin => {
@@ -72,7 +71,7 @@ export function followCallSites({ ownLines }: Boot, process: Internal, globals: 
     const places = new Set<string>();
     const follow = (from: Origin | null): void => {
       for (let origin = from; origin !== null && places.size < PLACES_MAX; origin = origin.earlier)
-        for (const [, awaiting, file, line] of ownLines(origin.stack ?? "").matchAll(FRAME))
+        for (const [, awaiting, file, line] of (origin.stack ?? "").matchAll(FRAME))
           if (!FOREIGN.test(file!) && (awaiting === undefined || places.size === 0)) places.add(`${file}:${line}`);
     };
     const origin = here();

@@ -1,4 +1,5 @@
 /** How a guest ends by itself, and what it cannot have: by name, with what to do instead. */
+import { packageOf } from "./project/project.ts";
 
 /** Thrown inside a guest to leave its code after process.exit; never reported. */
 export class GuestExit extends Error {
@@ -22,8 +23,14 @@ export class GuestError extends Error {
  */
 export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): object {
   function refuse(): never {
-    throw new GuestError(what, instead);
+    const name = callingPackage();
+    throw new GuestError(what, name === null ? instead : `${instead} The package ${name} has called it.`);
   }
   if (real?.prototype !== undefined) refuse.prototype = real.prototype;
   return refuse;
+}
+
+/** Null if the program's own code is running. The stack of a guest has no frames of Seedbed. */
+function callingPackage(): string | null {
+  return packageOf(/^ +at (?:.*? \()?(\/.*)/m.exec(String(new Error("where").stack))?.[1] ?? "");
 }

@@ -5,10 +5,10 @@ import { quoted, UsageError } from "../errors.ts";
 import { runAs } from "../guards.ts";
 import { requirePackages } from "../packages.ts";
 import type { GuestOptions } from "./boot.ts";
-import { bundleOf } from "./bundle/bundle.ts";
-import { firstBasesOf } from "./bundle/optional.ts";
+import { firstBasesOf } from "./project/own-programs.ts";
 import { etcdServer } from "./emulators.ts";
 import { requireOptions } from "./options.ts";
+import { programOf } from "./project/program.ts";
 import { bootGuest } from "./realm.ts";
 import { withTls } from "./tls-terminator.ts";
 
@@ -29,7 +29,7 @@ export function etcd({ members, ...options }: EtcdGuestOptions = {}): Program {
   requireOptions(options);
   const entry = fileURLToPath(etcdServer);
   runAs(null, () => requirePackages("etcd()", ["@grpc/grpc-js"], firstBasesOf(entry)));
-  const bundle = bundleOf(entry);
+  const program = programOf(entry);
   return (host) => {
     const flags = {
       name: host.name,
@@ -42,6 +42,6 @@ export function etcd({ members, ...options }: EtcdGuestOptions = {}): Program {
       "election-timeout": "200",
     };
     const argv = [...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]), ...(options.argv ?? [])];
-    bootGuest(withTls(host, "grpc", CLIENT_PORT), bundle, { ...options, argv }, "service");
+    bootGuest(withTls(host, "grpc", CLIENT_PORT), program, { ...options, argv }, "service");
   };
 }

@@ -2,11 +2,11 @@
 import { fileURLToPath } from "node:url";
 import type { Host, Program } from "../../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
-import { bundleOf } from "./bundle/bundle.ts";
-import { withOwnLines } from "./bundle/lines.ts";
 import { postgresServer, redisServer } from "./emulators.ts";
 import { entryOf } from "./entry.ts";
+import { withoutColumns } from "./modules/stacks.ts";
 import { requireOptions } from "./options.ts";
+import { programOf } from "./project/program.ts";
 import { bootGuest } from "./realm.ts";
 import { type Terminated, withTls } from "./tls-terminator.ts";
 
@@ -17,14 +17,14 @@ const WITH_TLS: ReadonlyMap<string, Terminated> = new Map([
 
 /**
  * Returns a `Program` that runs the file `entry` and its packages on a simulated host, as `node ENTRY` would. A relative
- * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be bundled.
+ * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be loaded.
  */
 export function guest(entry: string | URL, options: GuestOptions = {}): Program {
   requireOptions(options);
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
-  const bundle = bundleOf(file);
+  const program = programOf(file, rootOf(options));
   const tls = WITH_TLS.get(file);
-  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), bundle, options, "service");
+  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, options, "service");
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */
@@ -40,21 +40,26 @@ export function guestClient(
 ): (host: Host) => { readonly invoke: Invoke } {
   requireOptions(options);
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
+  const root = rootOf(options);
   return (host) => {
-    const exported = bootGuest(host, bundleOf(file), options, "client");
+    const program = programOf(file, root);
+    const module = bootGuest(host, program, options, "client");
     return {
       invoke: async (operation) => {
         // A mere error would count as an unknown outcome, and the service would get the blame.
-        if (!("invoke" in exported))
-          host.always(false, "guest-runs", () => `${bundleOf(file).name} does not export invoke(operation).`);
+        if (!("invoke" in module.exports))
+          host.always(false, "guest-runs", () => `${program.name} does not export invoke(operation).`);
         try {
-          return await (exported["invoke"] as Invoke)(operation);
+          return await (module.exports["invoke"] as Invoke)(operation);
         } catch (error) {
-          const { name, lines } = bundleOf(file);
-          if (error instanceof Error) Reflect.set(error, "stack", withOwnLines(error.stack ?? "", name, lines));
+          if (error instanceof Error) Reflect.set(error, "stack", withoutColumns(error.stack ?? ""));
           throw error;
         }
       },
     };
   };
+}
+
+function rootOf({ root }: GuestOptions): string | undefined {
+  return root === undefined ? undefined : entryOf(root);
 }

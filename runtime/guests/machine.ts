@@ -17,6 +17,9 @@ export type MachineOptions = {
 
 const MEMORY_BYTES = 4 * 1024 * 1024 * 1024;
 const USAGE = { rss: 50_000_000, heapTotal: 20_000_000, heapUsed: 10_000_000, external: 1_000_000, arrayBuffers: 0 };
+const RESOURCES = `userCPUTime systemCPUTime maxRSS sharedMemorySize unsharedDataSize unsharedStackSize minorPageFault
+  majorPageFault swappedOut fsRead fsWrite ipcSent ipcReceived signalsCount voluntaryContextSwitches
+  involuntaryContextSwitches`.split(/\s+/);
 
 const zeros = (real: object): object => Object.fromEntries(Object.keys(real).map((name) => [name, 0]));
 
@@ -35,6 +38,12 @@ export function processFigures({ memoryBytes = MEMORY_BYTES, pid = process.pid }
     memoryUsage: Object.assign(() => ({ ...USAGE }), { rss: () => USAGE.rss }),
     availableMemory: () => memoryBytes - USAGE.rss,
     cpuUsage: () => ({ user: 0, system: 0 }),
+    resourceUsage: () => Object.fromEntries(RESOURCES.map((name) => [name, 0])),
+    ...Object.fromEntries(
+      ["getActiveResourcesInfo", "_getActiveHandles", "_getActiveRequests"].map((name) => [name, () => []]),
+    ),
+    // Loaders of add-ons read it to tell glibc from musl.
+    report: { getReport: () => ({ header: { glibcVersionRuntime: "2.36" }, sharedObjects: [] }) },
   };
 }
 
@@ -74,6 +83,7 @@ export function moduleFigures(id: string, real: Internal, { hostName, process, m
     };
     return { getHeapStatistics: () => ({ ...heap }), getHeapSpaceStatistics: () => [], cachedDataVersionTag: () => 0 };
   }
+  if (id === "perf_hooks") return performanceFigures(real);
   // No guest has a terminal, whatever the tool has.
   if (id === "tty") return { isatty: () => false };
   if (id !== "os") return null;
@@ -95,6 +105,27 @@ export function moduleFigures(id: string, real: Internal, { hostName, process, m
     machine: () => "x86_64",
     userInfo: () => ({ uid: 0, gid: 0, username: "root", homedir: "/root", shell: "/bin/sh" }),
     networkInterfaces: () => ({ lo: card("127.0.0.1", true), eth0: card(addressOf(hostName), false) }),
+  };
+}
+
+/** Metrics libraries watch the event loop and the collector. A simulated loop is never late, and nothing is collected. */
+function performanceFigures(real: Internal): Internal {
+  const figures = { min: 0, max: 0, mean: 0, stddev: 0, count: 0, exceeds: 0, percentiles: new Map() };
+  const histogram = { ...figures, enable: () => true, disable: () => true, reset: () => {}, percentile: () => 0 };
+  function PerformanceObserver(callback: unknown): object {
+    const observer = new real["PerformanceObserver"](callback);
+    const observe = observer.observe.bind(observer);
+    observer.observe = ({ type, entryTypes, ...others }: Internal) => {
+      if (type !== "gc") observe({ ...others, type, entryTypes: entryTypes?.filter((each: string) => each !== "gc") });
+    };
+    return observer;
+  }
+  return {
+    monitorEventLoopDelay: () => ({ ...histogram }),
+    PerformanceObserver: Object.setPrototypeOf(
+      Object.assign(PerformanceObserver, { prototype: real["PerformanceObserver"].prototype }),
+      real["PerformanceObserver"],
+    ),
   };
 }
 

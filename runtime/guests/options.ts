@@ -9,6 +9,9 @@ const OPTIONS = [
   "cwd",
   "dns",
   "files",
+  "seesProject",
+  "root",
+  "preload",
   "mustRun",
   "isScript",
   "reordersFileCalls",
@@ -24,7 +27,7 @@ const RANGES = [
 
 /** Throws UsageError for an option that is unknown, out of range, or that would be ignored. */
 export function requireOptions(options: GuestOptions): void {
-  const { machine = {}, env = {}, channels = [] } = options;
+  const { machine = {}, env = {}, channels = [], preload = [], root = "." } = options;
   requireKnown(options, OPTIONS, "A guest");
   requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "A guest's machine");
   for (const [name, min, max] of RANGES) {
@@ -34,8 +37,10 @@ export function requireOptions(options: GuestOptions): void {
   }
   if (options.mustRun === true && options.isScript === true)
     throw new UsageError("A guest cannot have both mustRun and isScript.");
-  if (!Array.isArray(channels) || channels.some((name) => typeof name !== "string"))
-    throw new UsageError(`channels must be a list of names, found ${quoted(channels)}.`);
+  for (const [option, names] of Object.entries({ channels, preload }))
+    if (!Array.isArray(names) || names.some((name) => typeof name !== "string"))
+      throw new UsageError(`${option} must be a list of names, found ${quoted(names)}.`);
+  if (typeof root !== "string") throw new UsageError(`root must be the path of a directory, found ${quoted(root)}.`);
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
     throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);

@@ -9,11 +9,11 @@ import { type InstalledPackage, requirePackages } from "../packages.ts";
 import { ownProgram } from "../spawn.ts";
 import type { Program } from "../../sim/host.ts";
 import type { GuestOptions } from "./boot.ts";
-import { bundleOf } from "./bundle/bundle.ts";
-import { firstBasesOf } from "./bundle/optional.ts";
-import { GUEST_ROOT } from "./bundle/places.ts";
 import { postgresServer } from "./emulators.ts";
 import { guest } from "./guest.ts";
+import { sourceOf } from "./modules/source.ts";
+import { firstBasesOf } from "./project/own-programs.ts";
+import { programOf } from "./project/program.ts";
 import { sqlEngineGuest } from "./sql-engine.ts";
 
 /** "seedbed" is Seedbed's own SQL engine: it has less of Postgres's SQL than PGlite, but its transactions overlap. */
@@ -36,10 +36,11 @@ export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions
 function prepareImage(): string {
   const entry = fileURLToPath(postgresServer);
   const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
-  const { root, hash } = bundleOf(entry);
+  const { project, files } = programOf(entry);
+  const hash = files.reduce((sum, file) => sum ^ sourceOf(file).hash, 0n).toString(16);
   const parts = pglite.folder.split(path.sep);
   const modules = parts.slice(0, parts.lastIndexOf("node_modules") + 1).join(path.sep) || pglite.folder;
-  const image = path.join(modules, ".cache", "seedbed", `initdb-${hash.slice(0, 16)}`);
+  const image = path.join(modules, ".cache", "seedbed", `initdb-${pglite.version}-${hash.slice(0, 16)}`);
   if (!fs.existsSync(image)) {
     const args = [...ownProgram("server", postgresServer.href), "--write-image", image];
     const env = { ...process.env, SEEDBED_PGLITE: pathToFileURL(pglite.entry).href };
@@ -47,5 +48,5 @@ function prepareImage(): string {
     if (!fs.existsSync(image))
       throw new UsageError(`PGlite could not create a database in ${image}: ${stderr.slice(-500)}`);
   }
-  return path.posix.join(GUEST_ROOT, path.relative(root, image));
+  return project.admit(fs.realpathSync(image));
 }

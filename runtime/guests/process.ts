@@ -6,6 +6,9 @@ import type { Boot } from "./boot.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { canonical } from "./files/paths.ts";
 import { processFigures } from "./machine.ts";
+import { withoutColumns } from "./modules/stacks.ts";
+import { isTypeScript } from "./modules/tsconfig.ts";
+import { addOnError } from "./packages/add-ons.ts";
 
 /** How often a program that stops is asked whether it still waits for something. */
 const IDLE_US = 10_000;
@@ -73,7 +76,15 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     ...{ send: undefined, disconnect: undefined, channel: undefined, connected: undefined, mainModule: undefined },
     ...{ _channel: undefined, _send: undefined, _disconnect: undefined, _handleQueue: undefined },
     // Those of the tool depend on how it was started and on what has run in it.
-    ...{ moduleLoadList: [], _preload_modules: [], _events: Reflect.get(events, "_events") },
+    ...{ moduleLoadList: [], _events: Reflect.get(events, "_events") },
+    // Plug-in loaders look here to see whether they may load TypeScript.
+    _preload_modules: isTypeScript(filename) ? ["tsx"] : [],
+    dlopen: (_module: object, file: string) => {
+      throw addOnError(file);
+    },
+    // The variables come from the option `env`, and stacks are always mapped.
+    loadEnvFile: () => {},
+    setSourceMapsEnabled: () => {},
     ...{ versions: { ...process.versions }, release: { ...process.release } },
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
     ...processFigures(options.machine ?? {}),
@@ -98,7 +109,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   });
   host.onUncaught((error, rejected) => {
     if (hearOfError(events, error, rejected)) return true;
-    if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error, boot));
+    if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error));
     return false;
   });
   return guest;
@@ -130,8 +141,8 @@ export function endWhenIdle(boot: Boot, process: GuestProcess): void {
 }
 
 /** A report has room for a few lines: the cause, and the program's own places rather than those of Node's library. */
-function toldToPeople(error: Error, { ownLines }: Boot): string {
-  const lines = ownLines(error.stack ?? "").split("\n");
+function toldToPeople(error: Error): string {
+  const lines = withoutColumns(error.stack ?? "").split("\n");
   const own = lines.filter((line) => !/^\s+at .*\(?node:/.test(line));
   const hasOwn = own.some((line) => /^\s+at /.test(line));
   const cause = error.cause instanceof Error ? [`  caused by ${error.cause.name}: ${error.cause.message}`] : [];

@@ -3,7 +3,6 @@ import * as nodeModule from "node:module";
 import { finishEarlierBoots, scrutiny } from "../event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
-import type { Bundle } from "./bundle/bundle.ts";
 import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
 import { makeHttpParser } from "./bindings/http-parser.ts";
 import { makeHttp2 } from "./bindings/http2.ts";
@@ -14,18 +13,20 @@ import { makeTls } from "./bindings/tls.ts";
 import { makeUdp } from "./bindings/udp.ts";
 import { makeZlib } from "./bindings/zlib.ts";
 import { followCallSites } from "./call-site.ts";
-import { makeAssets } from "./files/assets.ts";
+import { Assets } from "./files/assets.ts";
 import { foldersOf, makeFiles } from "./files/binding.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
-import { requireWithLateModules } from "./late-modules.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
 import { makeWebCrypto } from "./library/web-crypto.ts";
 import { endWhenIdle, makeProcess } from "./process.ts";
-import { codeIn } from "./scope.ts";
+import { Loader } from "./modules/loader.ts";
+import { sourceOf } from "./modules/source.ts";
+import { startFingerprint } from "./project/fingerprint.ts";
+import type { GuestProgram } from "./project/program.ts";
 import { scrutinize } from "./scrutiny.ts";
 import { share, shareBuiltIns } from "./shared.ts";
 import { watchStart } from "./start.ts";
@@ -33,23 +34,29 @@ import { startCensus } from "./timer-census.ts";
 
 const USE_TCP = "let the program listen on a port.";
 
-/** Boots the program on a host; returns what it exports. A service must go on by itself, a client waits to be asked. */
-export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, role: "service" | "client"): Internal {
+/** Boots the program on a host; returns its entry module. A service must go on by itself, a client waits to be asked. */
+export function bootGuest(
+  host: Host,
+  program: GuestProgram,
+  options: GuestOptions,
+  role: "service" | "client",
+): { readonly exports: Internal } {
   finishEarlierBoots();
   // First, so that a result names its guests also where this Node cannot run them.
-  host.identify(bundle.name, bundle.hash);
+  const fingerprint = startFingerprint(host, program.name);
+  fingerprint(sourceOf(program.entry).hash);
   const internals = findInternals();
   const { machine = {} } = options;
   const own = machine.hostname ?? host.name;
   // Inherits the scenario's names instead of copying them: `try` answers for every name.
   const given = options.dns ?? {};
   const dns = Object.hasOwn(given, own) ? given : Object.create(given, { [own]: { value: host.name } });
-  const boot = makeBoot(host, { ...options, dns }, internals, bundle);
-  const process = makeProcess(boot, bundle.name);
-  systemCallsOf(host.disk).install(foldersOf(bundle.folders, process.cwd()));
+  const boot = makeBoot(host, { ...options, dns }, internals, fingerprint);
+  const process = makeProcess(boot, program.name);
+  systemCallsOf(host.disk).install(foldersOf(program.folders, process.cwd()));
   shareBuiltIns();
   scrutinize(host);
-  const assets = makeAssets(bundle, options.files ?? []);
+  const assets = new Assets(boot, program);
   const timers = makeTimers(boot);
   const webCrypto = makeWebCrypto((id) => library.load(id));
   const globals = makeGlobals(process, machine, webCrypto);
@@ -89,32 +96,25 @@ export function bootGuest(host: Host, bundle: Bundle, options: GuestOptions, rol
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
   startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
-  if (scrutiny().isTracingContents) followCallSites(boot, process, globals);
+  if (scrutiny().isTracingContents) followCallSites(process, globals);
   for (const name of options.channels ?? [])
     library.load("diagnostics_channel")["subscribe"](name, (message: unknown) => host.observe(name, () => message));
-  const require = requireWithLateModules(boot, assets, globals, (specifier) => library.require(specifier));
   Object.defineProperty(process, "getBuiltinModule", {
     value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),
   });
-  modules["module"] = Object.assign(function Module() {}, {
-    createRequire: () => Object.assign(require, { resolve: (specifier: string) => specifier }),
-    builtinModules: nodeModule.builtinModules,
-    isBuiltin: nodeModule.isBuiltin,
-  });
-  const module = { exports: {} as Internal, filename: bundle.name };
-  const folder = bundle.name.slice(0, bundle.name.lastIndexOf("/"));
-  // A client is loaded as a library is: what it does only as a command must not run.
-  if (role === "service") Object.assign(require, { main: module });
+  const loader = new Loader({ boot, program, assets, globals, builtin: (id) => library.load(id) });
+  modules["module"] = loader.Module;
   if (role === "service" && options.isScript === true) endWhenIdle(boot, process);
   else if (role === "service") watchStart(boot, process);
   try {
-    const result = codeIn(globals, bundle).call(module.exports, module.exports, require, module, bundle.name, folder);
-    if (options.isScript === true && result instanceof Promise) {
+    const { module, running } = loader.start(role === "service");
+    if (options.isScript === true && running !== undefined) {
       boot.isAwaiting = true;
-      void result.finally(() => (boot.isAwaiting = false));
+      void running.finally(() => (boot.isAwaiting = false));
     }
+    return module;
   } catch (error) {
     if (!(error instanceof GuestExit)) throw error;
+    return { exports: {} };
   }
-  return module.exports;
 }

@@ -19,12 +19,10 @@ async function troubleOf(action: string): Promise<{ readonly trouble: string; re
 test.each([
   ["nothing", /refused\.js ended as soon as it had started: it listens to nothing/],
   ["exit", /refused\.js called process\.exit\(2\) as soon as it had started/],
-  ["addon", /addon\.node is a native add-on, which cannot run in a simulation/],
+  ["addon", /The native add-on addon\.node cannot run in a simulation: turn this feature/],
   ["thread", /node:worker_threads Worker cannot run in a simulation: a simulated host has one thread/],
   ["process", /node:child_process spawn cannot run in a simulation: a simulated host has one process/],
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
-  ["watch", /node:fs watch cannot run in a simulation/],
-  ["watchFile", /node:fs watchFile cannot run in a simulation/],
 ])("a program that does %s is told why it cannot", async (action, message) => {
   expect((await troubleOf(action)).trouble).toMatch(message);
 });
@@ -37,11 +35,11 @@ test("output beyond a limit is cut once, and the program goes on", async () => {
   expect(printed).not.toContain("more\nmore");
 });
 
-test("a program that cannot be bundled is an error that names the file and the place", () => {
+test("a program that cannot be loaded is an error that names the file and the place", () => {
   expect(() => guest("./fixtures/missing.mjs")).toThrow(
-    'The guest missing.mjs cannot be bundled: Could not resolve "a-package-that-is-not-installed" (missing.mjs:1)',
+    'The guest missing.mjs cannot be loaded: Could not resolve "a-package-that-is-not-installed" (missing.mjs:1)',
   );
   expect(() => guest("./fixtures/syntax.js")).toThrow(
-    'The guest syntax.js cannot be bundled: Unexpected ";" (syntax.js:1)',
+    "The guest syntax.js cannot be loaded: Expression expected (syntax.js:1)",
   );
 });

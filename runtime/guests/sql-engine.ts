@@ -6,9 +6,9 @@ import type { Host, Program } from "../../sim/host.ts";
 import { quoted, UsageError } from "../errors.ts";
 import { SQL_ENGINE, UNDECIDED, type Undecided } from "../undecided.ts";
 import type { GuestOptions } from "./boot.ts";
-import { bundleOf } from "./bundle/bundle.ts";
 import { sqlServer } from "./emulators.ts";
 import { requireOptions } from "./options.ts";
+import { programOf } from "./project/program.ts";
 import { bootGuest } from "./realm.ts";
 import { withTls } from "./tls-terminator.ts";
 
@@ -30,9 +30,9 @@ export function sqlEngineGuest(options: GuestOptions): Program {
   requireOptions(options);
   const argv = translate(options.argv ?? []);
   const channels = [...new Set([...(options.channels ?? []), REFUSED, INTERNAL])];
-  const bundle = bundleOf(fileURLToPath(sqlServer));
+  const program = programOf(fileURLToPath(sqlServer));
   return (host) =>
-    void bootGuest(reporting(withTls(host, "postgres")), bundle, { ...options, argv, channels }, "service");
+    void bootGuest(reporting(withTls(host, "postgres")), program, { ...options, argv, channels }, "service");
 }
 
 function translate(argv: readonly string[]): string[] {

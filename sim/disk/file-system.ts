@@ -8,7 +8,15 @@ import { DiskError, type DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
 import type { ChangeRecorder } from "./changes.ts";
 import { Slab } from "./slab.ts";
-import { createFileData, missingPages, readCache, type Space, truncateData, writeBytes } from "./file-data.ts";
+import {
+  createFileData,
+  makeStable,
+  missingPages,
+  readCache,
+  type Space,
+  truncateData,
+  writeBytes,
+} from "./file-data.ts";
 import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode, NameTree } from "./names.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { hashPath } from "./paths.ts";
@@ -52,8 +60,16 @@ export class FileSystem {
 
   /** See NameTree.install. */
   install(path: string): void {
-    const folder = this.names.install(path);
-    if (folder !== null) this.recorder?.record({ verb: "install", path }, folder);
+    const folder = createDirectory();
+    if (this.names.install(path, folder)) this.recorder?.record({ verb: "install", path }, folder);
+  }
+
+  /** Makes a durable file that was always there, unless there is something at the path. It is not recorded. */
+  installFile(path: string, bytes: Uint8Array): void {
+    const data = createFileData(this.space, hashPath(path));
+    if (!this.names.install(path, { isDirectory: false, data, openCount: 0, isLinked: true })) return;
+    writeBytes(data, 0, bytes);
+    makeStable(data);
   }
 
   open(path: string, isCreating: boolean, isExclusive: boolean): OpenFile {

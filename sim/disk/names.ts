@@ -141,14 +141,13 @@ export class NameTree {
     return { directory, name, node: directory.entries.get(name) };
   }
 
-  /** Makes a folder that was always there, unless there is something at the path: then it returns null. */
-  install(path: string): DirectoryNode | null {
+  /** Gives a node a name that was always there, unless there is something at the path: then it returns false. */
+  install(path: string, node: Node): boolean {
     const place = this.place("install", path);
-    if (place === null || place.node !== undefined) return null;
-    const folder = createDirectory();
-    place.directory.entries.set(place.name, folder);
-    place.directory.stable.set(place.name, folder);
-    return folder;
+    if (place === null || place.node !== undefined) return false;
+    place.directory.entries.set(place.name, node);
+    place.directory.stable.set(place.name, node);
+    return true;
   }
 
   list(path: string): readonly string[] {

@@ -5,8 +5,8 @@
 import * as fs from "node:fs";
 import { withNodeEngine } from "../../../runtime/engine.ts";
 import { UsageError } from "../../../runtime/errors.ts";
-import { bundleOf } from "../../../runtime/guests/bundle/bundle.ts";
 import { guest } from "../../../runtime/guests/guest.ts";
+import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
 import type { Program } from "../../../sim/host.ts";
 import { isServer, type ProgramHost } from "../definition.ts";
@@ -95,7 +95,8 @@ async function askPorts(
 async function ask(probe: Probe, group: string, port: number): Promise<Spoken | null> {
   const { control, layout } = probe;
   const { name: host, definition } = layout.replicasOf(group)[0]!;
-  const sources = bundleOf((definition as ProgramHost).entry).files.filter((file) => !file.includes("node_modules"));
+  const { entry, root } = definition as ProgramHost;
+  const sources = programOf(entry, root).files.filter((file) => !file.includes("node_modules"));
   const candidates = candidatesOf(sources.map((file) => fs.readFileSync(file, "utf8")));
   const name = `c${control.hosts.length}`;
   const options = { argv: [JSON.stringify({ host, port, candidates })], dns: layout.dns };
@@ -141,19 +142,20 @@ async function retentionOf(probe: Probe, findings: Findings, spoken: Looked["spo
 
 async function operationsOf(probe: Probe, client: string): Promise<readonly unknown[] | null> {
   const { control, layout } = probe;
-  const bundle = bundleOf(client);
-  let exported: { readonly operations?: unknown } = {};
+  const found = programOf(client);
+  let module: { readonly exports: { readonly operations?: unknown } } = { exports: {} };
   const program: Program = (host) => {
-    exported = bootGuest(host, bundle, { dns: layout.dns }, "client");
+    module = bootGuest(host, found, { dns: layout.dns }, "client");
   };
   control.addHost({ name: "c1", program, isSupervised: false });
   control.boot("c1", true);
   await control.run(control.nowUs + WORKING_US);
+  const exported = module.exports;
   if (!("invoke" in exported)) {
     const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");
     const why =
       crash === undefined ? "does not export invoke(operation)" : `does not start: ${crash.error.split("\n")[0]}`;
-    throw new UsageError(`The client ${bundle.name} ${why}. See docs/guests.md for an example.`);
+    throw new UsageError(`The client ${found.name} ${why}. See docs/guests.md for an example.`);
   }
   return Array.isArray(exported.operations) ? (exported.operations as readonly unknown[]) : null;
 }

@@ -1,6 +1,6 @@
 /**
  * The process that looks at a service: reads a LookRequest as JSON on stdin. Prints what it found (Looked or Refused) as JSON;
- * exit code 64 with a message on stderr for a program that cannot be bundled. In a process of its own, since a program
+ * exit code 64 with a message on stderr for a program that cannot be loaded. In a process of its own, since a program
  * may never give the thread back.
  */
 import { readFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
+import { MODULE_LOADED } from "../../../runtime/guests/modules/loader.ts";
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
 import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
@@ -45,7 +46,7 @@ export class Probe {
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly string[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
-    this.#supervisor = new Supervisor(this.layout, setup);
+    this.#supervisor = new Supervisor(this.layout, setup, [MODULE_LOADED]);
     this.#missing = missing;
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
       this.refusal ??= (record as Undecided).cause;

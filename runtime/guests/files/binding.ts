@@ -4,11 +4,11 @@
  */
 import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
-import { GuestExit, refusing } from "../errors.ts";
+import { GuestExit } from "../errors.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { Assets } from "./assets.ts";
-import { Descriptors, STDIN_PATH } from "./descriptors.ts";
+import { Descriptors } from "./descriptors.ts";
 import { fileJobs } from "./jobs.ts";
 import { checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
@@ -16,8 +16,9 @@ import { canonical, parentOf } from "./paths.ts";
 import { writeToStream } from "./standard-streams.ts";
 import { type ThreadPool, threadPoolOf } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
+import { inertWatcher } from "./watchers.ts";
 
-/** What no program can ask for: module resolution, which the bundle has done, and what the library refuses. */
+/** What no program can ask for: module resolution, which the loader does, and what the library refuses. */
 export const NOT_SIMULATED: readonly string[] = [
   "getFormatOfExtensionlessFile",
   "legacyMainResolve",
@@ -29,7 +30,6 @@ type Call = (...args: unknown[]) => unknown;
 /** What a blocking call reports an error in instead of throwing it, where Node's library wants that. */
 type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: string };
 
-export const NO_WATCH = "nothing reports changes of a simulated disk: let the program read the file when it needs it.";
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /** The bindings by their names in Node. */
@@ -40,7 +40,8 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
   const descriptors = new Descriptors(stdin);
   const files: FilesOfBoot = {
     descriptors,
-    assets: { ...assets, read: (file) => (file === STDIN_PATH ? stdin : assets.read(file)) },
+    assets,
+    stdin,
     nowMs: () => host.clock.wallUs() / 1000,
     soon: boot.soon,
     statfsFieldCount: real["statFsValues"].length,
@@ -52,7 +53,7 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
       binding[name] = () => {
         throw new TypeError(`fs ${name} is not simulated.`);
       };
-  binding["StatWatcher"] = refusing("node:fs watchFile", NO_WATCH);
+  binding["StatWatcher"] = inertWatcher(boot);
   const kUsePromises: unknown = real["kUsePromises"];
   const pool = threadPoolOf(boot);
   for (const [name, operation] of Object.entries(FILE_OPERATIONS))
@@ -73,7 +74,7 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
   return {
     fs: binding,
     fs_dir: { opendir: binding["opendir"], opendirSync: binding["opendir"] },
-    fs_event_wrap: { FSEvent: refusing("node:fs watch", NO_WATCH) },
+    fs_event_wrap: { FSEvent: inertWatcher(boot) },
   };
 }
 

@@ -4,11 +4,11 @@ import type { Control } from "../../../sim/control.ts";
 import type { DiskFaultSpec } from "../../../sim/disk/faults.ts";
 import type { Program } from "../../../sim/host.ts";
 import { makeBoot } from "../boot.ts";
-import { bundleOf } from "../bundle/bundle.ts";
+import { programOf } from "../project/program.ts";
 import { guest } from "../guest.ts";
 import { internals } from "../internals.ts";
 import { simulate } from "../run.fixture.ts";
-import { makeAssets } from "./assets.ts";
+import { Assets } from "./assets.ts";
 import { makeFiles, NOT_SIMULATED } from "./binding.ts";
 
 /** Boots three times, and says how each of the first two boots ends. */
@@ -64,8 +64,9 @@ test("every function that this Node calls for files is simulated, or listed as o
   const missing: string[] = [];
   const program: Program = (host) => {
     const node = internals();
-    const bundle = bundleOf(fileURLToPath(new URL("../fixtures/files.js", import.meta.url)));
-    const { fs } = makeFiles(makeBoot(host, {}, node, bundle), makeAssets(bundle, []), () => "/");
+    const guest = programOf(fileURLToPath(new URL("../fixtures/files.js", import.meta.url)));
+    const boot = makeBoot(host, {}, node, () => {});
+    const { fs } = makeFiles(boot, new Assets(boot, guest), () => "/");
     const real = node.internalBinding("fs");
     for (const name of Object.keys(real)) {
       if (typeof real[name] !== "function" || !/^[a-z]/.test(name)) continue;

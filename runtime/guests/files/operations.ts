@@ -7,7 +7,7 @@ import type { OperationName } from "../../../sim/disk/service-queue.ts";
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import type { Assets } from "./assets.ts";
-import type { Descriptors } from "./descriptors.ts";
+import { type Descriptors, STDIN_PATH } from "./descriptors.ts";
 import { DirectoryHandle } from "./directory-handle.ts";
 import { LinuxError } from "./linux-error.ts";
 import { parentOf } from "./paths.ts";
@@ -16,6 +16,7 @@ import { spaceNumbers, statusNumbers } from "./status.ts";
 export type FilesOfBoot = {
   readonly descriptors: Descriptors;
   readonly assets: Assets;
+  readonly stdin: Uint8Array | undefined;
   /** The wall clock of the host. */
   nowMs(): number;
   /** Calls back in an event of its own. */
@@ -44,22 +45,23 @@ const { O_DIRECTORY, O_DSYNC, O_SYNC } = constants;
 const DIRECTORY_TYPE = 2;
 const FILE_TYPE = 1;
 
-function statusOf(files: SystemFiles, { assets }: FilesOfBoot, path: string): FileStatus {
+function statusOf(files: SystemFiles, { assets, stdin }: FilesOfBoot, path: string): FileStatus {
   try {
     return files.status(path);
   } catch (error) {
-    if (assets.list(path) !== undefined) return { isDirectory: true, size: 0, isLinked: true, times: null };
-    const bytes = assets.read(path);
-    if (bytes === undefined) throw error;
-    return { isDirectory: false, size: bytes.length, isLinked: true, times: null };
+    const found = path === STDIN_PATH && stdin ? { isDirectory: false, size: stdin.length } : assets.status(path);
+    if (found === undefined) throw error;
+    return { isDirectory: found.isDirectory, size: found.size, isLinked: true, times: null };
   }
 }
 
 function open(files: SystemFiles, boot: FilesOfBoot, path: string, flags: number): number {
   const { descriptors, assets } = boot;
   const has = (flag: number): boolean => (flags & flag) !== 0;
-  const isNew = isMissing(files, path);
   const isWriting = has(O_ACCMODE);
+  if (assets.status(path)?.isDirectory) assets.copyParents(`${path}/.`);
+  else if (isWriting || has(O_CREAT | O_TRUNC)) assets.copy(path);
+  const isNew = isMissing(files, path);
   const mode = {
     isAppending: has(O_APPEND),
     isReadable: (flags & O_ACCMODE) !== constants.O_WRONLY,
@@ -70,7 +72,7 @@ function open(files: SystemFiles, boot: FilesOfBoot, path: string, flags: number
     if (has(O_CREAT)) throw new DiskError("EINVAL", "O_DIRECTORY cannot create");
     if (!statusOf(files, boot, path).isDirectory) throw new DiskError("ENOTDIR", `${path} is a file`);
   }
-  const bytes = isNew && !isWriting ? assets.read(path) : undefined;
+  const bytes = !isNew || isWriting ? undefined : path === STDIN_PATH ? boot.stdin : assets.read(path);
   if (bytes !== undefined) return descriptors.add({ path, is: { bytes }, ...mode });
   if (!isWriting && !has(O_CREAT | O_TRUNC) && !isNew && files.status(path).isDirectory)
     return descriptors.add({ path, is: { directory: files.openDirectory(path) }, ...mode });
@@ -151,6 +153,8 @@ function mkdir(files: SystemFiles, boot: FilesOfBoot, path: string, isRecursive:
     files.touch(folder, allTimes(boot));
     modified(files, boot, parentOf(folder));
   };
+  boot.assets.copyParents(`${path}/.`);
+  if (boot.assets.status(path)?.isDirectory === false) boot.assets.copy(path);
   if (!isRecursive) return void make(path);
   let first: string | undefined;
   const names = path.split("/").slice(1);
@@ -168,13 +172,11 @@ function mkdir(files: SystemFiles, boot: FilesOfBoot, path: string, isRecursive:
 
 function readdir(files: SystemFiles, boot: FilesOfBoot, path: string, encoding: string, hasTypes: boolean): unknown {
   const list = (): readonly string[] => {
-    try {
-      return files.list(path);
-    } catch (error) {
-      const found = (error as DiskError).code === "ENOENT" ? boot.assets.list(path) : undefined;
-      if (found === undefined) throw error;
-      return found;
-    }
+    const installed = boot.assets.list(path);
+    if (installed === undefined && boot.assets.status(path) !== undefined)
+      throw new DiskError("ENOTDIR", `${path} is a file`);
+    if (installed === undefined) return files.list(path);
+    return isMissing(files, path) ? installed : [...new Set([...files.list(path), ...installed])].sort();
   };
   const plain = list();
   const names = encoding === "buffer" ? plain.map((name) => Buffer.from(name)) : [...plain];
@@ -233,6 +235,7 @@ function fstat(files: SystemFiles, boot: FilesOfBoot, fd: number, isBig: boolean
 }
 
 function moved(files: SystemFiles, boot: FilesOfBoot, from: string, to: string): void {
+  for (const path of [from, to]) boot.assets.copy(path);
   files.rename(from, to);
   for (const folder of new Set([parentOf(from), parentOf(to)])) modified(files, boot, folder);
 }
@@ -315,6 +318,8 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
   unlink: {
     ...{ name: "unlink", arity: 1, paths: 1 },
     work: (files, boot, path) => {
+      if (boot.assets.status(path)?.isDirectory) throw new DiskError("EISDIR", `${path} is a directory`);
+      boot.assets.copy(path);
       files.unlink(path);
       modified(files, boot, parentOf(path));
     },
@@ -322,6 +327,8 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
   rmdir: {
     ...{ name: "rmdir", arity: 1, paths: 1 },
     work: (files, boot, path) => {
+      if (boot.assets.list(path)?.length) throw new DiskError("ENOTEMPTY", `${path} is not empty`);
+      boot.assets.copy(path);
       files.rmdir(path);
       modified(files, boot, parentOf(path));
     },

@@ -101,13 +101,6 @@ export class Library {
     return module.exports;
   }
 
-  /** What a guest's `require` gives for a name that is not in its bundle. */
-  require(specifier: string): Internal {
-    if (isBuiltin(specifier)) return this.load(specifier);
-    const error = new Error(`Cannot find module '${specifier}'`);
-    throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
-  }
-
   #share(id: string): Internal {
     const real = refusedModule(id) ?? runAs(null, () => this.#adapt(id));
     const exports =

@@ -3,7 +3,6 @@
  * there and what would do the work throws.
  */
 import { refusing } from "../errors.ts";
-import { NO_WATCH } from "../files/binding.ts";
 import type { Internal } from "../internals.ts";
 
 const ONE_PROCESS = "a simulated host has one process: give the other program a host of its own.";
@@ -19,7 +18,6 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
   ["tls", "setDefaultCACertificates", "it changes all hosts, and every certificate is trusted here: remove the call."],
   ["tty", "ReadStream WriteStream", "a simulated host has no terminal: use process.stdout."],
   ["inspector inspector/promises trace_events", "*", TOOLING],
-  ["fs/promises", "watch", NO_WATCH],
   ["v8", "promiseHooks", TOOLING],
   [
     "fs fs/promises",
@@ -60,7 +58,7 @@ export function refusedModule(id: string): Internal | null {
   // What loaders, `await` and users of domains probe for is absent.
   const isMember = (name: string | symbol): name is string =>
     typeof name === "string" && !/^(?:__esModule|default|then|active)$/.test(name);
-  // As a prototype, which the namespace of a bundled `import` inherits.
+  // As a prototype, which the namespace of an `import` inherits.
   return Object.create(
     new Proxy({}, { get: (_, name) => (isMember(name) ? refusing(`node:${id} ${name}`, instead) : undefined) }),
   );

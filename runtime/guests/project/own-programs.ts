@@ -1,9 +1,7 @@
 /** Seedbed's own guest programs import optional packages. These are looked up in the user's project. */
 import * as path from "node:path";
-import type { Plugin } from "esbuild";
 import { callerIn } from "../../caller.ts";
-import { isOptionalPackage, PROGRAMS_FOLDER } from "../../package-table.ts";
-import { type InstalledPackage, requirePackages } from "../../packages.ts";
+import { PROGRAMS_FOLDER } from "../../package-table.ts";
 import { toolRoot } from "../../version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
@@ -25,24 +23,13 @@ export function firstBasesOf(entry: string): readonly string[] {
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 
+/** Whether it is a file of Seedbed that may import optional packages. */
 export function isOwnProgram(file: string): boolean {
   return [POSTGRES, ETCD, GATEWAY, PROGRAMS].includes(path.dirname(file));
 }
 
-/** "@scope/name" of "@scope/name/file.js". */
-export function packageNameOf(specifier: string): string {
-  return specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
-}
-
-export function resolveOptional(first: readonly string[]): Plugin {
-  return {
-    name: "optional packages",
-    setup: (build) =>
-      build.onResolve({ filter: /^[@a-z]/ }, ({ path: wanted, importer, kind }) => {
-        const name = packageNameOf(wanted);
-        if (!isOwnProgram(importer) || !isOptionalPackage(name)) return undefined;
-        const [{ specifier, base }] = requirePackages(path.basename(importer), [name], first) as [InstalledPackage];
-        return build.resolve(specifier + wanted.slice(name.length), { resolveDir: base, kind });
-      }),
-  };
+/** Whether it is one of Seedbed's servers or clients. Their data files must not mix with those of the user's project. */
+export function isShipped(entry: string): boolean {
+  const folders = ["runtime/emulators", "run/services", "scenarios", "systems"];
+  return folders.some((folder) => entry.startsWith(path.join(TOOL, folder, path.sep))) && !entry.includes("fixtures");
 }

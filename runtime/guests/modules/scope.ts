@@ -1,9 +1,6 @@
 /** The free variables of a guest's code are the properties of its own global object: `global.db = …`, then `db`. */
-import { pathToFileURL } from "node:url";
-import * as vm from "node:vm";
-import { eventHooks } from "../event-hooks.ts";
-import type { Bundle } from "./bundle/bundle.ts";
-import type { Internal } from "./internals.ts";
+import { eventHooks } from "../../event-hooks.ts";
+import type { Internal } from "../internals.ts";
 
 /**
  * Read once for a boot: a lookup through `with` is slow, and these are used in inner loops and hardly ever replaced.
@@ -13,22 +10,24 @@ const BOUND =
   Math JSON Reflect RegExp Map Set WeakMap WeakSet Buffer ArrayBuffer DataView Uint8Array parseInt isNaN`.split(/\s+/);
 
 type Code = (this: unknown, ...values: unknown[]) => unknown;
-type Scoped = (this: { globals: object; undeclared: object }) => Code;
+type Scopes = { readonly globals: object; readonly undeclared: object };
 
-const compiled = new WeakMap<Bundle, Scoped>();
+/** What a text between the two parts of `inScope` evaluates to. */
+export type ScopedCode = (this: Scopes) => (...bound: unknown[]) => Code;
 
-/** The bundle as a function of exports, require, module, __filename and __dirname. Called in the boot's first event. */
-export function codeIn(globals: Internal, bundle: Bundle): Code {
-  let scoped = compiled.get(bundle);
-  if (scoped === undefined) {
-    const code = `function (exports, require, module, __filename, __dirname) {${bundle.code}\n}`;
-    const text = `(function () { with (this.undeclared) with (this.globals) return ((${BOUND}) => ${code})(${BOUND}); })`;
-    // Only the inspector reads the comment: code coverage finds the sources through it.
-    const mapped = `${text}\n//# sourceMappingURL=${pathToFileURL(bundle.mapFile).href}`;
-    scoped = new vm.Script(mapped, { filename: bundle.name }).runInThisContext() as Scoped;
-    compiled.set(bundle, scoped);
-  }
-  return scoped.call({ globals, undeclared: watchUndeclared(globals) });
+/** The texts before and after a module's code. */
+export function inScope(parameters: readonly string[]): readonly [head: string, tail: string] {
+  return [
+    `(function () { with (this.undeclared) with (this.globals) return (${BOUND}) => function (${parameters}) {`,
+    "} })",
+  ];
+}
+
+/** Returns what binds code to the globals of one boot. Called in the boot's first event. */
+export function makeScope(globals: Internal): (code: ScopedCode) => Code {
+  const scopes = { globals, undeclared: watchUndeclared(globals) };
+  const bound = BOUND.map((name) => globals[name]);
+  return (code) => code.call(scopes)(...bound);
 }
 
 /**

@@ -1,26 +1,12 @@
-/** Programs load as they do under Node. */
-import * as fs from "node:fs";
-import * as os from "node:os";
-import * as path from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { guestCallSite } from "../event-hooks.ts";
-import { guest } from "./guest.ts";
-import { simulate } from "./run.fixture.ts";
+/** Errors, stacks and call sites of loaded modules. */
+import { expect, test } from "vitest";
+import { guestCallSite } from "../../event-hooks.ts";
+import { guest } from "../guest.ts";
+import { projects, runScript } from "../project.fixture.ts";
+import { simulate } from "../run.fixture.ts";
 
-const root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-loading-")));
-afterAll(() => fs.rmSync(root, { recursive: true }));
-
-/** Writes a project, and runs its first file for a moment. */
-async function printedBy(files: { readonly [name: string]: string }, options = {}): Promise<readonly string[]> {
-  const folder = fs.mkdtempSync(path.join(root, "project "));
-  fs.mkdirSync(path.join(folder, "node_modules"));
-  const [entry] = Object.keys(files);
-  for (const [name, text] of Object.entries(files)) {
-    fs.mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
-    fs.writeFileSync(path.join(folder, name), name === entry ? `${text}\nsetInterval(() => {}, 1000);` : text);
-  }
-  return (await simulate({ n1: guest(path.join(folder, entry!), options) }, (control) => control.run(100_000))).lines;
-}
+const write = projects();
+const printedBy = async (files) => (await runScript(write(files))).lines;
 
 test("an unresolved require or import() throws when it runs, each time", async () => {
   const lines = await printedBy({
@@ -54,13 +40,14 @@ test("the folders of the program's own files exist and are writable", async () =
       console.log(__dirname, fs.readFileSync("/app/todo/store/db.json", "utf8"));`,
     "node_modules/library/index.js": "exports.name = 1;",
   });
-  expect(lines).toEqual(["/app/todo/store saved", "todo"]);
+  expect(lines).toEqual(["/app/todo/store saved", "node_modules,todo"]);
 });
 
 test("a frame names the file of a package that runs, and the source of the program's own compiled file", async () => {
   const map = (source: string): string => JSON.stringify({ version: 3, sources: [source], mappings: "AAQA" });
   const lines = await printedBy({
-    "main.js": 'require("earlier");\nrequire("mapped").call(require("./my dist/own.js").stack);',
+    "main.js":
+      'Error.stackTraceLimit = 30; require("earlier");\nrequire("mapped").call(require("./my dist/own.js").stack);',
     "my dist/own.js": "exports.stack = () => console.log(new Error().stack);\n//# sourceMappingURL=own.js.map",
     "my dist/own.js.map": map("../my src/own.ts"),
     "node_modules/earlier/index.js": 'require("./throws.js");',
@@ -97,31 +84,12 @@ test("crypto.subtle draws secret keys from the seed, and refuses what it cannot 
   expect(await printedBy({ "main.js": program })).toEqual(lines);
 });
 
-test("a readable file can be loaded by a computed path, unless it needs a module of the program", async () => {
-  const files = {
-    "main.js": `require("./state.js");
-      const load = (name) => { try { return require(process.cwd() + name); } catch (error) { return error.message; } };
-      const [first, again] = [load("/steps/1.js"), load("/steps/1.js")];
-      console.log(first === again, first.folder, first.stack.split("\\n")[1].match(/\\/app[^)]*/)[0]);
-      for (const name of ["/steps/2.js", "/hidden.js"]) console.log(load(name));`,
-    "state.js": "exports.count = 0;",
-    "hidden.js": "",
-    "steps/1.js": "exports.folder = __dirname;\nexports.stack = new Error().stack;",
-    "steps/2.js": 'require("../state.js").count++;',
-  };
-  expect(await printedBy(files, { files: ["./steps"] })).toEqual([
-    "true /app/steps /app/steps/1.js:2",
-    "/app/steps/2.js is loaded by a computed path, so Seedbed cannot let it share /app/state.js with the program.",
-    "Cannot find module '/app/hidden.js'",
-  ]);
-});
-
 test("what a package does when the program awaits it has the line of that await", async () => {
-  const folder = fs.mkdtempSync(path.join(root, "lazy"));
-  fs.mkdirSync(path.join(folder, "node_modules"));
-  fs.writeFileSync(path.join(folder, "node_modules/lazy.js"), "exports.query = { then: () => process.exit() };");
-  fs.writeFileSync(path.join(folder, "main.js"), 'setTimeout(async () => {\n  await require("lazy").query;\n}, 10);');
-  const main = guest(path.join(folder, "main.js"), { isScript: true });
+  const entry = write({
+    "main.js": 'setTimeout(async () => {\n  await require("lazy").query;\n}, 10);',
+    "node_modules/lazy.js": "exports.query = { then: () => process.exit() };",
+  });
+  const main = guest(entry, { isScript: true });
   const sites = [];
   const n1 = (host) => main(Object.create(host, { exit: { value: () => sites.push(guestCallSite()()) } }));
   await simulate({ n1 }, (control) => control.run(100_000), { engine: { isTracingContents: true } });

@@ -1,0 +1,27 @@
+/** The scripts that guests run, for code coverage: V8 knows them only by their paths in the guest, and inside a wrapper. */
+
+/** The sources that it names are relative to `file`. */
+export type SourceMapText = { readonly text: string; readonly file: string };
+
+export type GuestScript = {
+  /** The real path of its source. */
+  readonly file: string;
+  readonly code: string;
+  /** Where `code` begins in the script. */
+  readonly offset: number;
+  /** Null if `code` is the text of the file. */
+  readonly map: () => SourceMapText | null;
+};
+
+const scripts = new Map<string, GuestScript>();
+
+/** Returns what the script must name as its `sourceMappingURL`, which only the inspector reads. */
+export function registerGuestScript(script: GuestScript): string {
+  const url = `seedbed-guest:${scripts.size}`;
+  scripts.set(url, script);
+  return url;
+}
+
+export function guestScriptOf(url: string): GuestScript | undefined {
+  return scripts.get(url);
+}

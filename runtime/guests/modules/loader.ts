@@ -1,0 +1,264 @@
+/**
+ * Loads the modules of one boot when the program asks for them, as Node does. Each boot has its own module cache. Files
+ * are read from the real project, so loading takes no virtual time and meets no fault.
+ */
+import { isBuiltin } from "node:module";
+import * as path from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Boot } from "../boot.ts";
+import type { Assets } from "../files/assets.ts";
+import type { Internal } from "../internals.ts";
+import { AddOns } from "../packages/add-ons.ts";
+import { makeSubstitutes } from "../packages/substitutes.ts";
+import type { GuestProgram } from "../project/program.ts";
+import { functionWith } from "./dynamic-imports.ts";
+import { EsModule, namespaceOf, type Registration } from "./es-modules.ts";
+import { Locator } from "./locator.ts";
+import { type GuestModule, makeModuleClass, requireOf } from "./module-class.ts";
+import { makeScope } from "./scope.ts";
+import { type Source, sourceOf, sourceWith, textOf } from "./source.ts";
+import { followStacks } from "./stacks.ts";
+
+/** With this name among its `channels`, a guest reports `{ file, exports }` of each module that it has evaluated. */
+export const MODULE_LOADED = "guest.module";
+
+export type LoaderParts = {
+  readonly boot: Boot;
+  readonly program: GuestProgram;
+  readonly assets: Assets;
+  readonly globals: Internal;
+  readonly builtin: (id: string) => Internal;
+};
+
+export class Loader {
+  /** What the guest gets as node:module. */
+  readonly Module: Internal;
+  readonly #parts: LoaderParts;
+  readonly #locator: Locator;
+  readonly #addOns: AddOns = new AddOns();
+  readonly #substitute: ReturnType<typeof makeSubstitutes>;
+  readonly #bind: ReturnType<typeof makeScope>;
+  readonly #announce: ReturnType<typeof followStacks>;
+  readonly #esModules: Map<GuestModule, EsModule> = new Map();
+  /** Of CommonJS and built-in modules, by their default export and their exports. */
+  readonly #namespaces: readonly Map<unknown, Internal>[] = [new Map(), new Map()];
+  #main: GuestModule | undefined;
+
+  /** Called in the boot's first event. */
+  constructor(parts: LoaderParts) {
+    const { boot, program, assets, globals, builtin } = parts;
+    const { process } = globals;
+    this.#parts = parts;
+    this.#locator = new Locator(program, assets);
+    this.#bind = makeScope(globals);
+    this.#announce = followStacks(boot.internals, program.project);
+    this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns });
+    this.Module = makeModuleClass({
+      main: () => this.#main,
+      nodePath: () =>
+        (process.env.NODE_PATH?.split(":") ?? []).map((each: string) => path.posix.resolve(process.cwd(), each)),
+      provided: (specifier, importer) =>
+        isBuiltin(specifier) ? { exports: builtin(specifier) } : this.#substitute(specifier, importer),
+      resolve: (specifier, importer, folders) => this.#locator.resolve(specifier, importer, "require", folders),
+      evaluate: (module, text) => this.#evaluate(module, text),
+      text: (filename) => this.#textOf(filename),
+      exportsOf: (module) => this.#required(module),
+    });
+  }
+
+  /**
+   * Evaluates the `preload` modules and then the entry file. `running` is set while a top-level `await` is unsettled.
+   * Without `isMain` it is loaded as a library is, so that what it does only as a command does not run.
+   */
+  start(isMain: boolean): { readonly module: GuestModule; readonly running: Promise<void> | undefined } {
+    const { boot, program, globals } = this.#parts;
+    const module = this.#create(program.name, isMain ? null : undefined);
+    if (isMain) this.#main = globals["process"].mainModule = Object.assign(module, { id: "." });
+    const preloads = (boot.options.preload ?? []).map((specifier) => () => {
+      const found = this.#dependency(specifier, module, sourceOf(program.entry));
+      return found instanceof EsModule ? found.evaluate() : undefined;
+    });
+    const main = (): Promise<void> | undefined => {
+      this.Module["_cache"][program.name] = module;
+      return (this.#esModuleOf(module) ?? module.load(program.name))?.evaluate();
+    };
+    let running: Promise<void> | undefined;
+    for (const step of [...preloads, main]) running = running === undefined ? step() : running.then(step);
+    return { module, running };
+  }
+
+  #create(filename: string, parent: GuestModule | null | undefined): GuestModule {
+    return Reflect.construct(this.Module as never, [filename, parent]);
+  }
+
+  #textOf(filename: string): string {
+    return this.#parts.assets.written(filename) ?? textOf(this.#locator.realOf(filename));
+  }
+
+  #sourceOf(filename: string, text = this.#parts.assets.written(filename)): Source {
+    const file = this.#locator.realOf(filename);
+    try {
+      return text === undefined ? sourceOf(file) : sourceWith(file, text);
+    } catch (error) {
+      if (!(error instanceof SyntaxError && "line" in error)) throw error;
+      throw new SyntaxError(`${error.message} (${filename}:${error.line})`);
+    }
+  }
+
+  #evaluate(module: GuestModule, text?: string): void {
+    const { filename } = module;
+    if (filename.endsWith(".node")) throw this.#addOns.refuse(filename, module.parent?.filename);
+    if (filename.endsWith(".json") && text === undefined) {
+      module.exports = this.#parse(filename);
+      return;
+    }
+    const source = this.#sourceOf(filename, text);
+    if (source.format === "module") {
+      this.#declare(module, source);
+      return;
+    }
+    try {
+      this.#run(module, source, undefined);
+    } catch (error) {
+      throw this.#addOns.causeOf(error, filename);
+    }
+    this.#report(module);
+  }
+
+  #parse(filename: string): Internal {
+    const text = this.#textOf(filename);
+    this.#parts.assets.note(text);
+    try {
+      return JSON.parse(text.replace(/^\uFEFF/, ""));
+    } catch (error) {
+      throw new SyntaxError(`${filename}: ${(error as Error).message}`);
+    }
+  }
+
+  #run(module: GuestModule, source: Source, System: object | undefined): void {
+    const { filename, exports } = module;
+    this.#parts.boot.fingerprint(source.hash);
+    this.#announce(filename, source);
+    const load = (specifier: unknown): Promise<Internal> => this.#import(String(specifier), module, source);
+    const require = requireOf(this.Module, module, this.#main);
+    const code = this.#bind(source.codeAs(filename));
+    code.call(exports, System, load, functionWith(load), exports, require, module, filename, module.path);
+  }
+
+  #report({ filename: file, exports }: GuestModule): void {
+    const { host, options } = this.#parts.boot;
+    if (options.channels?.includes(MODULE_LOADED)) host.observe(MODULE_LOADED, () => ({ file, exports }));
+  }
+
+  /** Creates an ES module without evaluating it. */
+  #declare(module: GuestModule, source: Source): EsModule {
+    let registration: Registration | undefined;
+    this.#run(module, source, { register: (...args: Registration) => (registration = args) });
+    const { filename } = module;
+    const meta = {
+      url: urlOf(filename),
+      filename,
+      dirname: module.path,
+      main: module === this.#main,
+      resolve: (specifier: string) => {
+        if (/^(?:\.{0,2}\/|\w+:)/.test(specifier)) return new URL(specifier, urlOf(filename)).href;
+        return isBuiltin(specifier) ? `node:${specifier}` : urlOf(this.#resolve(specifier, module, source));
+      },
+    };
+    const es = new EsModule(registration!, {
+      dependency: (specifier) => this.#dependency(specifier, module, source),
+      peek: (specifier) => this.#peek(specifier, module, source),
+      context: { meta, import: (specifier: unknown) => this.#import(String(specifier), module, source) },
+      onEvaluated: () => this.#report(module),
+    });
+    if (!source.isModuleUnderNode) Object.setPrototypeOf(markAsCompiled(es.namespace), Object.prototype);
+    Object.assign(module, { exports: es.namespace, loaded: true });
+    this.#esModules.set(module, es);
+    return es;
+  }
+
+  /** Null if the file is not an ES module. */
+  #esModuleOf(module: GuestModule): EsModule | null {
+    const known = this.#esModules.get(module);
+    if (known !== undefined || module.loaded || /\.(?:json|node)$/.test(module.filename)) return known ?? null;
+    const source = this.#sourceOf(module.filename);
+    return source.format === "module" ? this.#declare(module, source) : null;
+  }
+
+  #required(module: GuestModule): Internal {
+    const es = this.#esModules.get(module);
+    if (es === undefined) return module.exports;
+    if (es.evaluate() !== undefined) {
+      const error = new Error(`require() cannot load ${module.filename}, which uses top-level await. Use import().`);
+      throw Object.assign(error, { code: "ERR_REQUIRE_ASYNC_MODULE" });
+    }
+    const { namespace } = es;
+    if ("module.exports" in namespace) return namespace["module.exports"];
+    return "default" in namespace ? markAsCompiled(namespace) : namespace;
+  }
+
+  #resolve(specifier: string, importer: GuestModule, source: Source): string {
+    if (source.format === "module" && !source.isModuleUnderNode)
+      return this.Module["_resolveFilename"](specifier, importer);
+    return this.#locator.resolve(specifier, importer.filename, "import", () => this.Module["globalPaths"]);
+  }
+
+  /** A query makes a second instance of an ES module. */
+  #peek(specifier: string, importer: GuestModule, source: Source): EsModule | null {
+    if (isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined) return null;
+    const [, name, query = ""] = /^(.[^?]*)(\?.*)?$/s.exec(specifier) ?? [specifier, specifier];
+    const filename = this.#resolve(name!, importer, source);
+    const cached: GuestModule | undefined = this.Module["_cache"][filename + query];
+    if (cached !== undefined) return this.#esModules.get(cached) ?? null;
+    if (/\.(?:json|node)$/.test(filename) || this.#sourceOf(filename).format === "commonjs") return null;
+    const module = this.#create(filename, importer);
+    this.Module["_cache"][filename + query] = module;
+    return this.#esModuleOf(module);
+  }
+
+  #dependency(specifier: string, importer: GuestModule, source: Source): EsModule | Internal {
+    const es = this.#peek(specifier, importer, source);
+    if (es !== null) return es;
+    const isProvided = isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined;
+    const exports = importer.require(
+      isProvided ? specifier : this.#resolve(specifier.replace(/\?.*/s, ""), importer, source),
+    );
+    // A compiler takes the default export of compiled code from `exports.default`; Node takes `exports` itself.
+    const isCompiled = source.format === "module" && !source.isModuleUnderNode;
+    const namespaces = this.#namespaces[Number(isCompiled)]!;
+    let namespace = namespaces.get(exports);
+    if (namespace === undefined) {
+      namespace = isCompiled ? compiledNamespaceOf(exports) : namespaceOf(exports, exports);
+      namespaces.set(exports, namespace);
+    }
+    return namespace;
+  }
+
+  async #import(specifier: string, importer: GuestModule, source: Source): Promise<Internal> {
+    await undefined;
+    const found = this.#dependency(specifier, importer, source);
+    if (!(found instanceof EsModule)) return found;
+    const running = found.evaluate();
+    if (running !== undefined) await running;
+    return found.namespace;
+  }
+}
+
+/** Compiled code may call a namespace: `import * as express from "express"; express()`. */
+function compiledNamespaceOf(exports: Internal): Internal {
+  if (exports?.["__esModule"]) return exports;
+  if (typeof exports !== "function") return namespaceOf(exports, exports);
+  return new Proxy(exports, { get: (target, name) => (name === "default" ? target : Reflect.get(target, name)) });
+}
+
+function markAsCompiled(namespace: Internal): Internal {
+  return "__esModule" in namespace ? namespace : Object.defineProperty(namespace, "__esModule", { value: true });
+}
+
+const urls = new Map<string, string>();
+
+function urlOf(filename: string): string {
+  const url = urls.get(filename) ?? pathToFileURL(filename).href;
+  urls.set(filename, url);
+  return url;
+}

@@ -1,0 +1,80 @@
+/** Finds modules by their paths in one boot of a guest: in its project, or among the files that it has written. */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { runAs } from "../../guards.ts";
+import type { Assets } from "../files/assets.ts";
+import type { GuestProgram } from "../project/program.ts";
+import { type ImportKind, isPath, NOT_FOUND } from "./resolver.ts";
+
+const WRITTEN_ENDINGS = ["", ".js", ".json", "/index.js"];
+
+type Known = {
+  /** The guest's path, by kind, importer and specifier. */
+  readonly paths: { readonly [kind in ImportKind]: Map<string, Map<string, string>> };
+  readonly reals: Map<string, string>;
+};
+
+/** A project does not change while a process lives, so all boots share what was found in it. */
+const ofPrograms = new WeakMap<GuestProgram, Known>();
+
+export class Locator {
+  readonly #program: GuestProgram;
+  readonly #assets: Assets;
+  readonly #known: Known;
+
+  constructor(program: GuestProgram, assets: Assets) {
+    this.#program = program;
+    this.#assets = assets;
+    this.#known = ofPrograms.get(program) ?? {
+      paths: { import: new Map(), require: new Map() },
+      reals: new Map([[program.name, program.entry]]),
+    };
+    ofPrograms.set(program, this.#known);
+  }
+
+  /** The guest's path of a module. `folders` are searched after node_modules, as NODE_PATH is. Throws as Node does. */
+  resolve(specifier: string, importer: string, kind: ImportKind, folders: () => readonly string[]): string {
+    const known = this.#known.paths[kind].get(importer)?.get(specifier);
+    if (known !== undefined) return known;
+    const wanted = specifier.startsWith("file:") ? fileURLToPath(specifier) : specifier;
+    const found = this.#inProject(wanted, importer, kind);
+    if (typeof found === "string") {
+      const ofImporter = this.#known.paths[kind].get(importer) ?? new Map<string, string>();
+      this.#known.paths[kind].set(importer, ofImporter.set(specifier, found));
+      return found;
+    }
+    const isAbsent = Object.values(NOT_FOUND).includes(found.code);
+    for (const folder of isPath(wanted) ? [path.posix.dirname(importer)] : isAbsent ? folders() : []) {
+      const target = path.posix.resolve(folder, wanted);
+      const other = this.#elsewhere(target) ?? this.#inProject(target, importer, kind);
+      if (typeof other === "string") return other;
+    }
+    const why = isAbsent ? "" : ` (${found.code})`;
+    throw Object.assign(new Error(`Cannot find module '${specifier}'${why}`), found, { requireStack: [importer] });
+  }
+
+  /** The real file of a module. For one that the guest has written, where it would be. */
+  realOf(name: string): string {
+    return this.#known.reals.get(name) ?? this.#assets.locate(name) ?? name;
+  }
+
+  #inProject(specifier: string, importer: string, kind: ImportKind): string | { readonly code: string } {
+    const { project, resolver } = this.#program;
+    const wanted = path.posix.isAbsolute(specifier) ? project.locate(path.posix.normalize(specifier)) : specifier;
+    const from = this.#known.reals.get(importer) ?? project.locate(importer);
+    if (wanted === null || (from === null && wanted === specifier)) return { code: NOT_FOUND[kind] };
+    const found = resolver.resolve(wanted, from ?? wanted, kind);
+    if ("code" in found) return found;
+    const isInstalled = found.isPackage || (wanted !== specifier && specifier.includes("/node_modules/"));
+    if (!isInstalled && !project.shows(found.file)) return { code: NOT_FOUND[kind] };
+    const name = runAs(null, () => project.admit(found.file));
+    this.#known.reals.set(name, found.file);
+    return name;
+  }
+
+  /** On the simulated disk, or among the `files` of the options. */
+  #elsewhere(target: string): string | undefined {
+    const exists = (file: string): boolean => this.#assets.written(file) !== undefined || this.#assets.isNamed(file);
+    return WRITTEN_ENDINGS.map((ending) => target + ending).find(exists);
+  }
+}

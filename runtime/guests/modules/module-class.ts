@@ -1,0 +1,159 @@
+/**
+ * The `Module` class of node:module for one boot. Its undocumented members are here too, and loading goes through them:
+ * tracers, alias packages and compilers replace them.
+ */
+import * as real from "node:module";
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { refusing } from "../errors.ts";
+import type { Internal } from "../internals.ts";
+
+export type GuestModule = {
+  id: string;
+  filename: string;
+  path: string;
+  paths: string[];
+  exports: Internal;
+  parent: GuestModule | null | undefined;
+  children: GuestModule[];
+  loaded: boolean;
+  require(specifier: string): Internal;
+  load(filename: string): void;
+  _compile(text: string, filename: string): unknown;
+};
+
+/** What the class leaves to the loader. */
+export type ModuleParts = {
+  readonly main: () => GuestModule | undefined;
+  readonly nodePath: () => readonly string[];
+  /** A built-in module, or what replaces a package. Undefined for any other. */
+  readonly provided: (specifier: string, importer: string) => { readonly exports: unknown } | undefined;
+  readonly resolve: (specifier: string, importer: string, folders: () => readonly string[]) => string;
+  /** Sets the exports of a module, from its file or from `text`. */
+  readonly evaluate: (module: GuestModule, text?: string) => void;
+  readonly text: (filename: string) => string;
+  /** The result of requiring a module that is in the cache. */
+  readonly exportsOf: (module: GuestModule) => Internal;
+};
+
+const EXTENSIONS = [".js", ".json", ".node", ".ts", ".tsx", ".cts"];
+const NO_HOOKS = "it would change how all hosts load modules. TypeScript and its paths load without a hook.";
+
+export function makeModuleClass(parts: ModuleParts): Internal {
+  const Module: Internal = function (this: GuestModule, id = "", parent?: GuestModule): void {
+    this.id = id;
+    this.path = path.posix.dirname(id);
+    this.exports = {};
+    this.filename = id;
+    this.loaded = false;
+    this.children = [];
+    this.paths = Module["_nodeModulePaths"](this.path);
+    this.parent = parent;
+    parent?.children?.push(this);
+  };
+  const compile = function (this: GuestModule, text: string): void {
+    parts.evaluate(this, text);
+  };
+  const evaluate = (module: GuestModule, filename: string): unknown =>
+    module._compile === compile ? parts.evaluate(module) : module._compile(parts.text(filename), filename);
+  Object.assign(Module["prototype"], {
+    _compile: compile,
+    require(this: GuestModule, specifier: string): unknown {
+      if (typeof specifier === "string" && specifier !== "") return Module["_load"](specifier, this, false);
+      throw Object.assign(new TypeError('The "id" argument must be a non-empty string'), {
+        code: "ERR_INVALID_ARG_TYPE",
+      });
+    },
+    load(this: GuestModule, filename: string): void {
+      this.filename = filename;
+      (Module["_extensions"][path.posix.extname(filename)] ?? Module["_extensions"][".js"])(this, filename);
+      this.loaded = true;
+    },
+  });
+  return Object.assign(Module, loadingMembers(Module, parts), {
+    Module,
+    _cache: Object.create(null),
+    _pathCache: Object.create(null),
+    _extensions: Object.fromEntries(EXTENSIONS.map((extension) => [extension, evaluate])),
+    _nodeModulePaths: nodeModulePaths,
+    _initPaths: () => Object.assign(Module, { globalPaths: [...parts.nodePath()] }),
+    globalPaths: [...parts.nodePath()],
+    builtinModules: real.builtinModules,
+    isBuiltin: real.isBuiltin,
+    SourceMap: real.SourceMap,
+    wrap: (text: string) => `(function (exports, require, module, __filename, __dirname) { ${text}\n});`,
+    // Imports of built-in modules are always current, code is always cached, and stacks are always mapped.
+    syncBuiltinESMExports: () => {},
+    enableCompileCache: () => ({ status: 3 }),
+    findSourceMap: () => undefined,
+    register: refusing("node:module register", NO_HOOKS),
+    ...("registerHooks" in real ? { registerHooks: refusing("node:module registerHooks", NO_HOOKS) } : {}),
+  });
+}
+
+function loadingMembers(Module: Internal, parts: ModuleParts): Internal {
+  const create = (filename: string, parent?: GuestModule): GuestModule =>
+    Reflect.construct(Module as never, [filename, parent]);
+  const importerOf = (parent?: GuestModule): string => parent?.filename ?? parts.main()?.filename ?? "/app/index.js";
+  return {
+    _resolveFilename: (specifier: string, parent?: GuestModule, _isMain?: boolean, options?: { paths?: string[] }) => {
+      if (real.isBuiltin(specifier)) return specifier;
+      const folders = (): string[] => [...(parent?.paths ?? []), ...Module["globalPaths"]];
+      const importers = options?.paths?.map((folder) => path.posix.join(folder, "index.js")) ?? [importerOf(parent)];
+      for (const importer of importers.slice(0, -1)) {
+        try {
+          return parts.resolve(specifier, importer, folders);
+        } catch {
+          // The next directory may have it.
+        }
+      }
+      return parts.resolve(specifier, importers.at(-1) ?? importerOf(parent), folders);
+    },
+    _load: (specifier: string, parent?: GuestModule) => {
+      const provided = parts.provided(specifier, importerOf(parent));
+      if (provided !== undefined) return provided.exports;
+      const filename: string = Module["_resolveFilename"](specifier, parent, false);
+      const cached: GuestModule | undefined = Module["_cache"][filename];
+      if (cached !== undefined) return parts.exportsOf(cached);
+      const module = create(filename, parent);
+      Module["_cache"][filename] = module;
+      try {
+        module.load(filename);
+      } finally {
+        if (!module.loaded) delete Module["_cache"][filename];
+      }
+      return parts.exportsOf(module);
+    },
+    createRequire: (from: string | URL) => {
+      const file = String(from).startsWith("file:") ? fileURLToPath(from) : String(from);
+      return requireOf(Module, create(file.endsWith("/") ? `${file}index.js` : file), parts.main());
+    },
+  };
+}
+
+/** The `require` of one module. */
+export function requireOf(Module: Internal, module: GuestModule, main: GuestModule | undefined): Internal {
+  const require = (specifier: string): unknown => module.require(specifier);
+  const resolve = (specifier: string, options?: object): string =>
+    Module["_resolveFilename"](specifier, module, false, options);
+  resolve.paths = (specifier: string) =>
+    real.isBuiltin(specifier) ? null : /^\.\.?\//.test(specifier) ? [module.path] : module.paths;
+  require.resolve = resolve;
+  require.main = main;
+  require.cache = Module["_cache"];
+  require.extensions = Module["_extensions"];
+  return require;
+}
+
+const searchPaths = new Map<string, readonly string[]>();
+
+function nodeModulePaths(folder: string): string[] {
+  let paths = searchPaths.get(folder);
+  if (paths === undefined) {
+    const parent = path.posix.dirname(folder);
+    const own = path.posix.basename(folder) === "node_modules" ? [] : [path.posix.join(folder, "node_modules")];
+    paths = parent === folder ? own : [...own, ...nodeModulePaths(parent)];
+    searchPaths.set(folder, paths);
+  }
+  return paths.slice();
+}

@@ -1,0 +1,157 @@
+/** A source file as code that every boot can evaluate. It is read and compiled once for the process. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import * as vm from "node:vm";
+import { runAs } from "../../guards.ts";
+import { registerGuestScript, type SourceMapText } from "../../guest-scripts.ts";
+import { specifiersOf } from "../../imports-lexer.ts";
+import { overlaidText } from "../../loader/overlay.mjs";
+import { hashOf } from "../project/fingerprint.ts";
+import { isInPackages, manifestFolder, manifestOf } from "../project/project.ts";
+import { FUNCTION_NAME, IMPORT_NAME, withOwnImports } from "./dynamic-imports.ts";
+import { inScope, type ScopedCode } from "./scope.ts";
+import { type Format, transform } from "./transform.ts";
+import { isTypeScript } from "./tsconfig.ts";
+
+/** In the order in which a module's function takes them. */
+const PARAMETERS = ["System", IMPORT_NAME, FUNCTION_NAME, "exports", "require", "module", "__filename", "__dirname"];
+/** The ES modules of packages test for `require` and `__dirname`. A project's own may rely on a compiler for them. */
+const MODULE_PARAMETER_COUNT = 3;
+
+const USES_COMMONJS = /\brequire\s*\(|\bmodule\.exports\b|(?<![\w$.])exports\.\w/;
+const TYPESCRIPT_COMMONJS = /^\s*(?:export\s*=|(?:export\s+)?import\s+[\w$]+\s*=\s*require\s*\()/m;
+const MAP_COMMENT = /\/\/[#@] sourceMappingURL=(\S+)\s*$/;
+
+export class Source {
+  readonly file: string;
+  readonly text: string;
+  readonly hash: bigint;
+  readonly format: Format;
+  /** False also for TypeScript that `tsc` would turn into CommonJS, whose imports then follow the rules of `require`. */
+  readonly isModuleUnderNode: boolean;
+  readonly #code: string;
+  readonly #map: () => SourceMapText | null;
+  /** By the file's path in the guest, which stack frames show. */
+  readonly #scripts: Map<string, ScopedCode> = new Map();
+  #declaredImports: readonly string[] | null = null;
+
+  /** Throws a SyntaxError that has a `line`. */
+  constructor(file: string, contents: string) {
+    this.file = file;
+    this.text = contents.replace(/^\uFEFF/, "").replace(/^#!/, "//");
+    this.hash = hashOf(contents);
+    const { text } = this;
+    const isDeclared = /\.m[jt]s$/.test(file) || (!/\.c[jt]s$/.test(file) && isInModulePackage(file));
+    const needsCompiler = isTypeScript(file) || file.endsWith(".jsx");
+    const mayBeScript = !isDeclared || (file.endsWith(".js") && !isInPackages(file) && USES_COMMONJS.test(text));
+    const isScript = !needsCompiler && mayBeScript && isValidScript(text);
+    this.format = isScript || (!isDeclared && exportsAsCommonJs(text)) ? "commonjs" : "module";
+    this.isModuleUnderNode = this.format === "module" && (isDeclared || !needsCompiler);
+    // As under Node, a frame in a package names the file that runs: the sources in its map are often not installed.
+    const ownMap = isInPackages(file) ? null : mapOf(file, text);
+    const compiled = isScript
+      ? null
+      : transform(file, text.replace(MAP_COMMENT, ""), this.format, ownMap?.text ?? null);
+    this.#code = withOwnImports(compiled?.code ?? text);
+    this.#map = () => (compiled === null ? ownMap : { text: compiled.map(), file: ownMap?.file ?? file });
+  }
+
+  /** Null if the code that runs is the text of the file. */
+  get map(): SourceMapText | null {
+    return this.#map();
+  }
+
+  /** What it imports or requires by a literal name. */
+  specifiers(): readonly string[] {
+    const named = specifiersOf(this.#code.replaceAll(IMPORT_NAME, "import"), { mayHaveJsx: false });
+    return [...new Set([...this.declaredImports(), ...named])];
+  }
+
+  declaredImports(): readonly string[] {
+    if (this.format === "commonjs") return [];
+    const register = (specifiers: string[]): void => {
+      this.#declaredImports = specifiers;
+    };
+    // Registering runs none of the module's own code.
+    if (this.#declaredImports === null) new Function("System", this.#code)({ register });
+    return this.#declaredImports ?? [];
+  }
+
+  /** The code as a function of PARAMETERS, for a guest that sees the file as `name`. */
+  codeAs(name: string): ScopedCode {
+    let code = this.#scripts.get(name);
+    if (code === undefined) {
+      const isStrict = this.isModuleUnderNode && isInPackages(this.file);
+      const [head, tail] = inScope(isStrict ? PARAMETERS.slice(0, MODULE_PARAMETER_COUNT) : PARAMETERS);
+      const url = registerGuestScript({ file: this.file, code: this.#code, offset: head.length + 1, map: this.#map });
+      const text = `${head}\n${this.#code}\n${tail}\n//# sourceMappingURL=${url}`;
+      code = runAs(null, () =>
+        new vm.Script(text, { filename: name, lineOffset: -1 }).runInThisContext(),
+      ) as ScopedCode;
+      this.#scripts.set(name, code);
+    }
+    return code;
+  }
+}
+
+const ofFiles = new Map<string, Source>();
+const ofTexts = new Map<string, Source>();
+const texts = new Map<string, string>();
+
+/** By its real path. Throws a SyntaxError that has a `line`. */
+export function sourceOf(file: string): Source {
+  const source = ofFiles.get(file) ?? runAs(null, () => new Source(file, textOf(file)));
+  ofFiles.set(file, source);
+  return source;
+}
+
+/** For a text that the guest has written or compiled itself. */
+export function sourceWith(file: string, text: string): Source {
+  const key = `${file}\0${text}`;
+  const source = ofTexts.get(key) ?? runAs(null, () => new Source(file, text));
+  ofTexts.set(key, source);
+  return source;
+}
+
+export function textOf(file: string): string {
+  const text = texts.get(file) ?? overlaidText(file) ?? runAs(null, () => fs.readFileSync(file, "utf8"));
+  texts.set(file, text);
+  return text;
+}
+
+function isInModulePackage(file: string): boolean {
+  return manifestOf(manifestFolder(path.dirname(file))).type === "module";
+}
+
+/** As Node does, a file is taken for an ES module if it does not compile as CommonJS. */
+function isValidScript(text: string): boolean {
+  try {
+    vm.compileFunction(text, ["exports", "require", "module"]);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function exportsAsCommonJs(text: string): boolean {
+  if (TYPESCRIPT_COMMONJS.test(text)) return true;
+  return (
+    /(?:^|;)\s*(?:module\.)?exports(?:\.[\w$]+)?\s*=/m.test(text) && !/^\s*export\s(?!\s*(?:type|interface)\b)/m.test(text)
+  );
+}
+
+/** The source map that a compiled file names. Null if it is missing or damaged. */
+function mapOf(file: string, text: string): SourceMapText | null {
+  const url = MAP_COMMENT.exec(text.slice(text.trimEnd().lastIndexOf("\n") + 1))?.[1];
+  if (url === undefined) return null;
+  try {
+    const isInline = url.startsWith("data:");
+    const mapFile = isInline ? file : path.resolve(path.dirname(file), decodeURIComponent(url));
+    const map = isInline
+      ? Buffer.from(url.slice(url.indexOf(",") + 1), "base64").toString()
+      : fs.readFileSync(mapFile, "utf8");
+    return Array.isArray(JSON.parse(map).sources) ? { text: map, file: mapFile } : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * The stacks of a guest's errors: with the lines of its sources, and without Seedbed's own frames. Programs send stacks
+ * in responses, so a real path in one would make the digest depend on the checkout.
+ */
+import { SourceMap } from "node:module";
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { current, runAs } from "../../guards/kit.ts";
+import type { Internals } from "../internals.ts";
+import type { Project } from "../project/project.ts";
+import type { Source } from "./source.ts";
+
+/** The modules of one boot, by their paths in the guest. */
+export type Frames = { readonly project: Project; readonly sources: Map<string, Source> };
+
+type Format = (global: object, error: object, sites: NodeJS.CallSite[]) => unknown;
+
+const ofBoots = new WeakMap<object, Frames>();
+/** For a stack that is first read outside of its boot's events. */
+const latest = new Map<string, readonly [Project, Source]>();
+const maps = new WeakMap<Source, { readonly map: SourceMap; readonly folder: string } | null>();
+let isInstalled = false;
+
+/** Returns the function that announces each module. Called in the boot's first event. */
+export function followStacks(internals: Internals, project: Project): (name: string, source: Source) => void {
+  if (!isInstalled) install(internals);
+  const sources = new Map<string, Source>();
+  ofBoots.set(current()!, { project, sources });
+  return (name, source) => {
+    sources.set(name, source);
+    if (latest.get(name)?.[1] !== source) latest.set(name, [project, source]);
+  };
+}
+
+/** People need no columns. */
+export function withoutColumns(text: string): string {
+  return text.includes("    at ") ? text.replace(/^(\s+at (?:.* \(?)?\/.*:\d+):\d+(\)?(?: \{)?)$/gm, "$1$2") : text;
+}
+
+function install({ internalBinding, requireBuiltin }: Internals): void {
+  isInstalled = true;
+  const format: Format = runAs(null, () => requireBuiltin("internal/errors"))["prepareStackTraceCallback"];
+  const formatForGuests: Format = (global, error, sites) => {
+    const boot = ofBoots.get(current() ?? latest);
+    const isGuest = (site: NodeJS.CallSite): boolean => latest.has(site.getFileName() ?? "");
+    if (boot === undefined && !sites.some(isGuest)) return format(global, error, sites);
+
+    const kept = sites.filter((site) => isGuest(site) || !/^(?:\/|file:|\w:\\)/.test(site.getFileName() ?? ""));
+    const stack = format(global, error, kept);
+    if (typeof stack !== "string") return stack;
+    const mapped = kept.filter(isGuest).reduce((text, site) => withSourcePlace(text, site, boot), stack);
+    return mapped.replaceAll(":\0", ":");
+  };
+  internalBinding("errors")["setPrepareStackTraceCallback"](formatForGuests);
+}
+
+function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | undefined): string {
+  const [name, line, column] = [site.getFileName()!, site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
+  const own = boot?.sources.get(name);
+  const [project, source] = own === undefined ? latest.get(name)! : [boot!.project, own];
+  const found = mapOf(source);
+  const entry = found?.map.findEntry(line - 1, column - 1);
+  if (entry === undefined || !("originalSource" in entry) || entry.originalSource === undefined) return stack;
+  const { originalSource, originalLine, originalColumn } = entry;
+  const file = originalSource.startsWith("file:")
+    ? fileURLToPath(originalSource)
+    : path.resolve(found!.folder, originalSource);
+  const shown = (file === source.file ? name : project.guestPath(file)) ?? name;
+  // Frames are replaced from the top down, and a NUL keeps a replaced one from matching again.
+  return stack.replace(`${name}:${line}:${column}`, () => `${shown}:\0${originalLine + 1}:${originalColumn + 1}`);
+}
+
+function mapOf(source: Source): { readonly map: SourceMap; readonly folder: string } | null {
+  if (!maps.has(source)) {
+    const { map } = source;
+    const payload = map === null ? null : JSON.parse(map.text);
+    maps.set(
+      source,
+      map && { map: new SourceMap(payload), folder: path.resolve(map.file, "..", payload.sourceRoot ?? "") },
+    );
+  }
+  return maps.get(source)!;
+}

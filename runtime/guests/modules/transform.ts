@@ -1,0 +1,142 @@
+/**
+ * Compiles TypeScript and ES modules with swc. ES modules become `System.register` calls, which keep live bindings,
+ * cycles and top-level `await`, and which each boot can evaluate again. Results are cached on disk.
+ */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { createRequire } from "node:module";
+import * as os from "node:os";
+import * as path from "node:path";
+import { overlaidText, overlayFolder } from "../../loader/overlay.mjs";
+import { ancestorsOf, isInPackages, packagesHolder } from "../project/project.ts";
+import { type CompilerOptions, compilerOptionsOf, isTypeScript } from "./tsconfig.ts";
+
+export type Format = "commonjs" | "module";
+
+/** `map` gives the text of the source map. */
+export type Transformed = { readonly code: string; readonly map: () => string };
+
+/** Part of every key: raise it when the same options give other code. */
+const CACHE_VERSION = 2;
+const NEWLINE = 10;
+
+/**
+ * The metadata of an enumeration is the type of its values. swc sees one file at a time, so for an imported one it
+ * passes the object itself, which TypeORM refuses as the type of a column.
+ */
+const IMPORTED_TYPE = /(_ts_metadata\("design:type", )(typeof [\w$.]+ === "undefined".*? \? Object : [\w$.]+)\)/g;
+const AS_CONSTRUCTOR =
+  '((t) => typeof t !== "object" || t === null ? t : Object.values(t).some((v) => typeof v === "number") ? Number : String)';
+
+/** swc lets `export *` override the names that a module exports itself. */
+const STAR_LOOP = /(for\(var (\w+) in \S+\)if \(\2 !== "default" && \2 !== "__esModule")\)/g;
+const CONTEXT = /^\]?(?:System\.register\(\[\])?, function\(\w+, (\w+)\)/m;
+
+const require = createRequire(import.meta.url);
+
+/** `inputMap` is the source map of `text`, if it is compiled code itself. Throws a SyntaxError that has a `line`. */
+export function transform(file: string, text: string, format: Format, inputMap: string | null): Transformed {
+  const options = { ...optionsOf(file, format), inputSourceMap: inputMap ?? false };
+  const { version } = require("@swc/core/package.json") as { version: string };
+  const key = sha256(JSON.stringify([CACHE_VERSION, version, options]) + text);
+  const cacheFile = cacheFileOf(file);
+  const cached = readCache(cacheFile, key);
+  if (cached !== null) return cached;
+  const { code, map } = compile(text, options);
+  writeCache(cacheFile, `${key}\n${map}\n${code}\n${key}`);
+  return { code, map: () => map };
+}
+
+function compile(text: string, options: object): { code: string; map: string } {
+  const { transformSync } = require("@swc/core") as typeof import("@swc/core");
+  try {
+    const { code, map } = transformSync(text, options);
+    const corrected = code
+      .replace(IMPORTED_TYPE, `$1${AS_CONSTRUCTOR}($2))`)
+      .replace(STAR_LOOP, `$1 && !${CONTEXT.exec(code)?.[1]}.declares($2))`);
+    return { code: corrected, map: map! }; // a map was requested
+  } catch (error) {
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: swc colours its report on a terminal
+    const report = String((error as Error).message ?? error).replace(/\x1b\[[\d;]*m/g, "");
+    const [, message = report.trim().split("\n")[0]] = /^\s*[x×] (.*)/m.exec(report) ?? [];
+    const marked = /^\s*(\d+) [|│].*\n\s*[:·] +[^\s\w]/m.exec(report) ?? /:(\d+):\d+\]/.exec(report);
+    throw Object.assign(new SyntaxError(message), { line: Number(marked?.[1] ?? 1) });
+  }
+}
+
+function optionsOf(file: string, format: Format): object {
+  const isTyped = isTypeScript(file);
+  const compiler: CompilerOptions =
+    isInPackages(file) || !/\.[cm]?(?:tsx?|jsx)$/.test(file) ? {} : compilerOptionsOf(file);
+  const { target = "esnext", experimentalDecorators = false, emitDecoratorMetadata = false } = compiler;
+  const { useDefineForClassFields = /^es(?:next|202[2-9]|20[3-9])/i.test(target) } = compiler;
+  const { jsx = "react", jsxImportSource, jsxFactory, jsxFragmentFactory } = compiler;
+  return {
+    filename: file,
+    swcrc: false,
+    configFile: false,
+    sourceMaps: true,
+    inlineSourcesContent: false,
+    isModule: format === "module" || "unknown",
+    module: format === "module" ? { type: "systemjs" } : { type: "commonjs", ignoreDynamic: true },
+    jsc: {
+      target: "es2022",
+      parser: isTyped
+        ? { syntax: "typescript", decorators: true, tsx: file.endsWith("x") }
+        : { syntax: "ecmascript", decorators: true, jsx: file.endsWith("x"), explicitResourceManagement: true },
+      transform: {
+        ...(experimentalDecorators
+          ? { legacyDecorator: true, decoratorMetadata: emitDecoratorMetadata }
+          : { decoratorVersion: "2023-11" }),
+        useDefineForClassFields,
+        verbatimModuleSyntax: compiler.verbatimModuleSyntax === true,
+        react: jsx.startsWith("react-jsx")
+          ? { runtime: "automatic", importSource: jsxImportSource }
+          : { pragma: jsxFactory, pragmaFrag: jsxFragmentFactory },
+      },
+    },
+  };
+}
+
+const cacheFolders = new Map<string, string>();
+
+/** One for each source file, next to the project's packages if it has some. */
+function cacheFileOf(file: string): string {
+  const from = packagesHolder(file) ?? path.dirname(file);
+  if (!cacheFolders.has(from)) {
+    const packages = ancestorsOf(from).map((folder) => path.join(folder, "node_modules"));
+    const found = packages.find((folder) => fs.existsSync(folder));
+    const shared = path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
+    cacheFolders.set(from, found === undefined ? shared : path.join(found, ".cache", "seedbed"));
+  }
+  const folder = overlaidText(file) === undefined ? cacheFolders.get(from)! : overlayFolder()!;
+  return path.join(folder, "modules", sha256(file).slice(0, 32));
+}
+
+/** The file has the key, the map, the code, and the key again to show that it is complete. */
+function readCache(file: string, key: string): Transformed | null {
+  if (!fs.existsSync(file)) return null;
+  const bytes = fs.readFileSync(file);
+  const end = bytes.length - key.length;
+  if (bytes.toString("latin1", 0, key.length) !== key || bytes.toString("latin1", end) !== key) return null;
+  const mapEnd = bytes.indexOf(NEWLINE, key.length + 1);
+  return {
+    code: bytes.toString("utf8", mapEnd + 1, end - 1),
+    map: () => bytes.toString("utf8", key.length + 1, mapEnd),
+  };
+}
+
+function writeCache(file: string, text: string): void {
+  const part = `${file}.${process.pid}`;
+  try {
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(part, text);
+    fs.renameSync(part, file);
+  } catch {
+    // In a read-only project, each process compiles for itself.
+  }
+}
+
+function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}

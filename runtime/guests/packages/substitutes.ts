@@ -1,0 +1,88 @@
+/** What a guest gets in place of the few packages whose work needs native code, a thread or a loader hook. */
+import { EventEmitter } from "node:events";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import { packageOf } from "../project/project.ts";
+import { type AddOns, addOnError } from "./add-ons.ts";
+import { argon2Binding, bcryptBinding } from "./password-hashes.ts";
+
+type Parts = { readonly boot: Boot; readonly process: NodeJS.Process; readonly addOns: AddOns };
+type Make = (parts: Parts, importer: string) => unknown;
+
+/** What node-pre-gyp gives as the path of an add-on. */
+const ADD_ON = "seedbed:add-on";
+/** Guests load TypeScript and its paths, and map their stacks, without these. */
+const LOADER_HOOKS =
+  /^(?:ts-node\/register.*|tsx(?:\/cjs|\/esm)?|tsconfig-paths\/register|@swc-node\/register|esbuild-register|source-map-support\/register)(?:\.js)?$/;
+
+const addOnOf: Make = ({ boot, addOns }, importer) => {
+  const name = packageOf(importer);
+  if (name === "bcrypt") return bcryptBinding(boot);
+  if (name === "argon2") return argon2Binding(boot);
+  throw addOns.refuse(importer);
+};
+
+/** These search for an add-on, or build one, and would hide the refusal among their own errors. */
+const finder: Make = (parts, importer) => Object.assign(() => addOnOf(parts, importer), { path: () => ADD_ON });
+const preGyp: Make = () => ({ find: () => ADD_ON });
+
+const BY_SPECIFIER: ReadonlyMap<string, Make> = new Map([
+  [ADD_ON, addOnOf],
+  ["bindings", finder],
+  ["node-gyp-build", finder],
+  ["node-pre-gyp", preGyp],
+  ["@mapbox/node-pre-gyp", preGyp],
+  ["sharp", inertSharp],
+]);
+
+/** Returns the function that gives the substitute for a specifier, if it has one. */
+export function makeSubstitutes(
+  parts: Parts,
+): (specifier: string, importer: string) => { exports: unknown } | undefined {
+  return (specifier, importer) => {
+    const make = BY_SPECIFIER.get(specifier);
+    if (make !== undefined) return { exports: make(parts, importer) };
+    if (specifier === "thread-stream" && packageOf(importer) === "pino") return { exports: logStream(parts) };
+    return LOADER_HOOKS.test(specifier) ? { exports: {} } : undefined;
+  };
+}
+
+/** Most programs use it only for uploads, so it loads, and throws when it gets an image. */
+function inertSharp(): object {
+  const sharp = (): never => {
+    throw addOnError("/node_modules/sharp/");
+  };
+  return Object.assign(sharp, { cache: () => ({}), concurrency: () => 1, simd: () => false, fit: {}, format: {} });
+}
+
+/** pino runs its transports in a thread. Here their lines go to standard output, and the transports are not loaded. */
+function logStream({ process }: Parts): object {
+  return class extends EventEmitter {
+    readonly ready = true;
+    readonly writable = true;
+    closed = false;
+
+    constructor() {
+      super();
+      process.nextTick(() => this.emit("ready"));
+    }
+
+    write(line: string): boolean {
+      process.stdout.write(line);
+      return true;
+    }
+
+    flush(done?: () => void): void {
+      if (done !== undefined) process.nextTick(done);
+    }
+
+    end(): void {
+      this.closed = true;
+      process.nextTick(() => ["finish", "close"].map((event) => this.emit(event)));
+    }
+
+    flushSync(): void {}
+    ref(): void {}
+    unref(): void {}
+  } satisfies new () => Internal;
+}

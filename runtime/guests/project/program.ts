@@ -1,0 +1,132 @@
+/**
+ * What is known of a guest's program before it runs. The imports that its own files name as text are followed once, to
+ * find the directory that becomes /app and to report a program that Node could not start. Modules load at run time.
+ */
+import * as fs from "node:fs";
+import { isBuiltin } from "node:module";
+import * as path from "node:path";
+import { quoted, UsageError } from "../../errors.ts";
+import { runAs } from "../../guards.ts";
+import { Resolver } from "../modules/resolver.ts";
+import { type Source, sourceOf } from "../modules/source.ts";
+import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
+import {
+  ancestorsOf,
+  isInPackages,
+  isWithin,
+  manifestFolder,
+  manifestOf,
+  Project,
+  packagesHolder,
+  realOrNull,
+} from "./project.ts";
+
+export type GuestProgram = {
+  /** The real path of the entry file. */
+  readonly entry: string;
+  /** Its path in the guest: "/app/server.ts". */
+  readonly name: string;
+  readonly project: Project;
+  readonly resolver: Resolver;
+  /** The real paths of its own files, as far as their imports show without running them. */
+  readonly files: readonly string[];
+  /** The guest's paths of the directories that hold those files, apart from packages. */
+  readonly folders: readonly string[];
+};
+
+const known = new Map<string, GuestProgram>();
+
+/**
+ * The same for as long as the process lives. `root` is the directory to show as /app. Throws UsageError for a syntax
+ * error or an unresolved `import` declaration that would stop Node before the program starts.
+ */
+export function programOf(entry: string, root?: string): GuestProgram {
+  const first = firstBasesOf(entry);
+  const key = [entry, root, ...first].join("\0");
+  const program = known.get(key) ?? runAs(null, () => inspect(entry, root, new Resolver(first)));
+  known.set(key, program);
+  return program;
+}
+
+function inspect(given: string, givenRoot: string | undefined, resolver: Resolver): GuestProgram {
+  const entry = realOrNull(given);
+  if (entry === null || !fs.statSync(entry).isFile())
+    throw new UsageError(`There is no file ${quoted(given)} to run as a guest.`);
+  const wanted = givenRoot === undefined ? undefined : realOrNull(givenRoot);
+  if (wanted === null || (wanted !== undefined && !isWithin(given, givenRoot!)))
+    throw new UsageError(`root must be a directory that holds ${quoted(given)}, found ${quoted(givenRoot)}.`);
+  const start = packagesHolder(entry) ?? path.dirname(entry);
+  const found = wanted ?? topOf(start);
+  const { files, holders } = follow(entry, found, resolver);
+  const own = files.filter((file) => !isInPackages(file)).map((file) => path.dirname(file));
+  const root = wanted === undefined ? commonFolder([start, ...own, ...holders]) : commonFolder([wanted, ...own]);
+  const project = new Project(root, found ?? commonFolder([start, ...own]), files);
+  const folders = [...new Set(own)].map((folder) => project.guestPath(folder)!).sort(); // the root holds them
+  return { entry, name: project.admit(entry), project, resolver, files, folders };
+}
+
+/** The root of the workspace, or else the directory of the nearest package.json. */
+function topOf(folder: string): string | null {
+  const nearest = manifestFolder(folder);
+  const isWorkspace = (each: string): boolean =>
+    manifestOf(each).workspaces !== undefined || fs.existsSync(path.join(each, "pnpm-workspace.yaml"));
+  return nearest === null ? null : (ancestorsOf(nearest).find(isWorkspace) ?? nearest);
+}
+
+/** The program's own files, and the directories above it whose node_modules it uses. */
+function follow(entry: string, top: string | null, resolver: Resolver): { files: string[]; holders: string[] } {
+  /** Whether only `import` declarations lead to each file, so that Node reads it before it runs any code. */
+  const files = new Map([[entry, true]]);
+  const holders = new Set<string>();
+  for (const [file, isNeeded] of files) {
+    const source = read(file, isNeeded, entry);
+    for (const specifier of source?.specifiers() ?? []) {
+      if (isBuiltin(specifier)) continue;
+      const isDeclared = isNeeded && source!.declaredImports().includes(specifier);
+      const found = resolver.resolve(specifier, file, source!.format === "module" ? "import" : "require");
+      if ("code" in found && isDeclared && source!.isModuleUnderNode)
+        throw cannotLoad(entry, `Could not resolve ${quoted(specifier)} (${placeOf(specifier, source!, entry)})`);
+      if ("code" in found) continue;
+      const isOwn = !found.isPackage || (top !== null && isWithin(found.file, top));
+      const holder = packagesHolder(found.file);
+      if (holder !== null && isWithin(entry, holder)) holders.add(holder);
+      else if (found.isPackage) holders.add(linkHolder(file, specifier) ?? path.dirname(entry));
+      if (!((holder === null && isOwn) || isOwnProgram(found.file)) || files.get(found.file) === true) continue;
+      // Again, at the end, if it has turned out to be needed.
+      if (isDeclared) files.delete(found.file);
+      if (!files.has(found.file)) files.set(found.file, isDeclared);
+    }
+  }
+  return { files: [...files.keys()], holders: [...holders].filter((holder) => isWithin(entry, holder)) };
+}
+
+function read(file: string, isNeeded: boolean, entry: string): Source | null {
+  if (/\.(?:json|node)$/.test(file)) return null;
+  try {
+    return sourceOf(file);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    if (!isNeeded) return null;
+    const { line } = error as SyntaxError & { line?: number };
+    throw cannotLoad(entry, `${error.message} (${path.relative(path.dirname(entry), file)}:${line ?? 1})`);
+  }
+}
+
+function linkHolder(importer: string, specifier: string): string | undefined {
+  const hasLink = (folder: string): boolean =>
+    fs.existsSync(path.join(folder, "node_modules", specifier.split("/")[0]!));
+  return ancestorsOf(path.dirname(importer)).find(hasLink);
+}
+
+function placeOf(specifier: string, { file, text }: Source, entry: string): string {
+  const line = text.split("\n").findIndex((each) => [`"${specifier}"`, `'${specifier}'`].some((s) => each.includes(s)));
+  return `${path.relative(path.dirname(entry), file)}:${line + 1}`;
+}
+
+function cannotLoad(entry: string, why: string): UsageError {
+  return new UsageError(`The guest ${path.basename(entry)} cannot be loaded: ${why}. Entry file: ${entry}`);
+}
+
+function commonFolder(folders: readonly string[]): string {
+  return ancestorsOf(folders[0]!).find((folder) => folders.every((each) => isWithin(each, folder))) ?? folders[0]!;
+}
