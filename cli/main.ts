@@ -123,4 +123,7 @@ try {
   }
 } catch (error) {
   tell(error);
+  // The failed command may have left a runner or a timer behind, which would keep the process alive.
+  if (process.exitCode === EXIT.internal)
+    process.stdout.write("", () => process.stderr.write("", () => process.exit()));
 }

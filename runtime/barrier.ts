@@ -58,21 +58,28 @@ function driveByImmediates(
       refill();
     };
     const mustWait = (): boolean => isOver || (isTurning ||= !finishEvent(afterTurn));
+    const fail = (error: unknown): void => {
+      isOver = true;
+      reject(error);
+    };
     const once = (): void => {
-      if (mustWait()) return;
       try {
-        if (step()) return;
+        if (mustWait() || step()) return;
         isOver = true;
         resolve();
       } catch (error) {
-        isOver = true;
-        reject(error);
+        fail(error);
       }
     };
     const refill = (): void => {
-      if (mustWait()) return;
-      // Still an immediate of the batch: the queues are empty, and nothing from outside has run yet.
-      beforeTurn();
+      try {
+        if (mustWait()) return;
+        // Still an immediate of the batch: the queues are empty, and nothing from outside has run yet.
+        beforeTurn();
+      } catch (error) {
+        fail(error);
+        return;
+      }
       const size = "every" in policy ? Math.min(policy.every, sizeMax) : 1 + (policy.random() % 32);
       sizeMax = size * 2;
       for (let i = 0; i < size; i++) realSetImmediate(once);

@@ -29,6 +29,7 @@ export const timeOriginMs: (owner: HostGlobals) => number = perHost(
 
 export function guardClocks(replace: Replace): void {
   const RealDate = Date;
+  replace(RealDate, "now", simulate(wallMs));
   replace(globalThis, "Date", () => simulatedDate(RealDate));
   // `new Date().constructor` leads to the guarded one, too.
   const DateNow = Date;
@@ -45,15 +46,11 @@ export function guardClocks(replace: Replace): void {
 }
 
 function simulatedDate(RealDate: DateConstructor): unknown {
-  const nowMs = disguise((): number => {
-    const owner = current();
-    return owner === null ? RealDate.now() : wallMs(owner);
-  }, RealDate.now);
+  const nowMs = (): number => wallMs(current()!); // called only in an event
   return new Proxy(RealDate, {
     construct: (target, args: unknown[], newTarget) =>
       Reflect.construct(target, args.length === 0 && current() !== null ? [nowMs()] : args, newTarget) as object,
     apply: (target) => (current() === null ? target() : new RealDate(nowMs()).toString()),
-    get: (target, key) => (key === "now" ? nowMs : Reflect.get(target, key)),
   });
 }
 

@@ -22,7 +22,10 @@ export class GuardError extends Error {
   }
 }
 
+export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) => void;
+
 let present: HostGlobals | null = null;
+let onSwitch: SwitchListener | null = null;
 
 /** Whose event runs now; null between events, where every guard passes through to the real function. */
 export function current(): HostGlobals | null {
@@ -30,17 +33,23 @@ export function current(): HostGlobals | null {
 }
 
 export function setCurrent(globals: HostGlobals | null): void {
+  if (onSwitch !== null && globals !== present) onSwitch(present, globals);
   present = globals;
+}
+
+/** Sets the one function that is called whenever `current()` changes. */
+export function setSwitchListener(listener: SwitchListener | null): void {
+  onSwitch = listener;
 }
 
 /** Runs a function as if it were called by somebody else, or by nobody. For synchronous functions. */
 export function runAs<T>(globals: HostGlobals | null, use: () => T): T {
   const before = present;
-  present = globals;
+  setCurrent(globals);
   try {
     return use();
   } finally {
-    present = before;
+    setCurrent(before);
   }
 }
 

@@ -48,7 +48,8 @@ function makePerformance(): object {
       const found = value();
       return typeof found === "function" ? found.bind(performance) : found;
     };
-    Object.defineProperty(own, name, { configurable: true, get });
+    const set = (value: unknown) => Object.defineProperty(own, name, { value, configurable: true, writable: true });
+    Object.defineProperty(own, name, { configurable: true, get, set });
   }
   for (const name of ["markResourceTiming", "clearResourceTimings"])
     Object.defineProperty(own, name, { configurable: true, value: () => {} });

@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 import { getDefaultHighWaterMark, Readable, setDefaultHighWaterMark, Writable } from "node:stream";
 import { inspect } from "node:util";
 import { eventHooks } from "../event-hooks.ts";
+import { separateOwnValues } from "../guards/own-values.ts";
 import { runAs } from "../guards.ts";
 
 type Properties = Map<PropertyKey, PropertyDescriptor>;
@@ -13,6 +14,13 @@ type Snapshot = { readonly name: string; readonly first: Properties; last: Prope
 
 /** Of all guests of the present run, so that a change is charged to the one whose event made it. */
 const snapshots = new Map<object, Snapshot>();
+
+/** Rarely changed, so they are put back but not compared after each event. */
+const OTHER_GLOBALS =
+  `Date RegExp Boolean WeakMap WeakSet ArrayBuffer DataView Uint8Array TypeError RangeError SyntaxError
+  Atomics Intl URL URLSearchParams TextEncoder TextDecoder AbortController AbortSignal Event EventTarget Blob File
+  PerformanceMark PerformanceObserver`.split(/\s+/);
+const unwatched = new Map<object, Properties>();
 
 /** Settings that modules keep in variables of their own. */
 const SETTINGS = [
@@ -31,7 +39,7 @@ const SETTINGS = [
 /** Called at each boot, before anything else is shared. */
 export function shareBuiltIns(): void {
   if (snapshots.size > 0) return;
-  eventHooks().afterRun.push(restore);
+  eventHooks().afterRun.push(separateOwnValues(), restore);
   for (const setting of SETTINGS) setting.first = setting.last = setting.get();
   const classes = {
     Object,
@@ -64,6 +72,15 @@ export function shareBuiltIns(): void {
     "util.inspect.defaultOptions": inspect.defaultOptions,
   }))
     share(name, object);
+  runAs(null, () => {
+    const others = [
+      ...OTHER_GLOBALS.map((name) => Reflect.get(globalThis, name)),
+      ...Object.getOwnPropertyNames(Intl).map((name) => Reflect.get(Intl, name)),
+      Object.getPrototypeOf(Uint8Array),
+    ];
+    for (const object of others.flatMap((each) => [each, each.prototype]))
+      if (object !== undefined && !snapshots.has(object)) unwatched.set(object, propertiesOf(object));
+  });
 }
 
 /** Called before a guest gets the object. */
@@ -89,13 +106,15 @@ export function* changes(): Generator<string> {
 function restore(): void {
   // Guests have global objects of their own. What is new on the real one may belong to a module of the tool.
   snapshots.delete(globalThis);
-  for (const [object, { first }] of snapshots)
+  for (const [object, { first }] of snapshots) unwatched.set(object, first);
+  for (const [object, first] of unwatched)
     for (const key of changedKeys(first, propertiesOf(object))) {
       const original = first.get(key);
       if (original === undefined) Reflect.deleteProperty(object, key);
       else Reflect.defineProperty(object, key, original);
     }
   snapshots.clear();
+  unwatched.clear();
   for (const { set, first } of SETTINGS) set(first);
 }
 

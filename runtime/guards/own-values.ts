@@ -1,0 +1,51 @@
+/**
+ * Properties of built-in objects that programs replace, as fake timers and source-map libraries do, and that Seedbed
+ * uses itself. Each boot has its own values. They are swapped when the running host changes, because V8 ignores an
+ * accessor for `Error.stackTraceLimit`.
+ */
+import type { HostGlobals } from "../../sim/engine.ts";
+import { setSwitchListener } from "./kit.ts";
+
+type Values = readonly unknown[];
+
+const PROPERTIES = [
+  [Date, "now"],
+  [Math, "random"],
+  [Error, "prepareStackTrace"],
+  [Error, "stackTraceLimit"],
+] as const;
+
+/** Call it before a guest's code runs. The returned function ends the separation; call it outside of any event. */
+export function separateOwnValues(): () => void {
+  const replaced = new WeakMap<HostGlobals, Values>();
+  let common = read();
+  setSwitchListener((from, to) => {
+    const isCommon = areCurrent(common);
+    if (from === null) common = isCommon ? common : read();
+    else if (isCommon) replaced.delete(from);
+    else replaced.set(from, read());
+    const own = to === null ? undefined : replaced.get(to);
+    if (own !== undefined || !isCommon) write(own ?? common);
+  });
+  return () => setSwitchListener(null);
+}
+
+function read(): Values {
+  return PROPERTIES.map(([owner, key]) => Reflect.get(owner, key));
+}
+
+/** Runs twice for each event, so it names the properties instead of looping over them. */
+function areCurrent(values: Values): boolean {
+  return (
+    Date.now === values[0] &&
+    Math.random === values[1] &&
+    Error.prepareStackTrace === values[2] &&
+    Error.stackTraceLimit === values[3]
+  );
+}
+
+function write(values: Values): void {
+  PROPERTIES.forEach(([owner, key], i) => {
+    Reflect.defineProperty(owner, key, { value: values[i], writable: true, configurable: true });
+  });
+}
