@@ -11,7 +11,7 @@ import { type Episodes, withEpisode } from "./episodes.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
-import { fitted, interrupting, type Timing } from "./timing.ts";
+import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
 export type GenerateOptions = {
   /** The kinds that the scenario can execute. */
@@ -112,6 +112,7 @@ export function generatePlan(random: Random, options: GenerateOptions): Plan {
   if (options.intensityPerMille === 0) return { format: 1, faults: inOrder(faults) };
   const timed = timing === undefined ? faults : fitted(random.fork("timing"), faults, timing, context, options.kinds);
   if (timing !== undefined) timed.push(...interrupting(random.fork("interrupting"), timing, context, options.kinds));
+  if (timing !== undefined) timed.push(...longOutages(random.fork("long-outages"), timing, context, options.kinds));
   const stage = { ...context, kinds: options.kinds };
   const all = episodes === undefined ? timed : withEpisode(random.fork("episode"), timed, episodes, stage);
   return { format: 1, faults: inOrder(all) };

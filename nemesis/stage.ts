@@ -4,6 +4,7 @@ import { scale } from "../sim/hash.ts";
 import type { PlainData } from "../sim/host.ts";
 import { type ActiveFault, type Incarnation, PURPOSE } from "../sim/kernel.ts";
 import type { MachineState } from "../sim/machine.ts";
+import { injectedFaults } from "./injected.ts";
 import type { Field, Hosts, Where } from "./kinds/record.ts";
 import { strikeFault } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
@@ -46,7 +47,15 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       let ordinal = 0;
       return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
     },
-    strike: (fault, where, active) => strikeFault(fault.kind, fault, where, active, field),
+    strike: (fault, where, active) => {
+      const injected = { kind: fault.kind, hosts: where.hosts, endUs: Number.POSITIVE_INFINITY };
+      injectedFaults(control).push(injected);
+      const heal = strikeFault(fault.kind, fault, where, active, field);
+      return () => {
+        injected.endUs = world.nowUs;
+        heal();
+      };
+    },
     revive: (host) => {
       if (field.keptDown.has(host)) return;
       const machine = control.host(host);

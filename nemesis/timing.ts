@@ -13,6 +13,8 @@ export type Timing = {
   readonly startUs?: number;
   /** Adds brief kills while one of `hosts` is at work, and late replies of another node. For mostly idle programs. */
   readonly interruptsWork?: boolean;
+  /** Adds to most plans a crash or stop that outlasts a timeout: of a node outside `hosts`, if there is one. */
+  readonly hasLongOutages?: boolean;
 };
 
 const STRETCHED: readonly FaultKind[] = ["pause", "partition"];
@@ -21,6 +23,9 @@ const OUTLASTING_COUNT = { min: 2, max: 4 };
 const EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
 /** A program is stopped at one of the next few responses or requests that it receives, in the middle of its work. */
 const MESSAGES_MAX = 8;
+
+const OUTAGES: readonly FaultKind[] = ["kill", "stop", "power-loss"];
+const OUTAGE_PER_MILLION = 700_000;
 
 const KILLS_MAX = 3;
 /** About what a program receives during a few overlapping requests. */
@@ -72,12 +77,10 @@ export function fitted(
     STRETCHED.includes(fault.kind) ? { ...fault, forUs: durations.logarithmic(SHORTEST_US, longestUs) } : fault,
   );
   const allowed = STRETCHED.filter((kind) => kinds.includes(kind));
-  const fitting = timing.timeoutsUs.filter((us) => us * 2 <= spanUs).sort((x, y) => y - x);
+  const fitting = fittingTimeouts(timing, spanUs);
   if (allowed.length === 0 || fitting.length === 0) return stretched;
   const outlasting = Array.from({ length: random.between(OUTLASTING_COUNT.min, OUTLASTING_COUNT.max) }, (): Fault => {
-    // The phase is this long because of the longest timeout.
-    const timeoutUs = random.chance(600_000) ? fitting[0]! : random.pick(fitting);
-    const forUs = Math.ceil((timeoutUs * random.between(EXCESS_PER_MILLE.min, EXCESS_PER_MILLE.max)) / 1000);
+    const forUs = drawOutlastingUs(random, fitting);
     const atUs = context.startUs + random.below(spanUs - forUs);
     const target = random.pick(timing.hosts ?? context.nodes);
     const { message } = context.points;
@@ -91,4 +94,33 @@ export function fitted(
     return { kind: "partition", shape: "isolate", hosts: [target], cutClients: context.nodes.length === 1, ...time };
   });
   return [...stretched, ...outlasting];
+}
+
+/** Clients retry for a while and then give up, or stop reconnecting. Only an outage that outlasts them shows that. */
+export function longOutages(
+  random: Random,
+  timing: Timing,
+  context: DrawContext,
+  kinds: readonly FaultKind[],
+): Fault[] {
+  const spanUs = context.endUs - context.startUs;
+  const allowed = OUTAGES.filter((kind) => kinds.includes(kind));
+  const fitting = fittingTimeouts(timing, spanUs);
+  if (timing.hasLongOutages !== true || allowed.length === 0 || fitting.length === 0) return [];
+  if (!random.chance(OUTAGE_PER_MILLION)) return [];
+  const servers = context.nodes.filter((node) => timing.hosts?.includes(node) === false);
+  const hosts = [random.pick(servers.length > 0 ? servers : context.nodes)];
+  const forUs = drawOutlastingUs(random, fitting);
+  return [{ kind: random.pick(allowed), hosts, atUs: context.startUs + random.below(spanUs - forUs), forUs } as Fault];
+}
+
+/** The longest first. */
+function fittingTimeouts({ timeoutsUs }: Timing, spanUs: number): number[] {
+  return timeoutsUs.filter((us) => us * 2 <= spanUs).sort((x, y) => y - x);
+}
+
+function drawOutlastingUs(random: Random, fitting: readonly number[]): number {
+  // The phase is this long because of the longest timeout.
+  const timeoutUs = random.chance(600_000) ? fitting[0]! : random.pick(fitting);
+  return Math.ceil((timeoutUs * random.between(EXCESS_PER_MILLE.min, EXCESS_PER_MILLE.max)) / 1000);
 }

@@ -22,6 +22,7 @@ const timingSchema = z.strictObject({
   hosts: names.min(1).optional(),
   startUs: durationUs.optional(),
   interruptsWork: z.boolean().optional(),
+  hasLongOutages: z.boolean().optional(),
 });
 
 export function requireEpisodes(value: Episodes, part: string): Episodes {

@@ -465,6 +465,7 @@ export class Run {
       ...untestedIn(this.#scenario, {
         isHeld: judged.verdict === "held" && this.#soleProperty === null,
         hasFaults: this.#context.settings.hasFaults,
+        history,
         exits: this.#control.exits,
         faults: this.#nemesis.stats(),
         windows,

@@ -94,6 +94,7 @@ const scenarioSchema = z.strictObject({
       operationsMin: count,
       catchUpUsMax: count.max(US_MAX).optional(),
       mustTest: z.boolean().optional(),
+      gap: anyFunction.optional(),
     })
     .optional(),
   limits: z
@@ -195,7 +196,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
     }
     case "floors":
-      return ["operationsMin", "catchUpUsMax", "mustTest"];
+      return ["operationsMin", "catchUpUsMax", "mustTest", "gap"];
     case "limits":
       return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
     case "specification":

@@ -189,6 +189,8 @@ export type Floors = {
    * data. By default, its summary only reports such runs.
    */
   readonly mustTest?: boolean;
+  /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
+  readonly gap?: (history: readonly HistoryEvent[]) => string | null;
 };
 
 export type Limits = {

@@ -1,4 +1,5 @@
 /** What makes a passing run say little: a host that crashes in a loop, faults without effect, a check without data. */
+import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Exit } from "../sim/control.ts";
 import type { FaultCounts, FaultWindow, RunResult } from "./result.ts";
@@ -7,6 +8,7 @@ import type { Scenario } from "./scenario.ts";
 export type RunFacts = {
   readonly isHeld: boolean;
   readonly hasFaults: boolean;
+  readonly history: readonly HistoryEvent[];
   readonly exits: readonly Exit[];
   readonly faults: FaultCounts;
   readonly windows: readonly FaultWindow[];
@@ -30,7 +32,7 @@ export function untestedIn(scenario: Scenario, facts: RunFacts): Pick<RunResult,
   };
 }
 
-function reasonsOf(scenario: Scenario, { hasFaults, exits, faults, windows, verdicts }: RunFacts): string[] {
+function reasonsOf(scenario: Scenario, { hasFaults, history, exits, faults, windows, verdicts }: RunFacts): string[] {
   const isUnprovoked = ({ timeUs }: Exit): boolean =>
     !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US);
   const looping = [...countByHost(exits.filter(isUnprovoked))].filter(([, count]) => count >= LOOP_EXITS);
@@ -39,7 +41,9 @@ function reasonsOf(scenario: Scenario, { hasFaults, exits, faults, windows, verd
   const blind = verdicts.filter(
     ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),
   );
+  const gap = scenario.floors?.gap?.(history) ?? null;
   return [
+    ...(gap === null ? [] : [gap]),
     ...looping.map(([host]) => `${host} crashed in a loop`),
     ...(isCalm ? ["no fault had an effect"] : []),
     ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),

@@ -39,7 +39,7 @@ export function tryCommand(args: TryArguments): Promise<number> {
 
 /** `refused`: why the first campaign had to leave Seedbed's SQL engine. */
 async function tryOnce(args: TryArguments, terminal: Terminal, refused: string | null): Promise<number> {
-  const { scenario, retention, isFailing } = prepare(args, terminal, refused);
+  const { scenario, retention, isFailing, lacksWrites } = prepare(args, terminal, refused);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   terminal.err("injecting faults …\n");
@@ -74,7 +74,8 @@ async function tryOnce(args: TryArguments, terminal: Terminal, refused: string |
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
-  terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
+  const step = lacksWrites ? "correct the skipped requests in" : "add your own invariants to";
+  terminal.out(`\nnext: ${step} ${scenario}, then run\n  ${go}\n`);
   return exitCode;
 }
 
@@ -94,7 +95,7 @@ function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boo
       const lines = [
         `${report.interrupted === true ? "interrupted after " : ""}${counted(runs, "run")}: ${found}${unknown === 0 ? "" : `, ${unknown} unknown`}`,
         ...report.scenarios.flatMap(restartLines),
-        ...untestedLines(report.scenarios),
+        ...(report.vacuous === undefined ? untestedLines(report.scenarios) : []),
         ...report.scenarios.flatMap(({ unknowns }) => unknowns.map(({ reason }) => `unknown: ${reason}`)),
         ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),
       ];

@@ -2,13 +2,14 @@
 import * as path from "node:path";
 import {
   DEFAULT_FAULTS,
+  isWrite,
   type Known,
   type Looked,
   type LookRequest,
   type Request,
 } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
-import { isFailing, isWorking } from "./found.ts";
+import { isFailing, isWorking, responseOf } from "./found.ts";
 import { relative } from "./programs.ts";
 import { wordsOf } from "./project.ts";
 import type { Draft } from "./scenario-text.ts";
@@ -45,8 +46,10 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
       ...(setup.length === 0 ? {} : { setup: setup.map((file) => relative(folder, file)) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
+      longOutages: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
       ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
+      ...(client === null ? writeFloor(known) : {}),
     },
     env,
     failing: requestsWith((each) => !isWorking(each) && (isFailing(each) || each.method !== "GET")),
@@ -56,6 +59,15 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
         ? null
         : { write: written.f, read: `GET ${written.known.path}`, keeps: written.known.keeps! },
   };
+}
+
+function writeFloor(all: readonly { f: string; known: Known }[]): Pick<Draft["application"], "mustWrite" | "skipped"> {
+  const writes = all.filter(({ known }) => isWrite(known.method));
+  const skipped = writes
+    .filter(({ known }) => !isWorking(known))
+    .map(({ f, known }) => [f, `${known.status ?? "no response,"} ${responseOf(known)}`.trim()]);
+  if (writes.length === 0) return {};
+  return { mustWrite: true, ...(skipped.length === 0 ? {} : { skipped: Object.fromEntries(skipped) }) };
 }
 
 /** Where two programs have the same route, the first one gets it. */

@@ -1,8 +1,16 @@
 /** What the probe has found, as the user sees it. */
-import type { Known, Looked, Missing, Spoken } from "../../run/services/look/looked.ts";
+import { isWrite, type Known, type Looked, type Missing, type Spoken } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 
 const SERVER_NAMES = { postgres: "Postgres", redis: "Redis", etcd: "etcd" };
+const RESPONSE_CHARS_MAX = 60;
+/** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
+const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
+const ABOUT_VARIABLES = [
+  /\benv(?:ironment)? var|\b(?:invalid|missing) env|\.env\b/i,
+  new RegExp(`${VARIABLE}\\W{1,4}(?:is )?(?:not set|unset|[Rr]equired|[Mm]issing|undefined|must be)`),
+  new RegExp(`\\b(?:[Mm]issing|[Ss]et)\\W{1,3}${VARIABLE}`),
+];
 
 /** A 5xx status or no response, without any fault. */
 export function isFailing({ status }: Known): boolean {
@@ -13,10 +21,16 @@ export function isWorking({ status }: Known): boolean {
   return status !== null && status < 400;
 }
 
+/** The start of the response, on one line. */
+export function responseOf({ text }: Known): string {
+  return text.replace(/\s+/g, " ").trim().slice(0, RESPONSE_CHARS_MAX);
+}
+
 export function foundLines({ hosts, spoken, missing, timeoutsMs }: Looked): readonly string[] {
   const lines = Object.entries(hosts).flatMap(([name, host]) => {
     if ("server" in host) return [`${name}: simulated ${SERVER_NAMES[host.server]} at ${host.at?.join(", ") ?? name}`];
-    if (host.port === undefined) return [`${name}: a worker, without a port`];
+    if (host.port === undefined)
+      return [`${name}: ${missing.length === 0 ? "a worker, without a port" : "listens on no port"}`];
     return portLines(`${name}: port ${host.port}`, spoken[name]);
   });
   const timeouts = timeoutsMs.map(formatDuration).join(", ");
@@ -38,11 +52,11 @@ function portLines(port: string, spoken: Spoken | undefined): readonly string[] 
   return [
     `${port}: HTTP`,
     ...spoken.requests.map((known) => {
-      const { method, path, status, keeps, isIdempotent, text } = known;
+      const { method, path, status, keeps, isIdempotent } = known;
       const notes = [
         ...(keeps === null ? [] : [`read back by GET ${path}`]),
         ...(isIdempotent ? ["idempotent"] : []),
-        ...(isWorking(known) || isFailing(known) ? [] : [`skipped: ${text.replace(/\s+/g, " ").slice(0, 60)}`]),
+        ...(isWorking(known) || isFailing(known) ? [] : [`skipped: ${responseOf(known)}`]),
       ];
       return ["", `${method} ${path}`.padEnd(width), status ?? "no response", ...notes].join("  ");
     }),
@@ -50,9 +64,8 @@ function portLines(port: string, spoken: Spoken | undefined): readonly string[] 
 }
 
 /** The request, the response and the log of each route that fails without faults. */
-export function failingLines({ spoken }: Looked): readonly string[] {
-  const requests = Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
-  return requests
+export function failingLines(looked: Looked): readonly string[] {
+  return requestsOf(looked)
     .filter(isFailing)
     .flatMap(({ method, path, body, status, text, log = [] }) => [
       "",
@@ -63,20 +76,60 @@ export function failingLines({ spoken }: Looked): readonly string[] {
     ]);
 }
 
+function requestsOf({ spoken }: Looked): readonly Known[] {
+  return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
+}
+
+export function lacksWrites(looked: Looked): boolean {
+  const writes = requestsOf(looked).filter(({ method }) => isWrite(method));
+  return writes.length > 0 && !writes.some(isWorking);
+}
+
+/** What to do about the routes that fail without faults. An error response to a guess may be the fault of the guess. */
+export function failingAdvice(looked: Looked, scenario: string): string {
+  const failing = requestsOf(looked).filter(isFailing);
+  if (looked.missing.length > 0) return `check whether the service needs ${addressesOf(looked)} for this`;
+  const isGuess = ({ status, body, hasParameters }: Known): boolean =>
+    status !== null && (body !== undefined || hasParameters === true);
+  if (failing.every(isGuess)) return `the values in the request are guessed: correct them in ${scenario}`;
+  return `fix the service, or correct the request in ${scenario}`;
+}
+
 /** Whether a program did not start, or a route failed, because Postgres lacks a table. */
 export function lacksTables(looked: Looked): boolean {
   return [...troubleLines(looked), ...failingLines(looked)].some((line) => /relation \S+ does not exist/.test(line));
 }
 
-export function troubleLines({ trouble, printed, missing }: Looked): readonly string[] {
+export function troubleLines({ trouble, printed }: Looked): readonly string[] {
   if (trouble === null) return [];
-  const advice =
-    missing.length === 0
+  const isAboutVariables = [trouble, ...printed].some((line) => ABOUT_VARIABLES.some((each) => each.test(line)));
+  return [
+    trouble,
+    ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]),
+    ...(isAboutVariables
       ? ["If it needs environment variables, put them in .env or pass them with --env NAME=value."]
-      : [
-          `It could not connect to ${missing.map(({ address }) => address).join(", ")}. try provides only Postgres, Redis and etcd.`,
-        ];
-  return [trouble, ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]), ...advice];
+      : []),
+  ];
+}
+
+/**
+ * Why the application cannot be tested without a server that is not provided. Empty if it runs and listens without it,
+ * and the server is no database or broker: it may only receive telemetry or mail.
+ */
+export function unservedLines(looked: Looked): readonly string[] {
+  const { missing, trouble, hosts } = looked;
+  const isServing = trouble === null && Object.values(hosts).some((host) => "port" in host);
+  const needed = missing.filter(({ protocol }) => !isServing || (protocol !== null && protocol !== "HTTP"));
+  if (needed.length === 0) return [];
+  return [
+    ...troubleLines(looked),
+    `${trouble === null ? "The application" : "It"} could not connect to ${addressesOf({ missing: needed })}.`,
+    `try provides only Postgres, Redis and etcd, and cannot test it without ${needed.length === 1 ? "that server" : "those servers"}.`,
+  ];
+}
+
+function addressesOf({ missing }: Pick<Looked, "missing">): string {
+  return missing.map(({ address }) => address).join(", ");
 }
 
 export function memoryLines(retention: Looked["retention"]): readonly string[] {

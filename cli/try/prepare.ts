@@ -11,7 +11,15 @@ import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
 import { engineLines, requireFallback } from "./engine.ts";
 import { Environment } from "./environment.ts";
-import { failingLines, foundLines, lacksTables, troubleLines } from "./found.ts";
+import {
+  failingAdvice,
+  failingLines,
+  foundLines,
+  lacksTables,
+  lacksWrites,
+  troubleLines,
+  unservedLines,
+} from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { programsOf, relative } from "./programs.ts";
@@ -34,6 +42,8 @@ export type Prepared = {
   readonly retention: Looked["retention"];
   /** A route fails without faults, and that has been printed. */
   readonly isFailing: boolean;
+  /** The application has write routes, and none of them accepted a guessed request. */
+  readonly lacksWrites?: boolean;
 };
 
 /** `refused`: why an earlier campaign had to leave Seedbed's SQL engine. Throws UsageError if there is nothing to test. */
@@ -95,11 +105,12 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
   say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
 
   const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
-  if (looked.trouble !== null)
-    throw new UsageError([...troubleLines(looked), `Add a stand-in to the hosts of ${scenario}, ${then}`].join("\n"));
+  const unserved = unservedLines(looked);
+  if (unserved.length > 0)
+    throw new UsageError([...unserved, `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"));
   const failing = failingLines(looked);
   if (failing.length > 0) {
-    say([...failing, "", ...advice, `next: fix the service, or correct the request in ${scenario},`, `  ${then}`]);
+    say([...failing, "", ...(advice.length > 0 ? advice : [`next: ${failingAdvice(looked, scenario)},`, `  ${then}`])]);
     return { scenario, retention: null, isFailing: true };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
@@ -107,7 +118,7 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
     throw new UsageError(`No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`);
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
-  return { scenario, retention: looked.retention, isFailing: false };
+  return { scenario, retention: looked.retention, isFailing: false, lacksWrites: lacksWrites(looked) };
 }
 
 /** The text of a client, if no program speaks HTTP and one listens on a port. */

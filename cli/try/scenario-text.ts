@@ -20,7 +20,7 @@ const EXAMPLES = {
 };
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
-  const { name, hosts, requests = {}, ...others } = application;
+  const { name, hosts, requests = {}, skipped = {}, ...others } = application;
   const hasEnv = Object.keys(env).length > 0;
   const hostLines = Object.entries(hosts).map(([host, fields]) => {
     if ("server" in fields) return member(host, literal(fields));
@@ -41,6 +41,11 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ...block("hosts: {", [...hostLines, ...standIns.map(comment)], "},"),
     ...block("requests: {", [...requestLines(requests), ...requestLines(failing).map(comment)], "},"),
     ...Object.entries(others).map(([field, value]) => member(field, literal(value))),
+    ...block(
+      "skipped: {",
+      Object.entries(skipped).map(([f, response]) => member(f, literal(response))),
+      "},",
+    ),
     ...block(
       "invariants: [",
       [...servers].flatMap((server) => (server === "etcd" ? [] : [comment(`${EXAMPLES[server]},`)])),

@@ -17,6 +17,7 @@ import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { Supervisor } from "./supervisor.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
+import { writeGap } from "./writes.ts";
 
 /** The chaos phase of runs that outlast no long timeout. */
 const SHORT_US = 15_000_000;
@@ -38,6 +39,7 @@ export function application(definition: Application): Scenario {
     faults: kinds = DEFAULT_FAULTS,
     setup = [],
     timeouts = ["30s"],
+    longOutages: hasLongOutages = false,
   } = whole;
   const layout = new Layout(whole.hosts);
   const programs = layout.programs.map((node) => node.name);
@@ -82,15 +84,16 @@ export function application(definition: Application): Scenario {
       intensityPerMille: hasServers ? 1_000 : 2_000,
       // Servers sync every write; a program may never touch its disk.
       points: { message: ["stream"], disk: hasServers ? ["sync", "sync-done"] : [] },
-      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers }),
+      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers, hasLongOutages }),
     },
-    watch: (control, _context, { hasMonitors }) => {
+    watch: (control, context, { hasMonitors }) => {
+      stateOf(context).supervisor.startup = { control, durationUs: startupUs };
       const rest: Watch = whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {};
       if (!findsLostUpdates || !hasMonitors) return rest;
       return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout)] };
     },
     checks: checksOf(whole),
-    floors: { operationsMin: 1, mustTest: true },
+    floors: { operationsMin: 1, mustTest: true, ...(whole.mustWrite === true ? { gap: writeGap(whole) } : {}) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
   });
 }

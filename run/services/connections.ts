@@ -10,6 +10,8 @@ const PROGRAMMING_ERRORS = ["TypeError", "ReferenceError", "SyntaxError", "Range
 
 export class Connections {
   readonly net: Net;
+  /** The other nodes that it has tried to connect to. */
+  readonly peers: Set<string> = new Set();
   readonly #host: Host;
   /** Those that wait for a response, or to be established. */
   readonly #waiting: Set<object> = new Set();
@@ -24,6 +26,7 @@ export class Connections {
       if (to.host === host.name || !layout.nodes.some(({ name }) => name === to.host))
         return host.net.connect(to, handlers, options);
       const token = {};
+      this.peers.add(to.host);
       this.#waiting.add(token);
       this.#open.add(token);
       const connected = host.net.connect(to, (connection) => this.#watch(token, connection, handlers), options);
@@ -33,14 +36,22 @@ export class Connections {
     this.net = { ...host.net, connect };
   }
 
+  /** Whether another node has sent anything. */
+  get hasHeard(): boolean {
+    return this.#heardUs > Number.NEGATIVE_INFINITY;
+  }
+
   /** Whether a connection is open or being opened, and no server has sent anything for this long. */
   isSilentFor(durationUs: number): boolean {
     return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
   }
 
-  /** Whether an unreachable host explains that the program ends now, with this uncaught error or none. */
-  explains(error?: unknown): boolean {
-    const isLost = this.#host.clock.monotonicUs() - this.#lostUs <= REACTION_US;
+  /**
+   * Whether an unreachable host explains that the program ends now, with this uncaught error or none. `isKnownLost`: the
+   * caller knows of one that the connections may not show.
+   */
+  explains(isKnownLost: boolean, error?: unknown): boolean {
+    const isLost = isKnownLost || this.#host.clock.monotonicUs() - this.#lostUs <= REACTION_US;
     if (typeof error !== "object" || error === null) return isLost;
     const { name, message, code, cause } = error as Partial<NodeJS.ErrnoException>;
     // fetch reports network errors as a TypeError with a cause.

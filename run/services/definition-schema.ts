@@ -79,6 +79,9 @@ const application = z.strictObject({
   findsLostUpdates: z.boolean().optional(),
   faults: z.array(z.enum(EVERY_KIND)).optional(),
   timeouts: z.array(duration).max(20).optional(),
+  longOutages: z.boolean().optional(),
+  mustWrite: z.boolean().optional(),
+  skipped: strings.optional(),
   startup: duration.optional(),
   settle: duration.optional(),
 });
@@ -142,7 +145,10 @@ function requireHosts({ hosts, findsLostUpdates }: Application, complain: Compla
   }
 }
 
-function requireRequests({ hosts, requests = {}, client }: Application, complain: Complain): void {
+function requireRequests({ hosts, requests = {}, client, mustWrite, skipped }: Application, complain: Complain): void {
+  if (mustWrite === true && client !== undefined)
+    complain("mustWrite", "cannot recognize the writes of a client file.");
+  if (skipped !== undefined && mustWrite !== true) complain("skipped", "has no effect without mustWrite: true.");
   const listening = Object.keys(hosts).filter((name) => (hosts[name] as ProgramHost).port !== undefined);
   if (client !== undefined && Object.keys(requests).length === 0)
     complain("requests", "must name the operations of your client, such as { read: {} }.");

@@ -118,6 +118,12 @@ export type Application = {
   readonly faults?: readonly FaultKind[];
   /** The timeouts and expiry times that faults must outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];
+  /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
+  readonly longOutages?: boolean;
+  /** Makes a campaign unknown if in most runs no request other than GET, HEAD or OPTIONS succeeded. */
+  readonly mustWrite?: boolean;
+  /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
+  readonly skipped?: { readonly [request: string]: string };
   /** How long the application needs to start; faults begin after that. Default: "3s". */
   readonly startup?: Duration;
   /** How long the application may work without requests before the invariants are checked. Default: "5s". */
@@ -137,4 +143,9 @@ export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
 export function routeOf(name: string): { readonly method: string; readonly path: string } | null {
   const [, method, path] = /^([A-Z]+) (\/[!-~]*)$/.exec(name) ?? [];
   return method === undefined ? null : { method, path: path! };
+}
+
+/** Whether requests with this HTTP method may change data. */
+export function isWrite(method: string): boolean {
+  return !["GET", "HEAD", "OPTIONS"].includes(method);
 }

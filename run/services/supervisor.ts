@@ -16,6 +16,7 @@ import { Connections, hostWith } from "./connections.ts";
 import { isServer, type ProgramHost, type ServerHost } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
+import { type StartupRules, watchStartup } from "./startup.ts";
 
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
@@ -33,6 +34,8 @@ const REDIS_FLAGS = {
 
 /** One for each run. File names are absolute. */
 export class Supervisor {
+  /** Null where no faults are injected. */
+  startup: StartupRules | null = null;
   readonly #layout: Layout;
   readonly #setup: readonly string[];
   /** The nodes that have been ready. */
@@ -144,8 +147,14 @@ export class Supervisor {
         else probe = probeLater();
       });
     let probe = node.port === null || isSetup ? null : probeLater();
+    let awaitsPort = node.port !== null || isSetup;
+    const isStartDisturbed =
+      this.startup === null ? () => false : watchStartup(this.startup, node.name, connections, () => awaitsPort);
     return hostWith(host, {
-      net: this.#listening(node, connections.net, () => probe?.cancel()),
+      net: this.#listening(node, connections.net, () => {
+        awaitsPort = false;
+        probe?.cancel();
+      }),
       onStop: (handler) =>
         host.onStop(() => {
           isStopping = true;
@@ -154,7 +163,7 @@ export class Supervisor {
       onUncaught: (handler) =>
         host.onUncaught((error, rejected) => {
           if (handler(error, rejected)) return true;
-          if (!connections.explains(error)) return false;
+          if (!connections.explains(awaitsPort && isStartDisturbed(), error)) return false;
           process.stderr.write(`Uncaught ${String(error)}\n`);
           restartLater("it could not reach its server");
           return true;
@@ -166,7 +175,7 @@ export class Supervisor {
           return host.exit(SETUP_DONE);
         }
         const what = isSetup ? "The setup" : node.name;
-        const mayEnd = connections.explains() || (!mustRun && !isSetup);
+        const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
         host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
         restartLater(reason);
       },

@@ -162,3 +162,16 @@ test("an .sql file needs a program that connects to Postgres", async () => {
   const { stderr, code } = await seedbed(["try", "server.js", "--setup", "schema.sql"], { cwd });
   expect([stderr, code]).toEqual([expect.stringContaining("no program connected to Postgres"), EXIT.usage]);
 });
+
+test("the verdict is unknown if every write is rejected, and lists the responses", async () => {
+  const cwd = folderWith(`require("http").createServer(({ method, url }, response) => {
+    if (url !== "/notes") response.writeHead(404).end();
+    else if (method === "POST") response.writeHead(401).end("Log in");
+    else response.end();
+  }).listen(80)`);
+  const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  expect(stdout).toMatch(/^unknown: .* no write succeeded \(skipped POST \/notes: 401 Log in\)/m);
+  expect(stdout).toContain("next: correct the skipped requests in server.scenario.mjs");
+  expect(fs.readFileSync(path.join(cwd, "server.scenario.mjs"), "utf8")).toContain("longOutages: true");
+  expect(code).toBe(EXIT.unknown);
+});

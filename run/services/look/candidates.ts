@@ -9,6 +9,7 @@ export type Candidate = {
   readonly method: string;
   /** With a value in the place of each parameter: "/todos/1" for "/todos/:id". */
   readonly path: string;
+  readonly hasParameters?: true;
   readonly headers?: { readonly [name: string]: string };
   /** Templates of the body, the likeliest first; empty for a method without one. */
   readonly bodies: readonly PlainJson[];
@@ -61,6 +62,7 @@ export function candidatesOf(sources: readonly string[]): readonly Candidate[] {
     .slice(0, CANDIDATES_MAX)
     .map(([name, handler]) => ({
       ...candidateOf(name, handler, text),
+      ...(patterns.some((each) => each !== name && filledIn(each) === name) ? { hasParameters: true as const } : {}),
       ...(isDoubtful(name) ? { isDoubtful: true as const } : {}),
     }))
     .sort((x, y) => METHODS.indexOf(x.method) - METHODS.indexOf(y.method));

@@ -121,7 +121,10 @@ function logDuring({ control }: Probe, client: string, request: string): readonl
   const crashes = properties.uncaught
     .filter(isDuring)
     .flatMap(({ host, error }) => `Uncaught ${error}`.split("\n").map((text) => ({ host, text })));
-  return [...prints.slice(from + 1, to), ...crashes].slice(0, PRINTED_MAX).map(({ host, text }) => `${host}: ${text}`);
+  const exits = properties.violations.filter(isDuring).map(({ host, details }) => ({ host, text: String(details) }));
+  return [...prints.slice(from + 1, to), ...crashes, ...exits]
+    .slice(0, PRINTED_MAX)
+    .map(({ host, text }) => `${host}: ${text}`);
 }
 
 /** Other methods have the right to keep something. */

@@ -3,7 +3,7 @@ import type { PlainJson } from "../../../checkers/history.ts";
 import type { Application, ProgramHost } from "../definition.ts";
 
 export type { Application, ProgramHost, Request } from "../definition.ts";
-export { DEFAULT_FAULTS, REPLICAS_MAX } from "../definition.ts";
+export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
@@ -14,6 +14,8 @@ export type Known = {
   readonly path: string;
   readonly headers?: { readonly [name: string]: string };
   readonly body?: PlainJson;
+  /** The path has a guessed value in the place of a parameter. */
+  readonly hasParameters?: true;
   /** Null: it gave no response. */
   readonly status: number | null;
   /** The start of the response, or the network error. */

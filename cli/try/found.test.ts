@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { failingAdvice, troubleLines, unservedLines } from "./found.ts";
+
+const looked = (more) => ({
+  hosts: { api: { port: 80 } },
+  spoken: {},
+  missing: [],
+  trouble: null,
+  printed: [],
+  ...more,
+});
+
+test.each([
+  ["DATABASE_URL is not set", true],
+  ['Config validation error: "JWT_SECRET" is required', true],
+  ["Invalid environment variables", true],
+  ["Missing API_KEY", true],
+  ["Cannot find module './routes'", false],
+  ["ENOENT: missing file", false],
+  ['TypeError [ERR_INVALID_ARG_TYPE]: The "path" argument must be of type string', false],
+])("the hint about environment variables after %j: %s", (line, isGiven) => {
+  expect(
+    troubleLines(looked({ trouble: "api ended", printed: [line] }))
+      .join()
+      .includes("--env"),
+  ).toBe(isGiven);
+});
+
+test.each([
+  ["MongoDB", { port: 80 }, true],
+  ["HTTP", { port: 80 }, false],
+  [null, { port: 80 }, false],
+  [null, {}, true],
+])("a missing %s server stops a program with %j: %s", (protocol, api, stops) => {
+  expect(unservedLines(looked({ hosts: { api }, missing: [{ address: "a:1", protocol }] })).length > 0).toBe(stops);
+});
+
+test.each([
+  [{ status: 500, body: {} }, false],
+  [{ status: 500, hasParameters: true }, false],
+  [{ status: 500 }, true],
+  [{ status: null, body: {} }, true],
+])("the service is blamed for %j: %s", (request, isBlamed) => {
+  const spoken = { api: { speaks: "http", requests: [request] } };
+  expect(failingAdvice(looked({ spoken }), "a.mjs").includes("fix the service")).toBe(isBlamed);
+});
