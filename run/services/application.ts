@@ -50,7 +50,7 @@ export function application(definition: Application): Scenario {
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context))
-      states.set(context, { supervisor: new Supervisor(layout, setup, channels), busyClients: new Set() });
+      states.set(context, { supervisor: new Supervisor(layout, setup, { servers: channels }), busyClients: new Set() });
     return states.get(context)!;
   };
   const client = clientOf(whole, layout, { startupUs, settleUs });

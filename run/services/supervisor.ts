@@ -6,7 +6,6 @@
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
-import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
@@ -44,11 +43,17 @@ export class Supervisor {
   /** The nodes whose next boot waits for its backoff. */
   readonly #backingOff: Set<string> = new Set();
   readonly #channels: readonly string[];
+  readonly #programChannels: readonly string[];
   #setupDone = 0;
 
-  /** `channels`: what monitors observe of the servers with Seedbed's SQL engine, and MODULE_LOADED of programs. */
-  constructor(layout: Layout, setup: readonly string[], channels: readonly string[] = []) {
-    this.#channels = channels;
+  /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
+  constructor(
+    layout: Layout,
+    setup: readonly string[],
+    channels: { readonly servers?: readonly string[]; readonly programs?: readonly string[] },
+  ) {
+    this.#channels = channels.servers ?? [];
+    this.#programChannels = channels.programs ?? [];
     this.#layout = layout;
     this.#setup = setup;
   }
@@ -73,7 +78,7 @@ export class Supervisor {
       return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
     }
     const { entry, env = {}, argv = [], files = [], preload = [], seesProject = true } = definition;
-    const channels = this.#channels.filter((channel) => channel === MODULE_LOADED);
+    const channels = this.#programChannels;
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
     const main = guest(entry, { ...options, ...placeOf(entry, definition) });
     const isFirst = this.#layout.programs[0] === node;

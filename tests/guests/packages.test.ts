@@ -6,6 +6,8 @@ test("guests.md names every package that runs in a test, and no other", () => {
     .flatMap((folder) => Object.keys(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
     // It compiles decorators, and is no guest.
     .filter((name) => name !== "@swc/core")
+    // An alias for the older major version.
+    .filter((name) => name !== "express4")
     // The page lists Automerge's adapters together with the package.
     .map((name) => name.replace(/^(@automerge\/automerge-repo)-.*/, "$1"));
   const paragraph = /## Tested packages\n\n(.*?)\n\n/s.exec(readPage("docs/guests.md"))![1]!;

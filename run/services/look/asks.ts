@@ -51,7 +51,7 @@ function upgrades(path: string): Promise<boolean> {
 
 const textOf = (reply: Reply): string => (reply.status === null ? reply.error : reply.text);
 
-async function tryOut({ bodies, isDoubtful, ...route }: Candidate, nowhere: Reply): Promise<Known | null> {
+async function tryOut({ bodies, isDoubtful, isDeclared, ...route }: Candidate, nowhere: Reply): Promise<Known | null> {
   let best: { readonly reply: Reply; readonly template: Template } | null = null;
   for (const template of bodies.length === 0 ? [route] : bodies.map((body) => ({ ...route, body }))) {
     const reply = await ask(template);
@@ -59,10 +59,11 @@ async function tryOut({ bodies, isDoubtful, ...route }: Candidate, nowhere: Repl
     if (isSuccess(reply)) break;
   }
   const { reply, template } = best!; // there is a template to send
-  if ([404, 405, 426, 501].includes(reply.status ?? 0) || (isDoubtful && !isSuccess(reply))) return null;
   const isAsNowhere =
     reply.status === nowhere.status && textOf(reply) === textOf(nowhere).replaceAll(NOWHERE, route.path);
-  if (isAsNowhere && route.path !== "/") return null;
+  const isUnknown = [404, 405, 426, 501].includes(reply.status ?? 0) || (isAsNowhere && route.path !== "/");
+  // 501 is the service's own statement that the route is not implemented, and no failure.
+  if (isDeclared ? reply.status === 501 : isUnknown || (isDoubtful && !isSuccess(reply))) return null;
   const isWritten = isSuccess(reply) && template.body !== undefined;
   const isIdempotent = isWritten && route.headers !== undefined && (await repeats(template));
   const keeps = isWritten ? await kept(template) : null;
@@ -94,7 +95,8 @@ async function discover(): Promise<Spoken> {
   };
   await tryEach(({ method }) => method !== "DELETE");
   // The writes may have created what a read did not find before.
-  await tryEach((each) => each.method === "DELETE" || (each.method === "GET" && found.get(each) === null));
+  const isAbsent = (each: Candidate): boolean => found.get(each) === null || found.get(each)?.status === 404;
+  await tryEach((each) => each.method === "DELETE" || (each.method === "GET" && isAbsent(each)));
   const requests = [...found.values()].filter((known) => known !== null);
   const isHttp = noRead.status !== null || requests.some(({ status }) => status !== null);
   return isHttp ? { speaks: "http", requests } : { speaks: "tcp" };

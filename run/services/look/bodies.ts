@@ -43,3 +43,14 @@ function likeliest(name: string, type: string | null): PlainJson {
   if (isNumber) return NUMERIC.test(name) ? 1 : "$n";
   return "$id";
 }
+
+/** The top-level properties of a JSON schema; none if it is something else. */
+export function fieldsOfSchema(schema: unknown): Fields {
+  const { properties } = (schema ?? {}) as { properties?: { [name: string]: { type?: unknown; format?: unknown } } };
+  return new Map(
+    Object.entries(properties ?? {}).map(([name, property]) => {
+      const type = String(property?.format === "email" ? "email" : property?.type);
+      return [name, /^(?:string|number|integer|boolean|email)$/.test(type) ? type : null];
+    }),
+  );
+}

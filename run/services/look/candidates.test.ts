@@ -41,9 +41,22 @@ test("a route's body follows its own schema, and it sends the idempotency key th
   expect([user.headers, user.bodies[0]]).toEqual([undefined, { name: "$id" }]);
 });
 
-test("routes that decorators declare are found", () => {
-  const source = `@Controller("cats") class Cats { @Get(":id") one() {} @Post() add() {} }`;
-  expect(asked(source)).toEqual(expect.arrayContaining(["GET /cats/1", "POST /cats"]));
+test("declared routes replace the guesses, with a value for each kind of parameter", () => {
+  const paths = ["/a/:id(\\d+)", "/b/:id{[0-9]{2}}/c", "/d{/:id}", "/e/:id?", "/f/*rest", "/é"];
+  const declared = [...paths.map((path) => ({ method: "GET", path })), { method: "ALL", path: "*" }];
+  const found = candidatesOf([`cache.get("/key")`], declared).map(({ path }) => path);
+  expect(found).toEqual(["/", "/a/1", "/b/1/c", "/d/1", "/e/1", "/f/x", "/%C3%A9"]);
+});
+
+test("the body of a declared route follows its schema, its handler or the call that added it", () => {
+  const source = `const Pet = z.object({ legs: z.number() }); router.post("/pets", validate(Pet), add);`;
+  const declared = [
+    { method: "POST", path: "/a", handlers: [], schema: { properties: { isNew: { type: "boolean" } } } },
+    { method: "POST", path: "/b", handlers: [(req) => req.body.title] },
+    { method: "POST", path: "/api/pets", handlers: [() => {}] },
+  ];
+  const bodies = candidatesOf([source], declared).flatMap(({ bodies }) => bodies.slice(0, 1));
+  expect(bodies).toEqual([{ isNew: true }, { title: "$id" }, { legs: "$n" }]);
 });
 
 test("a guess that another route would take for its parameter is doubtful", () => {

@@ -96,8 +96,14 @@ async function ask(probe: Probe, group: string, port: number): Promise<Spoken | 
   const { control, layout } = probe;
   const { name: host, definition } = layout.replicasOf(group)[0]!;
   const { entry, root } = definition as ProgramHost;
-  const sources = programOf(entry, root).files.filter((file) => !file.includes("node_modules"));
-  const candidates = candidatesOf(sources.map((file) => fs.readFileSync(file, "utf8")));
+  const { files, project } = programOf(entry, root);
+  const census = probe.censuses.get(host)!; // the program has listened
+  const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
+  const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
+  const candidates = candidatesOf(
+    sources.map((file) => fs.readFileSync(file, "utf8")),
+    census.routes(),
+  );
   const name = `c${control.hosts.length}`;
   const options = { argv: [JSON.stringify({ host, port, candidates })], dns: layout.dns };
   control.addHost({ name, program: guest(ASKS, options), isSupervised: false });

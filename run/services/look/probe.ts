@@ -11,6 +11,8 @@ import { hostWith } from "../connections.ts";
 import { type Application, isServer } from "../definition.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../supervisor.ts";
+import { Census } from "./census.ts";
+import { FASTIFY_CHANNEL } from "./frameworks/fastify.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
@@ -34,6 +36,8 @@ export class Probe {
   /** The ports that each program listens on. */
   readonly ports: Map<string, Set<number>> = new Map();
   readonly timersMs: Set<number> = new Set();
+  /** Of the latest boot of each host. */
+  readonly censuses: Map<string, Census> = new Map();
   /** When the last program started, or first listened. */
   readyUs = 0;
   /** Why Seedbed's SQL engine could not serve the application. The world stops then. */
@@ -46,11 +50,18 @@ export class Probe {
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly string[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
-    this.#supervisor = new Supervisor(this.layout, setup, [MODULE_LOADED]);
+    this.#supervisor = new Supervisor(this.layout, setup, { programs: [MODULE_LOADED, FASTIFY_CHANNEL] });
     this.#missing = missing;
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
       this.refusal ??= (record as Undecided).cause;
     });
+    this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
+      const { file, exports } = record as { readonly file: string; readonly exports: unknown };
+      this.censuses.get(host)?.onModule(file, exports);
+    });
+    this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
+      this.censuses.get(host)?.onFastify(message),
+    );
     const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
     const dns = new Proxy(this.layout.dns, {
       get: (known, name: string) =>
@@ -60,7 +71,10 @@ export class Probe {
     this.control.addHost({ name: SNIFFER.host, program: sniffer });
     for (const node of this.layout.nodes) {
       const program = this.#supervisor.programOf(node, dns);
-      const watched: Program = (host) => program(hostWith(host, { net: this.#watched(host, node) }));
+      const watched: Program = (host) => {
+        this.censuses.set(node.name, new Census());
+        return program(hostWith(host, { net: this.#watched(host, node) }));
+      };
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
     }
     for (const { name } of this.control.hosts) this.control.boot(name, true);

@@ -1,0 +1,62 @@
+/** The routes of Express 4 and 5. A router forgets the path at which it is mounted, so `use` is watched. */
+import { afterCall, type DeclaredRoute, type Foreign, type Framework, pathsIn } from "./framework.ts";
+
+type Mount = { readonly parent: Foreign; readonly paths: readonly string[]; readonly child: Foreign };
+
+/** `app.all` registers every method of HTTP by itself. */
+const METHODS_MAX = 10;
+
+export function watchExpress(): Framework {
+  const routers = new Set<Foreign>();
+  const mounts: Mount[] = [];
+  const onUse = (parent: Foreign, args: Foreign[]): void => {
+    const all = args.flat(Number.POSITIVE_INFINITY);
+    const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
+    for (const child of all) if (typeof child?.handle === "function") mounts.push({ parent, paths, child });
+  };
+  const prefixesOf = (router: Foreign, below: readonly Foreign[]): string[] => {
+    const own = mounts.filter(({ child }) => routerOf(child) === router);
+    if (own.length === 0) return [""];
+    if (below.includes(router)) return [];
+    const prefixes = own.flatMap(({ parent, paths }) =>
+      prefixesOf(routerOf(parent), [...below, router]).flatMap((prefix) =>
+        paths.map((path) => prefix + path.replace(/\/$/, "")),
+      ),
+    );
+    return [...new Set(prefixes)];
+  };
+  return {
+    onModule: (file, express) => {
+      if (!/\/node_modules\/[^/]+\/lib\/express\.js$/.test(file)) return;
+      // In Express 4 the function itself is the prototype of routers.
+      const prototype = express.Router?.route === undefined ? express.Router?.prototype : express.Router;
+      afterCall(prototype, "route", (router) => routers.add(router));
+      afterCall(prototype, "use", onUse);
+      afterCall(express.application, "use", onUse);
+    },
+    routes: () => [...routers].flatMap((router) => prefixesOf(router, []).flatMap((each) => routesOf(router, each))),
+  };
+}
+
+/** An application has a router; in Express 4, reading `router` throws. */
+function routerOf(mounted: Foreign): Foreign {
+  if (typeof mounted.set !== "function") return mounted;
+  return "lazyrouter" in mounted ? mounted._router : mounted.router;
+}
+
+function routesOf(router: Foreign, prefix: string): DeclaredRoute[] {
+  return (router.stack as Foreign[]).flatMap(({ route }) => {
+    if (route === undefined) return [];
+    const methods = Object.keys(route.methods);
+    const steps = route.stack as Foreign[];
+    return (methods.length > METHODS_MAX ? ["_all"] : methods).flatMap((method) =>
+      pathsIn(route.path).map((path) => ({
+        method: method.replace("_", "").toUpperCase(),
+        path: path === "/" && prefix !== "" ? prefix : prefix + path,
+        handlers: steps
+          .filter((step) => method === "_all" || (step.method ?? method) === method)
+          .map((step) => step.handle),
+      })),
+    );
+  });
+}

@@ -1,0 +1,25 @@
+/** The routes of Hono. An application passes each to its router, and `route` copies those of another application. */
+import { afterCall, type DeclaredRoute, type Foreign, type Framework } from "./framework.ts";
+
+const MODULE = /\/node_modules\/hono\/dist\/(?:cjs\/)?(?:(hono-base)|router\/[\w-]+\/router)\.js$/;
+
+export function watchHono(): Framework {
+  const added: (DeclaredRoute & { readonly router: Foreign })[] = [];
+  const nested = new Set<Foreign>();
+  const onAdd = (router: Foreign, [method, path, data]: Foreign[]): void => {
+    const handler = data?.[0];
+    // Middleware is a route for all methods that also takes `next`.
+    if (typeof handler === "function" && (method !== "ALL" || handler.length < 2))
+      added.push({ router, method, path, handlers: [handler] });
+  };
+  return {
+    onModule: (file, exports) => {
+      const [found, base] = MODULE.exec(file) ?? [];
+      if (found === undefined) return;
+      for (const type of Object.values<Foreign>(exports))
+        if (base === undefined) afterCall(type?.prototype, "add", onAdd);
+        else afterCall(type?.prototype, "route", (_app, [, child]) => nested.add(child?.router));
+    },
+    routes: () => added.filter(({ router }) => !nested.has(router)),
+  };
+}

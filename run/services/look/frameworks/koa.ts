@@ -1,0 +1,29 @@
+/** The routes of @koa/router and koa-router. A router copies the routes of those nested in it, with its prefix. */
+import { afterCall, type Foreign, type Framework, pathsIn } from "./framework.ts";
+
+/** `router.all` registers every method of HTTP by itself. */
+const METHODS_MAX = 10;
+
+export function watchKoa(): Framework {
+  const routers = new Set<Foreign>();
+  const nested = new Set<Foreign>();
+  return {
+    onModule: (file, exports) => {
+      if (!/\/node_modules\/(?:@koa\/router|koa-router)\/(?:lib\/router|dist\/index)\.m?js$/.test(file)) return;
+      const { prototype } = exports.default ?? exports;
+      afterCall(prototype, "register", (router) => routers.add(router));
+      afterCall(prototype, "use", (router, args) => {
+        routers.add(router);
+        for (const middleware of args) nested.add(middleware?.router);
+      });
+    },
+    routes: () =>
+      [...routers]
+        .flatMap((router) => (nested.has(router) ? [] : (router.stack as Foreign[])))
+        .flatMap(({ methods, path, stack: handlers }) =>
+          (methods.length > METHODS_MAX ? ["ALL"] : (methods as string[])).flatMap((method) =>
+            pathsIn(path).map((each) => ({ method, path: each, handlers })),
+          ),
+        ),
+  };
+}

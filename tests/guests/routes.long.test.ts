@@ -1,0 +1,28 @@
+import { fileURLToPath } from "node:url";
+import { beforeAll, expect, test } from "vitest";
+import { look } from "../../run/services/look/look.ts";
+import { install } from "./install.fixture.ts";
+
+beforeAll(() => install("tests/guests"), 300_000);
+
+test.each([
+  ["express.cjs", "express"],
+  ["express.cjs", "express4"],
+  ["fastify.mjs", ""],
+  ["koa.mjs", ""],
+  ["hono.mjs", ""],
+])("the probe takes nested routes with computed paths from the running framework: %s %s", async (file, argument) => {
+  const entry = fileURLToPath(new URL(`./programs/routes/${file}`, import.meta.url));
+  const programs = { api: { entry, argv: [argument] } };
+  expect(await look({ programs, setup: [], client: null, usesOwnEngine: true })).toMatchObject({
+    trouble: null,
+    spoken: {
+      api: {
+        requests: [
+          { method: "POST", path: "/api/notes", body: { title: "$id" }, status: 201 },
+          { method: "DELETE", path: "/api/notes/1", status: 404 },
+        ],
+      },
+    },
+  });
+});
