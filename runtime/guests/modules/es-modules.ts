@@ -10,34 +10,62 @@ export type Registration = readonly [
   declare: (publish: (name: string | Internal, value?: unknown) => unknown, context: object) => Declared,
 ];
 
+/** What an ES module needs of the loader. */
 export type EsHooks = {
   /** An ES module, not yet evaluated, or the namespace of any other, which is evaluated by this call. */
   dependency(specifier: string): EsModule | Internal;
   /** Null unless the dependency is an ES module. Evaluates nothing. */
   peek(specifier: string): EsModule | null;
-  /** Has `meta` and `import`. */
-  readonly context: object;
+  meta(): object;
   onEvaluated(): void;
 };
 
+/** Shared, since a property of each namespace would cost every boot. */
+const NAMESPACE: object = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
+
+/** It is also the `_context` of its code, which uses `meta`, `import` and `declares`. */
 export class EsModule {
-  readonly namespace: Internal = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
+  /** The object in which the module has declared its exports: V8 keeps a literal in its fast form. */
+  readonly namespace: Internal;
   readonly #specifiers: readonly string[];
   readonly #hooks: EsHooks;
   readonly #declared: Declared;
   /** Importers copy the bindings into variables, and do so again when one changes. */
-  readonly #importers: Set<Setter> = new Set();
+  readonly #importers: Setter[] = [];
+  #ownNames: Set<string> | undefined;
+  #meta: object | undefined;
   #state: "new" | "entered" | "left" = "new";
   #isInCycle = false;
   #pending: Promise<void> | undefined;
   #failure: { readonly error: unknown } | null = null;
 
-  constructor([specifiers, declare]: Registration, hooks: EsHooks) {
+  /** `isCompiled`: it stands for the CommonJS that a compiler would make of it. */
+  constructor([specifiers, declare]: Registration, hooks: EsHooks, isCompiled: boolean) {
     this.#specifiers = specifiers;
     this.#hooks = hooks;
-    const context = { ...hooks.context, declares: (name: string) => ownNames.has(name) };
-    this.#declared = declare((name, value) => this.#publish(name, value), context);
-    const ownNames = new Set(Object.keys(this.namespace));
+    let namespace: Internal | undefined;
+    this.#declared = declare((name, value) => {
+      if (namespace !== undefined) this.#publish(namespace, name, value);
+      else namespace = typeof name === "string" ? { [name]: value } : name;
+      return value;
+    }, this);
+    namespace ??= {};
+    this.namespace = isCompiled ? markAsCompiled(namespace) : Object.setPrototypeOf(namespace, NAMESPACE);
+  }
+
+  get meta(): object {
+    this.#meta ??= this.#hooks.meta();
+    return this.#meta;
+  }
+
+  import(specifier: unknown): Promise<Internal> {
+    return importWith(this.#hooks, specifier);
+  }
+
+  /** Whether the module exports this name itself. It is first asked before any `export *` has added one. */
+  declares(name: string): boolean {
+    this.#ownNames ??= new Set(Object.keys(this.namespace));
+    return this.#ownNames.has(name);
   }
 
   /**
@@ -51,7 +79,11 @@ export class EsModule {
     this.#state = "entered";
     path.push(this);
     try {
-      const waits = this.#specifiers.flatMap((_, i) => this.#evaluateDependency(i, path) ?? []);
+      const waits: Promise<void>[] = [];
+      for (let i = 0; i < this.#specifiers.length; i++) {
+        const pending = this.#evaluateDependency(i, path);
+        if (pending !== undefined) waits.push(pending);
+      }
       const running = waits.length === 0 ? this.#execute() : Promise.all(waits).then(() => this.#execute());
       this.#pending = running?.then(() => {
         this.#pending = undefined;
@@ -87,32 +119,45 @@ export class EsModule {
   #link(index: number, dependency: EsModule | Internal): void {
     const setter = this.#declared.setters[index];
     if (!setter) return;
-    if (dependency instanceof EsModule) dependency.#importers.add(setter);
+    if (dependency instanceof EsModule) dependency.#importers.push(setter);
     setter(dependency instanceof EsModule ? dependency.namespace : dependency);
   }
 
   #execute(): Promise<void> | undefined {
     const running = this.#declared.execute();
-    if (running !== undefined) return running.then(this.#hooks.onEvaluated);
+    if (running !== undefined) return running.then(() => this.#hooks.onEvaluated());
     this.#hooks.onEvaluated();
     return undefined;
   }
 
-  #publish(name: string | Internal, value: unknown): unknown {
-    const { namespace } = this;
-    let hasChanged = false;
-    for (const key of typeof name === "string" ? [name] : Object.keys(name)) {
-      const now = typeof name === "string" ? value : name[key];
-      hasChanged ||= !Object.is(namespace[key], now) || !(key in namespace);
-      namespace[key] = now;
-    }
-    if (hasChanged) for (const setter of this.#importers) setter(namespace);
-    return value;
+  #publish(namespace: Internal, name: string | Internal, value: unknown): void {
+    const differs = (key: string, now: unknown): boolean => !Object.is(namespace[key], now) || !(key in namespace);
+    // Modules that export each other's names would notify each other forever.
+    const isNews =
+      this.#importers.length > 0 &&
+      (typeof name === "string" ? differs(name, value) : Object.keys(name).some((key) => differs(key, name[key])));
+    if (typeof name === "string") namespace[name] = value;
+    else Object.assign(namespace, name);
+    if (isNews) for (const setter of this.#importers) setter(namespace);
   }
 }
 
+/** `import()`: evaluates the module in a later microtask, and takes no virtual time. */
+export async function importWith(hooks: Pick<EsHooks, "dependency">, specifier: unknown): Promise<Internal> {
+  await undefined;
+  const found = hooks.dependency(String(specifier));
+  if (!(found instanceof EsModule)) return found;
+  const running = found.evaluate();
+  if (running !== undefined) await running;
+  return found.namespace;
+}
+
+export function markAsCompiled(namespace: Internal): Internal {
+  return "__esModule" in namespace ? namespace : Object.defineProperty(namespace, "__esModule", { value: true });
+}
+
 /** What `import` gives for the exports of a CommonJS module. Its members stay current, as they do in compiled code. */
-export function namespaceOf(exports: unknown, defaultExport: unknown): Internal {
+export function namespaceOf(exports: unknown): Internal {
   const isObject = exports === Object(exports);
   const namespace: Internal = Object.create(isObject && typeof exports !== "function" ? (exports as object) : null);
   for (const name of isObject ? Object.getOwnPropertyNames(exports) : []) {
@@ -120,5 +165,12 @@ export function namespaceOf(exports: unknown, defaultExport: unknown): Internal 
     if (name === "default" || (!enumerable && /^(?:length|name|prototype|arguments|caller)$/.test(name))) continue;
     Object.defineProperty(namespace, name, { enumerable, configurable: true, get: () => (exports as Internal)[name] });
   }
-  return Object.defineProperty(namespace, "default", { enumerable: true, value: defaultExport });
+  return Object.defineProperty(namespace, "default", { enumerable: true, value: exports });
+}
+
+/** The same as a compiler gives it: with `exports.default`, or callable, as in `import * as express from "express"`. */
+export function compiledNamespaceOf(exports: Internal): Internal {
+  if (exports?.["__esModule"]) return exports;
+  if (typeof exports !== "function") return namespaceOf(exports);
+  return new Proxy(exports, { get: (target, name) => (name === "default" ? target : Reflect.get(target, name)) });
 }

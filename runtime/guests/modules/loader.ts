@@ -12,9 +12,16 @@ import { AddOns } from "../packages/add-ons.ts";
 import { makeSubstitutes } from "../packages/substitutes.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { functionWith } from "./dynamic-imports.ts";
-import { EsModule, namespaceOf, type Registration } from "./es-modules.ts";
+import {
+  compiledNamespaceOf,
+  EsModule,
+  importWith,
+  markAsCompiled,
+  namespaceOf,
+  type Registration,
+} from "./es-modules.ts";
 import { Locator } from "./locator.ts";
-import { type GuestModule, makeModuleClass, requireOf } from "./module-class.ts";
+import { type GuestModule, type ModuleConstructor, makeModuleClass, requireOf } from "./module-class.ts";
 import { makeScope } from "./scope.ts";
 import { type Source, sourceOf, sourceWith, textOf } from "./source.ts";
 import { followStacks } from "./stacks.ts";
@@ -40,7 +47,7 @@ export class Loader {
   readonly #bind: ReturnType<typeof makeScope>;
   readonly #announce: ReturnType<typeof followStacks>;
   readonly #esModules: Map<GuestModule, EsModule> = new Map();
-  /** Of CommonJS and built-in modules, by their default export and their exports. */
+  /** Of CommonJS and built-in modules, by their exports: for ES modules, and for compiled ones. */
   readonly #namespaces: readonly Map<unknown, Internal>[] = [new Map(), new Map()];
   #main: GuestModule | undefined;
 
@@ -80,7 +87,8 @@ export class Loader {
     });
     const main = (): Promise<void> | undefined => {
       this.Module["_cache"][program.name] = module;
-      return (this.#esModuleOf(module) ?? module.load(program.name))?.evaluate();
+      module.load(program.name);
+      return this.#esModules.get(module)?.evaluate();
     };
     let running: Promise<void> | undefined;
     for (const step of [...preloads, main]) running = running === undefined ? step() : running.then(step);
@@ -88,7 +96,7 @@ export class Loader {
   }
 
   #create(filename: string, parent: GuestModule | null | undefined): GuestModule {
-    return Reflect.construct(this.Module as never, [filename, parent]);
+    return new (this.Module as ModuleConstructor)(filename, parent);
   }
 
   #textOf(filename: string): string {
@@ -139,10 +147,11 @@ export class Loader {
     const { filename, exports } = module;
     this.#parts.boot.fingerprint(source.hash);
     this.#announce(filename, source);
-    const load = (specifier: unknown): Promise<Internal> => this.#import(String(specifier), module, source);
-    const require = requireOf(this.Module, module, this.#main);
     const code = this.#bind(source.codeAs(filename));
-    code.call(exports, System, load, functionWith(load), exports, require, module, filename, module.path);
+    const hooks = { dependency: (specifier: string) => this.#dependency(specifier, module, source) };
+    const load = source.hasImportCalls ? (specifier: unknown) => importWith(hooks, specifier) : undefined;
+    const require = source.hasRequire ? requireOf(this.Module, module, this.#main) : undefined;
+    code.call(exports, System, load, load && functionWith(load), exports, require, module, filename, module.path);
   }
 
   #report({ filename: file, exports }: GuestModule): void {
@@ -154,35 +163,26 @@ export class Loader {
   #declare(module: GuestModule, source: Source): EsModule {
     let registration: Registration | undefined;
     this.#run(module, source, { register: (...args: Registration) => (registration = args) });
-    const { filename } = module;
-    const meta = {
-      url: urlOf(filename),
-      filename,
-      dirname: module.path,
-      main: module === this.#main,
-      resolve: (specifier: string) => {
-        if (/^(?:\.{0,2}\/|\w+:)/.test(specifier)) return new URL(specifier, urlOf(filename)).href;
-        return isBuiltin(specifier) ? `node:${specifier}` : urlOf(this.#resolve(specifier, module, source));
-      },
-    };
-    const es = new EsModule(registration!, {
-      dependency: (specifier) => this.#dependency(specifier, module, source),
-      peek: (specifier) => this.#peek(specifier, module, source),
-      context: { meta, import: (specifier: unknown) => this.#import(String(specifier), module, source) },
+    const hooks = {
+      dependency: (specifier: string) => this.#dependency(specifier, module, source),
+      peek: (specifier: string) => this.#peek(specifier, module, source),
+      meta: () => this.#metaOf(module, source),
       onEvaluated: () => this.#report(module),
-    });
-    if (!source.isModuleUnderNode) Object.setPrototypeOf(markAsCompiled(es.namespace), Object.prototype);
-    Object.assign(module, { exports: es.namespace, loaded: true });
+    };
+    const es = new EsModule(registration!, hooks, source.isCompiled); // the code is one call of register
+    module.exports = es.namespace;
+    module.loaded = true;
     this.#esModules.set(module, es);
     return es;
   }
 
-  /** Null if the file is not an ES module. */
-  #esModuleOf(module: GuestModule): EsModule | null {
-    const known = this.#esModules.get(module);
-    if (known !== undefined || module.loaded || /\.(?:json|node)$/.test(module.filename)) return known ?? null;
-    const source = this.#sourceOf(module.filename);
-    return source.format === "module" ? this.#declare(module, source) : null;
+  #metaOf(module: GuestModule, source: Source): object {
+    const url = pathToFileURL(module.filename).href;
+    const resolve = (specifier: string): string => {
+      if (/^(?:\.{0,2}\/|\w+:)/.test(specifier)) return new URL(specifier, url).href;
+      return isBuiltin(specifier) ? `node:${specifier}` : pathToFileURL(this.#resolve(specifier, module, source)).href;
+    };
+    return { url, filename: module.filename, dirname: module.path, main: module === this.#main, resolve };
   }
 
   #required(module: GuestModule): Internal {
@@ -198,67 +198,50 @@ export class Loader {
   }
 
   #resolve(specifier: string, importer: GuestModule, source: Source): string {
-    if (source.format === "module" && !source.isModuleUnderNode)
-      return this.Module["_resolveFilename"](specifier, importer);
+    if (source.isCompiled) return this.Module["_resolveFilename"](specifier, importer);
     return this.#locator.resolve(specifier, importer.filename, "import", () => this.Module["globalPaths"]);
   }
 
-  /** A query makes a second instance of an ES module. */
   #peek(specifier: string, importer: GuestModule, source: Source): EsModule | null {
-    if (isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined) return null;
-    const [, name, query = ""] = /^(.[^?]*)(\?.*)?$/s.exec(specifier) ?? [specifier, specifier];
-    const filename = this.#resolve(name!, importer, source);
-    const cached: GuestModule | undefined = this.Module["_cache"][filename + query];
+    if (this.#isProvided(specifier, importer)) return null;
+    const name = withoutQuery(specifier);
+    const filename = this.#resolve(name, importer, source);
+    // A query makes a second instance.
+    const key = name === specifier ? filename : filename + specifier.slice(name.length);
+    const cached: GuestModule | undefined = this.Module["_cache"][key];
     if (cached !== undefined) return this.#esModules.get(cached) ?? null;
-    if (/\.(?:json|node)$/.test(filename) || this.#sourceOf(filename).format === "commonjs") return null;
+    const found = isCode(filename) ? this.#sourceOf(filename) : null;
+    if (found?.format !== "module") return null;
     const module = this.#create(filename, importer);
-    this.Module["_cache"][filename + query] = module;
-    return this.#esModuleOf(module);
+    this.Module["_cache"][key] = module;
+    return this.#declare(module, found);
+  }
+
+  #isProvided(specifier: string, importer: GuestModule): boolean {
+    return (
+      specifier[0] !== "." && (isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined)
+    );
   }
 
   #dependency(specifier: string, importer: GuestModule, source: Source): EsModule | Internal {
     const es = this.#peek(specifier, importer, source);
     if (es !== null) return es;
-    const isProvided = isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined;
-    const exports = importer.require(
-      isProvided ? specifier : this.#resolve(specifier.replace(/\?.*/s, ""), importer, source),
-    );
-    // A compiler takes the default export of compiled code from `exports.default`; Node takes `exports` itself.
-    const isCompiled = source.format === "module" && !source.isModuleUnderNode;
-    const namespaces = this.#namespaces[Number(isCompiled)]!;
+    const isProvided = this.#isProvided(specifier, importer);
+    const exports = importer.require(isProvided ? specifier : this.#resolve(withoutQuery(specifier), importer, source));
+    const namespaces = this.#namespaces[Number(source.isCompiled)]!;
     let namespace = namespaces.get(exports);
     if (namespace === undefined) {
-      namespace = isCompiled ? compiledNamespaceOf(exports) : namespaceOf(exports, exports);
+      namespace = source.isCompiled ? compiledNamespaceOf(exports) : namespaceOf(exports);
       namespaces.set(exports, namespace);
     }
     return namespace;
   }
-
-  async #import(specifier: string, importer: GuestModule, source: Source): Promise<Internal> {
-    await undefined;
-    const found = this.#dependency(specifier, importer, source);
-    if (!(found instanceof EsModule)) return found;
-    const running = found.evaluate();
-    if (running !== undefined) await running;
-    return found.namespace;
-  }
 }
 
-/** Compiled code may call a namespace: `import * as express from "express"; express()`. */
-function compiledNamespaceOf(exports: Internal): Internal {
-  if (exports?.["__esModule"]) return exports;
-  if (typeof exports !== "function") return namespaceOf(exports, exports);
-  return new Proxy(exports, { get: (target, name) => (name === "default" ? target : Reflect.get(target, name)) });
+function isCode(filename: string): boolean {
+  return !filename.endsWith(".json") && !filename.endsWith(".node");
 }
 
-function markAsCompiled(namespace: Internal): Internal {
-  return "__esModule" in namespace ? namespace : Object.defineProperty(namespace, "__esModule", { value: true });
-}
-
-const urls = new Map<string, string>();
-
-function urlOf(filename: string): string {
-  const url = urls.get(filename) ?? pathToFileURL(filename).href;
-  urls.set(filename, url);
-  return url;
+function withoutQuery(specifier: string): string {
+  return specifier.includes("?") ? specifier.slice(0, specifier.indexOf("?")) : specifier;
 }

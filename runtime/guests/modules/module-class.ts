@@ -22,6 +22,8 @@ export type GuestModule = {
   _compile(text: string, filename: string): unknown;
 };
 
+export type ModuleConstructor = new (id: string, parent?: GuestModule | null) => GuestModule;
+
 /** What the class leaves to the loader. */
 export type ModuleParts = {
   readonly main: () => GuestModule | undefined;
@@ -42,7 +44,7 @@ const NO_HOOKS = "it would change how all hosts load modules. TypeScript and its
 export function makeModuleClass(parts: ModuleParts): Internal {
   const Module: Internal = function (this: GuestModule, id = "", parent?: GuestModule): void {
     this.id = id;
-    this.path = path.posix.dirname(id);
+    this.path = folderOf(id);
     this.exports = {};
     this.filename = id;
     this.loaded = false;
@@ -93,7 +95,7 @@ export function makeModuleClass(parts: ModuleParts): Internal {
 
 function loadingMembers(Module: Internal, parts: ModuleParts): Internal {
   const create = (filename: string, parent?: GuestModule): GuestModule =>
-    Reflect.construct(Module as never, [filename, parent]);
+    new (Module as ModuleConstructor)(filename, parent);
   const importerOf = (parent?: GuestModule): string => parent?.filename ?? parts.main()?.filename ?? "/app/index.js";
   return {
     _resolveFilename: (specifier: string, parent?: GuestModule, _isMain?: boolean, options?: { paths?: string[] }) => {
@@ -143,6 +145,14 @@ export function requireOf(Module: Internal, module: GuestModule, main: GuestModu
   require.cache = Module["_cache"];
   require.extensions = Module["_extensions"];
   return require;
+}
+
+const folders = new Map<string, string>();
+
+/** The same string each time, so that the tables that it is a key of need not hash it again. */
+function folderOf(file: string): string {
+  if (!folders.has(file)) folders.set(file, path.posix.dirname(file));
+  return folders.get(file)!;
 }
 
 const searchPaths = new Map<string, readonly string[]>();

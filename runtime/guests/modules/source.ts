@@ -27,8 +27,11 @@ export class Source {
   readonly text: string;
   readonly hash: bigint;
   readonly format: Format;
-  /** False also for TypeScript that `tsc` would turn into CommonJS, whose imports then follow the rules of `require`. */
-  readonly isModuleUnderNode: boolean;
+  /** It is TypeScript that `tsc` would turn into CommonJS, so its imports follow the rules of `require`. */
+  readonly isCompiled: boolean;
+  readonly hasRequire: boolean;
+  /** Whether `import()` had to be renamed. */
+  readonly hasImportCalls: boolean;
   readonly #code: string;
   readonly #map: () => SourceMapText | null;
   /** By the file's path in the guest, which stack frames show. */
@@ -46,13 +49,15 @@ export class Source {
     const mayBeScript = !isDeclared || (file.endsWith(".js") && !isInPackages(file) && USES_COMMONJS.test(text));
     const isScript = !needsCompiler && mayBeScript && isValidScript(text);
     this.format = isScript || (!isDeclared && exportsAsCommonJs(text)) ? "commonjs" : "module";
-    this.isModuleUnderNode = this.format === "module" && (isDeclared || !needsCompiler);
+    this.isCompiled = this.format === "module" && needsCompiler && !isDeclared;
+    this.hasRequire = this.format === "commonjs" || this.isCompiled || !isInPackages(file);
     // As under Node, a frame in a package names the file that runs: the sources in its map are often not installed.
     const ownMap = isInPackages(file) ? null : mapOf(file, text);
     const compiled = isScript
       ? null
       : transform(file, text.replace(MAP_COMMENT, ""), this.format, ownMap?.text ?? null);
     this.#code = withOwnImports(compiled?.code ?? text);
+    this.hasImportCalls = this.#code.includes(IMPORT_NAME);
     this.#map = () => (compiled === null ? ownMap : { text: compiled.map(), file: ownMap?.file ?? file });
   }
 
@@ -81,8 +86,7 @@ export class Source {
   codeAs(name: string): ScopedCode {
     let code = this.#scripts.get(name);
     if (code === undefined) {
-      const isStrict = this.isModuleUnderNode && isInPackages(this.file);
-      const [head, tail] = inScope(isStrict ? PARAMETERS.slice(0, MODULE_PARAMETER_COUNT) : PARAMETERS);
+      const [head, tail] = inScope(this.hasRequire ? PARAMETERS : PARAMETERS.slice(0, MODULE_PARAMETER_COUNT));
       const url = registerGuestScript({ file: this.file, code: this.#code, offset: head.length + 1, map: this.#map });
       const text = `${head}\n${this.#code}\n${tail}\n//# sourceMappingURL=${url}`;
       code = runAs(null, () =>
@@ -136,7 +140,8 @@ function isValidScript(text: string): boolean {
 function exportsAsCommonJs(text: string): boolean {
   if (TYPESCRIPT_COMMONJS.test(text)) return true;
   return (
-    /(?:^|;)\s*(?:module\.)?exports(?:\.[\w$]+)?\s*=/m.test(text) && !/^\s*export\s(?!\s*(?:type|interface)\b)/m.test(text)
+    /(?:^|;)\s*(?:module\.)?exports(?:\.[\w$]+)?\s*=/m.test(text) &&
+    !/^\s*export\s(?!\s*(?:type|interface)\b)/m.test(text)
   );
 }
 

@@ -83,8 +83,12 @@ function follow(entry: string, top: string | null, resolver: Resolver): { files:
     for (const specifier of source?.specifiers() ?? []) {
       if (isBuiltin(specifier)) continue;
       const isDeclared = isNeeded && source!.declaredImports().includes(specifier);
-      const found = resolver.resolve(specifier, file, source!.format === "module" ? "import" : "require");
-      if ("code" in found && isDeclared && source!.isModuleUnderNode)
+      const found = resolver.resolve(
+        specifier,
+        file,
+        source!.format === "module" && !source!.isCompiled ? "import" : "require",
+      );
+      if ("code" in found && isDeclared && !source!.isCompiled)
         throw cannotLoad(entry, `Could not resolve ${quoted(specifier)} (${placeOf(specifier, source!, entry)})`);
       if ("code" in found) continue;
       const isOwn = !found.isPackage || (top !== null && isWithin(found.file, top));
