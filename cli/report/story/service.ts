@@ -92,7 +92,10 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
   const chosen = isByValue
     ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
     : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
-  const suspects = [...marks.keys(), ...chosen.filter((each) => each.response === null && !isOfClient(each))];
+  const unanswered = chosen.filter((each) => each.response === null && !isOfClient(each));
+  // A fault just after the first of two equal writes is the usual reason for the second.
+  const repeated = chosen.filter((each) => each.request === wrong?.request && !isOfClient(each));
+  const suspects = [...marks.keys(), ...unanswered, ...repeated];
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
   const values = [...tellingOf(weights).keys()];
   const lines: Line[] = [
