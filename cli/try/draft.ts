@@ -7,6 +7,7 @@ import {
   type Looked,
   type LookRequest,
   type Request,
+  withFile,
 } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { isFailing, isWorking, responseOf } from "./found.ts";
@@ -30,8 +31,11 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
     if ("server" in host) return [name, host] as const;
-    const { entry, ...others } = host;
-    return [name, { entry: relative(folder, entry), ...others }] as const;
+    const { entry, root, ...others } = host;
+    return [
+      name,
+      { entry: relative(folder, entry), ...(root && { root: relative(folder, root) }), ...others },
+    ] as const;
   });
   const hasServers = hosts.some(([, host]) => "server" in host);
   const known = knownRequests(looked);
@@ -43,7 +47,7 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
       name: wordsOf(path.basename(stem)),
       hosts: Object.fromEntries(hosts),
       requests: client === null ? requestsWith(isWorking) : clientOperations(looked.operations),
-      ...(setup.length === 0 ? {} : { setup: setup.map((file) => relative(folder, file)) }),
+      ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
       longOutages: true,

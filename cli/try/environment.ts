@@ -1,7 +1,7 @@
 /** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
 import * as path from "node:path";
 import { exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
-import { isFile } from "./manifest.ts";
+import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
 import type { Context } from "./scripts.ts";
 import { withoutPasswords, withoutSecrets } from "./secrets.ts";
@@ -9,6 +9,10 @@ import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 /** An example leaves these empty for the user to fill in, and programs do not start without them. */
 const OWN_SECRET = /(?:JWT|COOKIE|SESSION|TOKEN)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
 const OWN_SECRET_LENGTH = 64;
+/** Configurations of knex and Sequelize, which have a section for each value of NODE_ENV. */
+const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =>
+  ["js", "cjs", "ts", "json"].map((extension) => `${stem}.${extension}`),
+);
 
 /** One for each project, so that a secret has the same placeholder in all programs. */
 export class Environment {
@@ -37,7 +41,7 @@ export class Environment {
       if (masked !== value) this.#replaced.add(name);
       env.set(name, masked);
     };
-    const all = { ...this.#read(folder, envFiles), ...variables };
+    const all: Variables = { ...this.#stageOf(folder), ...this.#read(folder, envFiles), ...variables };
     const given = Object.entries(this.#given);
     for (const [name, value] of given) set(name, value, withoutPasswords(value, this.#placeholders));
     // A reference yields the placeholder, so a secret cannot reach a variable with a harmless name.
@@ -54,6 +58,12 @@ export class Environment {
   /** An argument of a script, with its variables filled in and without passwords. */
   argument(word: string, env: Variables): string {
     return withoutPasswords(expanded(word, env), this.#placeholders);
+  }
+
+  /** Without NODE_ENV these tools take the section "development", but the default of guests is "production". */
+  #stageOf(folder: string): Variables {
+    const isStaged = STAGED.some((name) => /\bdevelopment["']?\s*:/.test(textOf(path.join(folder, name))));
+    return isStaged || isFile(path.join(folder, ".sequelizerc")) ? { NODE_ENV: "development" } : {};
   }
 
   #read(folder: string, named: readonly string[]): Variables {

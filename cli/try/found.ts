@@ -95,11 +95,6 @@ export function failingAdvice(looked: Looked, scenario: string): string {
   return `fix the service, or correct the request in ${scenario}`;
 }
 
-/** Whether a program did not start, or a route failed, because Postgres lacks a table. */
-export function lacksTables(looked: Looked): boolean {
-  return [...troubleLines(looked), ...failingLines(looked)].some((line) => /relation \S+ does not exist/.test(line));
-}
-
 export function troubleLines({ trouble, printed }: Looked): readonly string[] {
   if (trouble === null) return [];
   const isAboutVariables = [trouble, ...printed].some((line) => ABOUT_VARIABLES.some((each) => each.test(line)));

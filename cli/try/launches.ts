@@ -13,6 +13,8 @@ export type Launch = Context & {
   /** Absolute paths, and names of packages. */
   readonly preload: readonly string[];
   readonly isAwaited: boolean;
+  /** For the command line of a framework: the directory in which it runs. */
+  readonly root?: string;
 };
 
 const RUNNER = /^(?:node|tsx|ts-node(?:-dev|-esm)?|tsnd|node-dev|babel-node|bun)$/;
@@ -111,7 +113,6 @@ function ofFastify({ words: _words, ...command }: Command, args: readonly string
   const entry = binOf(command.folder, "fastify-cli");
   if (entry === null || !isFile(entry))
     throw new UsageError("The start script needs fastify-cli, which is not installed. Install the project's packages.");
-  // A program runs in the directory that has its package installed.
   const home = entry.slice(0, entry.indexOf(`${path.sep}node_modules${path.sep}`));
   const argv = args
     .filter((word) => !/^(?:-[wPd]|--(?:watch|pretty-logs|debug|ignore-watch=.*))$/.test(word))
@@ -119,7 +120,7 @@ function ofFastify({ words: _words, ...command }: Command, args: readonly string
       const source = /\.[cm]?[jt]s$/.test(word) ? sourceOf(command.folder, word) : null;
       return source === null ? word : path.relative(home, source).replaceAll(path.sep, "/");
     });
-  return [{ ...command, entry, argv, preload: [] }];
+  return [{ ...command, entry, argv, preload: [], root: home }];
 }
 
 function stringsOf(values: unknown): { [name: string]: string } {

@@ -11,20 +11,13 @@ import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
 import { engineLines, requireFallback } from "./engine.ts";
 import { Environment } from "./environment.ts";
-import {
-  failingAdvice,
-  failingLines,
-  foundLines,
-  lacksTables,
-  lacksWrites,
-  troubleLines,
-  unservedLines,
-} from "./found.ts";
+import { failingAdvice, failingLines, foundLines, lacksWrites, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { programsOf, relative } from "./programs.ts";
-import { existingFile, projectOf, setupOf } from "./project.ts";
+import { existingFile, projectOf } from "./project.ts";
 import { scenarioText } from "./scenario-text.ts";
+import { migrated, postgresLines, type Setup } from "./setup.ts";
 
 export type PrepareArguments = {
   readonly programs: readonly string[];
@@ -53,7 +46,7 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
   if (args.durable && given !== null)
     throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
-  let setup = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
+  const steps = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
   const flagged = pairs("--env", args.env);
   const environment = new Environment(project.root, flagged);
   const programs = programsOf(project, args, environment);
@@ -64,7 +57,7 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
 
   const { replicas = 1, env = {} } = Object.values(programs)[0]!;
   const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
-  if (entries.length + setup.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
+  if (entries.length + steps.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false };
   }
@@ -72,23 +65,18 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
   let refusal = refused;
-  const look = (): Looked => {
+  const look = (setup: Setup): Looked => {
     if (refusal !== null) requireFallback(refusal);
-    const request = { programs, setup, client: given, usesOwnEngine: refusal === null };
+    const request = { programs, ...setup, client: given, usesOwnEngine: refusal === null };
     const found = (isNumbered ? lookAtNumbered : lookAt)(request);
     if (!("refusal" in found)) return found;
     refusal = found.refusal;
-    return look();
+    return look(setup);
   };
-  let looked = look();
-  if (setup.length === 0 && lacksTables(looked)) {
-    setup = setupOf(project.root);
-    if (setup.length > 0) {
-      say([`a table is missing: running ${setup.map((each) => path.relative(".", each)).join(", ")} first`]);
-      looked = look();
-    }
-  }
-  const advice = lacksTables(looked) ? ["Name the migration or schema that creates the table with --setup FILE."] : [];
+  const first = look({ setup: steps });
+  const { setup, ...looked } =
+    steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say });
+  const advice = postgresLines(looked);
   const engine = engineLines(looked, refusal);
   if (looked.trouble !== null && looked.missing.length === 0) {
     say(engine);

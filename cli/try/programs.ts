@@ -15,8 +15,6 @@ export type ProgramFlags = {
   readonly files: readonly string[];
 };
 
-/** Directories that frameworks and migration tools read at run time. */
-const USUAL_FOLDERS = ["public", "static", "views", "templates", "migrations", "drizzle"];
 const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;
 
 export function programsOf(
@@ -27,25 +25,28 @@ export function programsOf(
   const given = files.map((file) => path.resolve(file));
   const absent = given.findIndex((file) => !fs.existsSync(file));
   if (absent >= 0) throw new UsageError(`--files: there is no file or directory ${quoted(files[absent])}.`);
-  const readable = [
-    ...new Set([...USUAL_FOLDERS.map((name) => path.join(root, name)).filter(fs.existsSync), ...given]),
-  ];
   const names: string[] = [];
   for (const { entry } of launches) names.push(nameOf(entry.split(`${path.sep}node_modules`)[0]!, root, names));
   const counts = replicaCounts(replicas, names);
   const programOf = (launch: Launch, count: number): ProgramHost => ({
     ...invocationOf(launch, environment),
+    ...(launch.root === undefined ? {} : { root: launch.root }),
     ...(count === 1 ? {} : { replicas: count }),
-    ...(readable.length === 0 ? {} : { files: readable.map((file) => relative(path.dirname(launch.entry), file)) }),
+    ...(given.length === 0 ? {} : { files: given.map((file) => relative(path.dirname(launch.entry), file)) }),
   });
   return Object.fromEntries(names.map((name, i) => [name, programOf(launches[i]!, counts[i]!)]));
 }
 
 /** The fields that programs and setup steps share. */
-export function invocationOf(launch: Launch, environment: Environment): Pick<ProgramHost, "entry" | "env" | "argv"> {
+export function invocationOf(
+  launch: Launch,
+  environment: Environment,
+): Pick<ProgramHost, "entry" | "env" | "argv" | "preload"> {
   const env = environment.of(launch);
   const argv = launch.argv.map((word) => environment.argument(word, env));
-  return { entry: launch.entry, env, ...(argv.length === 0 ? {} : { argv }) };
+  const { entry } = launch;
+  const preload = launch.preload.map((name) => (path.isAbsolute(name) ? relative(path.dirname(entry), name) : name));
+  return { entry, env, ...(argv.length === 0 ? {} : { argv }), ...(preload.length === 0 ? {} : { preload }) };
 }
 
 /** "worker" for worker.js and for worker/index.js; "api" for the project's main file. */

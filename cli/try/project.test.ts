@@ -7,7 +7,7 @@ import { temporaryFolder } from "../../tests/cli/seedbed.ts";
 import { writeGenerated } from "./generated-files.ts";
 import { pm2ApplicationsIn } from "./pm2.ts";
 import { folderWith } from "./project.fixture.ts";
-import { projectOf, setupOf } from "./project.ts";
+import { projectOf } from "./project.ts";
 
 const SOURCES = ["api.js", "jobs.js", "hook.js", "bin/www", "src/main.ts", "code/app.ts", "back/index.js"];
 const FILES = {
@@ -145,13 +145,4 @@ test("a generated file is replaced until somebody edits it", () => {
   fs.appendFileSync(file, "// mine\n");
   expect(() => writeGenerated({ [file]: "three\n" })).toThrow("try never overwrites edits");
   expect(fs.readFileSync(file, "utf8")).toMatch(/\ntwo\n\/\/ mine\n$/);
-});
-
-test.each([
-  [{ "db:seed": "tsx seed.ts", "db:migrate": "tsx migrate.ts" }, ["migrate.ts", "seed.ts"]],
-  [{ migrate: "knex migrate:latest" }, ["db/schema.sql"]],
-])("the scripts %j create the tables with %j", (scripts, files) => {
-  const sources = { "migrate.ts": "", "seed.ts": "", "db/schema.sql": "" };
-  const folder = folderWith({ "package.json": JSON.stringify({ scripts }), ...sources });
-  expect(setupOf(folder)).toEqual(files.map((file) => path.join(folder, file)));
 });

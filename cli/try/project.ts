@@ -16,7 +16,6 @@ export type Project = {
 
 const SOURCE = /\.[cm]?[jt]sx?$/;
 const USUAL = ["server", "index", "main", "app"].flatMap((name) => [name, `src/${name}`]);
-const SCHEMAS = ["", "db/", "sql/"].flatMap((folder) => [`${folder}schema.sql`, `${folder}init.sql`]);
 const START_SCRIPTS = ["start", "dev", "start:dev", "start:prod", "serve"];
 const WORKER_SCRIPT = /^(?:start:)?(?:worker|consumer|relay)s?\b/;
 
@@ -74,17 +73,6 @@ function servicesOf(folder: string, script: string): Launch[] {
     ({ entry }) => !/node_modules[\\/](?:\.bin|vite|next|nuxt|webpack|react-scripts|typescript|@angular)/.test(entry),
   );
   return isFinal ? own.slice(-1) : own;
-}
-
-/** What probably creates the tables: the files of the scripts named like "db:migrate" and "db:seed", or else a schema. */
-export function setupOf(root: string): string[] {
-  const filesOf = (wanted: RegExp): string[] =>
-    [...scriptsOf(root).keys()]
-      .filter((script) => wanted.test(script))
-      .flatMap((script) => servicesOf(root, script).map(({ entry }) => entry));
-  const schemas = SCHEMAS.map((name) => path.join(root, name)).filter(isFile);
-  const [tables] = [...filesOf(/^(?:db:)?migrate(?::up|:latest)?$/), ...schemas];
-  return tables === undefined ? [] : [tables, ...filesOf(/^(?:db:)?seed$/).slice(0, 1)];
 }
 
 export function existingFile(text: string, advice: string): string {

@@ -20,7 +20,7 @@ const EXAMPLES = {
 };
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
-  const { name, hosts, requests = {}, skipped = {}, ...others } = application;
+  const { name, hosts, requests = {}, skipped = {}, setup = [], ...others } = application;
   const hasEnv = Object.keys(env).length > 0;
   const hostLines = Object.entries(hosts).map(([host, fields]) => {
     if ("server" in fields) return member(host, literal(fields));
@@ -40,6 +40,11 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     member("name", literal(name)),
     ...block("hosts: {", [...hostLines, ...standIns.map(comment)], "},"),
     ...block("requests: {", [...requestLines(requests), ...requestLines(failing).map(comment)], "},"),
+    ...block(
+      "setup: [",
+      setup.map((step) => `${literal(step)},`),
+      "],",
+    ),
     ...Object.entries(others).map(([field, value]) => member(field, literal(value))),
     ...block(
       "skipped: {",

@@ -131,6 +131,14 @@ test.each(["/2", "?db=2"])("a start that hangs is repeated, and an invariant ask
   expect([failures(result), result.restarts]).toEqual([[], { api: 1 }]);
 });
 
+test.each([
+  [3, "setup[0]: expected a file name or { entry }"],
+  [{ entry: "a.js", args: [] }, 'setup[0]: unknown field "args"'],
+  [{ entry: "a.sql" }, "setup[0].entry: is an .sql file"],
+])("the setup step %j is an error", (step, message) => {
+  expect(() => counter({ setup: [step] })).toThrow(message);
+});
+
 test("with Seedbed's SQL engine, all clients begin with the same write at once", () => {
   const hosts = { db: { server: "postgres", engine: "seedbed" }, api: { entry: "./fixtures/counter.cjs", port: 80 } };
   const scenario = application({ name: "a", hosts, requests: { "GET /": {}, "POST /a": {}, "POST /b": {} } });

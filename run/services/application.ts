@@ -9,7 +9,7 @@ import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer } from "./definition.ts";
+import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer, withFile } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
@@ -139,7 +139,9 @@ function withAbsolutePaths(definition: Application, folder: string): Application
   return {
     ...definition,
     hosts: Object.fromEntries(placed),
-    ...(setup === undefined ? {} : { setup: setup.map((file) => path.resolve(folder, file)) }),
+    ...(setup === undefined
+      ? {}
+      : { setup: setup.map((step) => withFile(step, (file) => path.resolve(folder, file))) }),
     ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
   };
 }

@@ -6,6 +6,7 @@ import { parseDuration } from "../../runtime/duration.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
 import {
   type Application,
+  fileOf,
   hasOwnEngine,
   isServer,
   type ProgramHost,
@@ -48,6 +49,7 @@ const program = z.strictObject({
   after: texts.optional(),
   mustRun: z.boolean().optional(),
 });
+const step = program.pick({ entry: true, argv: true, env: true, preload: true });
 const request = z.strictObject({
   to: text.optional(),
   headers: strings.optional(),
@@ -69,7 +71,14 @@ const application = z.strictObject({
   name: text,
   title: text.optional(),
   hosts: z.record(z.string(), z.looseObject({})),
-  setup: texts.optional(),
+  setup: z
+    .array(
+      z.custom(
+        (given) => (typeof given === "object" ? given !== null : text.safeParse(given).success),
+        "expected a file name or { entry }",
+      ),
+    )
+    .optional(),
   requests: z.record(text, z.looseObject({})).optional(),
   client: text.optional(),
   operations: z.int().min(1).max(10_000).optional(),
@@ -109,6 +118,7 @@ export function requireApplication(definition: Application): void {
   conform(application, []);
   for (const [key, host] of Object.entries(definition.hosts))
     conform(isServer(host) ? server : program, ["hosts", key]);
+  for (const [i, each] of (definition.setup ?? []).entries()) if (typeof each !== "string") conform(step, ["setup", i]);
   for (const key of Object.keys(definition.requests ?? {})) conform(request, ["requests", key]);
   for (const i of (definition.invariants ?? []).keys()) conform(invariant, ["invariants", i]);
   requireHosts(definition, complain);
@@ -174,7 +184,11 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
     if (Object.keys(hosts).every((name) => kindOf(name) !== kind))
       complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
   };
-  if (setup.some((file) => file.endsWith(".sql"))) demand("setup", "postgres");
+  for (const [i, each] of setup.entries()) {
+    if (!fileOf(each).endsWith(".sql")) continue;
+    if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
+    demand("setup", "postgres");
+  }
   invariants.forEach(({ sql, redis, database, on, holds }, i) => {
     const path = `invariants[${i}]`;
     const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];

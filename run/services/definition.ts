@@ -92,6 +92,12 @@ export type Invariant = {
   readonly holds?: (state: FinalState) => boolean | undefined;
 };
 
+/**
+ * An `.sql` file, a script, or a script with arguments, such as the command line of a migration tool. Its `env` adds to
+ * that of the first program.
+ */
+export type SetupStep = string | Pick<ProgramHost, "entry" | "argv" | "env" | "preload">;
+
 export type Application = {
   readonly name: string;
   readonly title?: string;
@@ -100,7 +106,7 @@ export type Application = {
    * Scripts and `.sql` files to run once, in order, before any program starts. Scripts get the `env` and
    * `files` of the first program.
    */
-  readonly setup?: readonly string[];
+  readonly setup?: readonly SetupStep[];
   /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
   readonly requests?: { readonly [request: string]: Request };
   /** A file that exports `invoke(operation)`. Default: an HTTP client. */
@@ -130,8 +136,19 @@ export type Application = {
   readonly settle?: Duration;
 };
 
+/** The public type `Application`. Programs may read its `setup` as file names. */
+export type ApplicationOfFiles = Omit<Application, "setup"> & { readonly setup?: readonly string[] };
+
 export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
   return "server" in host;
+}
+
+export function fileOf(step: SetupStep): string {
+  return typeof step === "string" ? step : step.entry;
+}
+
+export function withFile(step: SetupStep, change: (file: string) => string): SetupStep {
+  return typeof step === "string" ? change(step) : { ...step, entry: change(step.entry) };
 }
 
 /** Whether the host runs Seedbed's own SQL engine. */

@@ -1,3 +1,12 @@
 /** `seedbed/services`: the short form of a scenario, for an application with its servers (docs/services.md). */
 export { application } from "./application.ts";
-export type { Application, FinalState, Invariant, ProgramHost, Request, ServerHost } from "./definition.ts";
+export type {
+  Application as ApplicationWithSteps,
+  ApplicationOfFiles as Application,
+  FinalState,
+  Invariant,
+  ProgramHost,
+  Request,
+  ServerHost,
+  SetupStep,
+} from "./definition.ts";

@@ -12,7 +12,7 @@ import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
 import { Connections, hostWith } from "./connections.ts";
-import { isServer, type ProgramHost, type ServerHost } from "./definition.ts";
+import { fileOf, isServer, type ProgramHost, type ServerHost, type SetupStep } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
@@ -36,7 +36,7 @@ export class Supervisor {
   /** Null where no faults are injected. */
   startup: StartupRules | null = null;
   readonly #layout: Layout;
-  readonly #setup: readonly string[];
+  readonly #setup: readonly SetupStep[];
   /** The nodes that have been ready. */
   readonly #ready: Set<string> = new Set();
   readonly #backoffUs: Map<string, number> = new Map();
@@ -49,7 +49,7 @@ export class Supervisor {
   /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
   constructor(
     layout: Layout,
-    setup: readonly string[],
+    setup: readonly SetupStep[],
     channels: { readonly servers?: readonly string[]; readonly programs?: readonly string[] },
   ) {
     this.#channels = channels.servers ?? [];
@@ -62,9 +62,14 @@ export class Supervisor {
     return this.#ready.size === this.#layout.nodes.length;
   }
 
+  get stepsDone(): number {
+    return this.#setupDone;
+  }
+
   /** Why the application is not ready, for a failure's message. */
   get pending(): string {
-    if (this.#setupDone < this.#setup.length) return `${path.basename(this.#setup[this.#setupDone]!)} has not finished`;
+    if (this.#setupDone < this.#setup.length)
+      return `${path.basename(fileOf(this.#setup[this.#setupDone]!))} has not finished`;
     const waiting = this.#layout.nodes.filter(({ name }) => !this.#ready.has(name));
     return waiting
       .map(({ name, port }) => `${name} has not ${port === null ? "started" : `listened on port ${port}`}`)
@@ -82,7 +87,7 @@ export class Supervisor {
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
     const main = guest(entry, { ...options, ...placeOf(entry, definition) });
     const isFirst = this.#layout.programs[0] === node;
-    const steps = isFirst ? this.#setup.map((file) => this.#stepOf(file, definition, dns)) : [];
+    const steps = isFirst ? this.#setup.map((step) => this.#stepOf(step, definition, dns)) : [];
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
     const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
     const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
@@ -99,13 +104,15 @@ export class Supervisor {
     };
   }
 
-  #stepOf(file: string, program: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
+  #stepOf(step: SetupStep, program: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
     const { entry, env = {}, files = [] } = program;
+    const { entry: file, ...own } = typeof step === "string" ? { entry: step, env: {} } : step;
     if (!file.endsWith(".sql")) {
       const fromScript = (each: string): string =>
         path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
       return guest(file, {
-        env,
+        ...own,
+        env: { ...env, ...own.env },
         dns,
         files: files.map(fromScript),
         ...placeOf(file, program),
@@ -190,9 +197,10 @@ export class Supervisor {
 
 /**
  * Where `npm start` would run the program, or a script of its setup. In a workspace that is below /app, which also holds
- * the shared packages. A tool in node_modules runs where the program does.
+ * the shared packages. A tool in node_modules runs where the program does, and as the program it runs in `root`.
  */
 function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions, "root" | "cwd"> {
+  if (root !== undefined && isInPackages(entry) && isInPackages(file)) return { root, cwd: GUEST_ROOT };
   const isTool = file !== entry && isInPackages(file);
   const shared = isTool ? programOf(entry, root).project.root : root;
   const given = shared !== undefined && (file === entry || isWithin(file, shared)) ? { root: shared } : {};

@@ -20,9 +20,10 @@ export class Findings {
   readonly #programs: Map<string, ProgramHost>;
   readonly #usesOwnEngine: boolean;
 
-  constructor({ programs, usesOwnEngine }: LookRequest) {
+  constructor({ programs, usesOwnEngine, postgresAt }: LookRequest) {
     this.#usesOwnEngine = usesOwnEngine;
     this.#programs = new Map(Object.entries(programs));
+    if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
   }
 
   hosts(): Application["hosts"] {

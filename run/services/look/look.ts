@@ -9,7 +9,7 @@ import { guest } from "../../../runtime/guests/guest.ts";
 import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
 import type { Program } from "../../../sim/host.ts";
-import { isServer, type ProgramHost } from "../definition.ts";
+import { fileOf, isServer, type ProgramHost } from "../definition.ts";
 import { candidatesOf } from "./candidates.ts";
 import { Findings } from "./findings.ts";
 import type { Known, Looked, LookRequest, Refused, Spoken } from "./looked.ts";
@@ -30,7 +30,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     const hosts = findings.hosts();
     // Until a program has connected to Postgres, there is no server for SQL.
     const hasPostgres = Object.values(hosts).some((host) => isServer(host) && host.server === "postgres");
-    const setup = request.setup.filter((file) => hasPostgres || !file.endsWith(".sql"));
+    const setup = request.setup.filter((step) => hasPostgres || !fileOf(step).endsWith(".sql"));
     const looked = await withNodeEngine({}, async (engine) => {
       const probe = new Probe(engine, hosts, setup, findings.unserved);
       const found = await lookOnce(probe, findings, request);
@@ -65,6 +65,8 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
     hosts: findings.hosts(),
     spoken,
     missing: findings.missing,
+    tables: probe.tables.found,
+    stepsDone: probe.stepsDone,
     timeoutsMs,
     startupMs: Math.ceil(probe.readyUs / 1000),
     // The emulators' data would pass for growth.

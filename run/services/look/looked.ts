@@ -1,9 +1,9 @@
 /** What `seedbed try` learns of an application before it injects faults: the types that pass between its processes. */
 import type { PlainJson } from "../../../checkers/history.ts";
-import type { Application, ProgramHost } from "../definition.ts";
+import type { Application, ProgramHost, SetupStep } from "../definition.ts";
 
-export type { Application, ProgramHost, Request } from "../definition.ts";
-export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX } from "../definition.ts";
+export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
+export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, withFile } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
@@ -43,7 +43,9 @@ export type Retention = {
 /** File names are absolute. */
 export type LookRequest = {
   readonly programs: { readonly [name: string]: ProgramHost };
-  readonly setup: readonly string[];
+  readonly setup: readonly SetupStep[];
+  /** The address of a Postgres to provide even if no program connects to it. */
+  readonly postgresAt?: string;
   /** A program that uses the service, where there is one: then nothing is guessed. */
   readonly client: string | null;
   /** Whether Postgres is Seedbed's SQL engine, and not PGlite. */
@@ -56,12 +58,23 @@ export type Missing = { readonly address: string; readonly protocol: string | nu
 /** Why Seedbed's SQL engine could not serve the application. */
 export type Refused = { readonly refusal: string };
 
+/** The names of the tables that were created in Postgres, and of those that a statement missed. */
+export type Tables = {
+  readonly created: readonly string[];
+  readonly missing: readonly string[];
+  /** The last error that Postgres reported. */
+  readonly error: string | null;
+};
+
 export type Looked = {
   /** The servers that the programs need, and the programs with their ports. */
   readonly hosts: Application["hosts"];
   /** What the port of each program speaks; absent for a worker, or where nothing was asked. */
   readonly spoken: { readonly [program: string]: Spoken };
   readonly missing: readonly Missing[];
+  readonly tables: Tables;
+  /** How many steps of the setup have succeeded. */
+  readonly stepsDone: number;
   /** Expiry times first, then the durations of timers. */
   readonly timeoutsMs: readonly number[];
   /** When the last program was ready. */

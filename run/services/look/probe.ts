@@ -8,11 +8,12 @@ import type { Engine } from "../../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../../sim/host.ts";
 import { isHandshake } from "../../traffic/tls.ts";
 import { hostWith } from "../connections.ts";
-import { type Application, isServer } from "../definition.ts";
+import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../supervisor.ts";
 import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "./frameworks/fastify.ts";
+import { TableCensus } from "./tables.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
@@ -38,20 +39,23 @@ export class Probe {
   readonly timersMs: Set<number> = new Set();
   /** Of the latest boot of each host. */
   readonly censuses: Map<string, Census> = new Map();
+  readonly tables: TableCensus = new TableCensus();
   /** When the last program started, or first listened. */
   readyUs = 0;
   /** Why Seedbed's SQL engine could not serve the application. The world stops then. */
   refusal: string | null = null;
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
+  readonly #stepCount: number;
   #strayUs = Number.POSITIVE_INFINITY;
 
   /** Connections to the addresses in `missing` fail as they will in the scenario. */
-  constructor(engine: Engine, hosts: Application["hosts"], setup: readonly string[], missing: ReadonlySet<string>) {
+  constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
     this.#supervisor = new Supervisor(this.layout, setup, { programs: [MODULE_LOADED, FASTIFY_CHANNEL] });
     this.#missing = missing;
+    this.#stepCount = setup.length;
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
       this.refusal ??= (record as Undecided).cause;
     });
@@ -73,17 +77,23 @@ export class Probe {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {
         this.censuses.set(node.name, new Census());
-        return program(hostWith(host, { net: this.#watched(host, node) }));
+        return program(hostWith(host, { net: this.tables.watched(this.#watched(host, node)) }));
       };
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
     }
     for (const { name } of this.control.hosts) this.control.boot(name, true);
   }
 
+  get stepsDone(): number {
+    return this.#supervisor.stepsDone;
+  }
+
   /** Why a program has ended by itself; null if none has. */
   get trouble(): string | null {
     const { uncaught, violations } = this.control.world.properties;
     if (violations[0] !== undefined) return String(violations[0].details);
+    if (this.stepsDone < this.#stepCount && this.control.nowUs >= START_US_MAX)
+      return `The setup is stuck: ${this.#supervisor.pending} after ${START_US_MAX / 1_000_000} s.`;
     return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
   }
 

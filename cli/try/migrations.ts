@@ -1,0 +1,213 @@
+/** Finds what creates a project's tables and fills them: its own scripts, its migration tool, or SQL files. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import { type Launch, launchesOf, launchOf } from "./launches.ts";
+import { binOf, foldersIn, isFile, manifestOf, scriptsOf, textOf, workspacesOf } from "./manifest.ts";
+import type { Project } from "./project.ts";
+import { type Command, commandsIn, commandsOf } from "./scripts.ts";
+import { sourceOf } from "./sources.ts";
+
+/** A program, or an .sql file. */
+export type Step = Launch | string;
+
+export type Migrations = {
+  readonly tables: readonly Step[];
+  readonly seeds: readonly Step[];
+  /** The start script runs them before the programs. */
+  readonly isPartOfStart: boolean;
+};
+
+type Tool = {
+  /** The package with its command line. */
+  readonly name: string;
+  readonly command: RegExp;
+  readonly migrate: string;
+  readonly seed?: { readonly verb: string; readonly folder: string };
+  /** Its arguments in a project without a script for it, given the project's files; null if the project does not use it. */
+  readonly usual: (files: readonly string[], folder: string) => readonly string[] | null;
+};
+
+const TOOLS: readonly Tool[] = [
+  {
+    name: "knex",
+    command: /^knex$/,
+    migrate: "migrate:latest",
+    seed: { verb: "seed:run", folder: "seeds" },
+    usual: (files) => flagFor("--knexfile", files, /(?:^|\/)knexfile\.[cm]?[jt]s$/),
+  },
+  {
+    name: "sequelize-cli",
+    command: /^sequelize(?:-cli)?$/,
+    migrate: "db:migrate",
+    seed: { verb: "db:seed:all", folder: "seeders" },
+    usual: (files, folder) =>
+      files.includes(".sequelizerc") || (dependsOn(folder, /^sequelize-cli$/) && hasMigrations(files)) ? [] : null,
+  },
+  {
+    name: "typeorm",
+    command: /^typeorm(?:-ts-node-\w+)?$/,
+    migrate: "migration:run",
+    usual: (files, folder) =>
+      dependsOn(folder, /^typeorm$/) && hasMigrations(files)
+        ? flagFor("-d", files, /(?:data-?source|ormconfig|typeorm\.config)\.[cm]?[jt]s$/i)
+        : null,
+  },
+  {
+    name: "node-pg-migrate",
+    command: /^node-pg-migrate$/,
+    migrate: "up",
+    usual: (files, folder) => (dependsOn(folder, /^node-pg-migrate$/) && hasMigrations(files) ? [] : null),
+  },
+];
+const MIGRATE_SCRIPT = /^(?:db[:-])?(?:migrat(?:e|ions?)(?::(?:up|latest|run|deploy))?|run:migrations?)$/;
+const SEED_SCRIPT = /^(?:db[:-])?seeds?(?::(?:run|all))?(?::(?:dev|relational|postgres))?$/;
+/** A tool's command that names what it does. The others leave that to the caller: `npm run knex migrate:latest`. */
+const VERB = /^(?:[a-z]+:[\w:]+|up|down|create|redo|init|query)$/;
+const SCHEMAS = ["", "db/", "sql/"].flatMap((folder) => [`${folder}schema.sql`, `${folder}init.sql`]);
+const NO_SOURCES = /^(?:dist|build|out|coverage|public|tests?|__tests__|e2e|fixtures|examples?)$/;
+const DEPTH_MAX = 5;
+
+/** Null if the project has none. Throws UsageError if their tool is not installed. */
+export function migrationsOf({ root, launches }: Project): Migrations | null {
+  const home = launches[0]!.folder;
+  const folders = [...new Set([home, root, ...workspacesOf(root)])];
+  const atStart = [root, home].flatMap((folder) => commandsOf(folder, "start")).filter(({ isAwaited }) => isAwaited);
+  const isPartOfStart = atStart.some(({ words }) => words.some((word) => /migrat/i.test(word)));
+  for (const folder of folders) {
+    const files = filesIn(folder, DEPTH_MAX);
+    // The supervisor runs a tool in the directory of the first program.
+    const ofTool = (verbOf: (tool: Tool) => string | undefined): Step[] =>
+      folder === home ? toolSteps(folder, files, verbOf) : [];
+    const ofStart = atStart.flatMap(ownPrograms).filter(({ entry }) => /migrat/i.test(path.relative(root, entry)));
+    const tables = firstOf([
+      () => ofStart.slice(0, 1),
+      () => scriptSteps(folder, MIGRATE_SCRIPT),
+      () => ofTool((tool) => tool.migrate),
+      () => sqlMigrations(folder, files),
+      () =>
+        SCHEMAS.filter((name) => files.includes(name))
+          .slice(0, 1)
+          .map((name) => path.join(folder, name)),
+    ]);
+    if (tables.length === 0) continue;
+    const hasSeeds = ({ seed }: Tool): boolean => files.some((file) => file.split("/").includes(seed?.folder ?? ""));
+    const seeds = firstOf([
+      () => scriptSteps(folder, SEED_SCRIPT),
+      () => ofTool((tool) => (hasSeeds(tool) ? tool.seed?.verb : undefined)),
+      () => prismaSeed(folder),
+    ]);
+    return { tables, seeds, isPartOfStart };
+  }
+  return null;
+}
+
+export function dependsOn(folder: string, name: RegExp): boolean {
+  const { dependencies, devDependencies } = manifestOf(folder);
+  return Object.keys({ ...Object(dependencies), ...Object(devDependencies) }).some((each) => name.test(each));
+}
+
+function firstOf(sources: readonly (() => Step[])[]): Step[] {
+  return sources.reduce<Step[]>((found, source) => (found.length > 0 ? found : source()), []);
+}
+
+/** The project's own program in the first such script that has one. */
+function scriptSteps(folder: string, wanted: RegExp): Step[] {
+  const scripts = [...scriptsOf(folder).keys()].filter((script) => wanted.test(script));
+  const finalOf = (script: string): Command[] => commandsOf(folder, script).filter(({ isAwaited }) => !isAwaited);
+  return scripts.flatMap(finalOf).flatMap(ownPrograms).slice(0, 1);
+}
+
+function ownPrograms(command: Command): Launch[] {
+  return launchesOf(command).filter(({ entry }) => !entry.includes("node_modules"));
+}
+
+/** The installed tool, with the arguments of a script that has this verb, of one without a verb, or its usual ones. */
+function toolSteps(folder: string, files: readonly string[], verbOf: (tool: Tool) => string | undefined): Step[] {
+  const scripts = [...scriptsOf(folder).keys()].filter((script) => !/test|e2e|reset|fresh|docker/.test(script));
+  const isUsual = (script: string): number => Number(MIGRATE_SCRIPT.test(script) || SEED_SCRIPT.test(script));
+  const commands = scripts.sort((x, y) => isUsual(y) - isUsual(x)).flatMap((script) => commandsOf(folder, script));
+  for (const tool of TOOLS) {
+    const verb = verbOf(tool);
+    if (verb === undefined) continue;
+    const calls = commands.filter((command) => command.folder === folder).flatMap((command) => callOf(tool, command));
+    const usual = tool.usual(files, folder);
+    const bare = calls.find(({ argv }) => !argv.some((word) => VERB.test(word)));
+    const flags = bare !== undefined && bare.argv.length > 0 ? bare.argv : (usual ?? bare?.argv);
+    const call =
+      calls.find(({ argv }) => argv.includes(verb)) ??
+      (flags && { ...(bare ?? launchOf("", folder)), argv: [verb, ...flags] });
+    if (call === undefined) continue;
+    const entry = binOf(folder, tool.name);
+    if (entry === null)
+      throw new UsageError(
+        `The migrations need ${tool.name}: npm install --save-dev ${tool.name}, or pass --setup FILE.`,
+      );
+    const source = (word: string): string => {
+      const [, flag = "", name = ""] = /^(-[\w-]+=)?(.*\.[cm]?js)$/.exec(word) ?? [];
+      const file = name === "" ? null : sourceOf(folder, name);
+      return file === null ? word : flag + path.relative(folder, file).replaceAll(path.sep, "/");
+    };
+    return [{ ...call, entry, argv: call.argv.map(source) }];
+  }
+  return [];
+}
+
+/** As `knex …`, or as `ts-node node_modules/knex/bin/cli.js …`. */
+function callOf({ name, command: named }: Tool, command: Command): Launch[] {
+  const { words, ...context } = command;
+  const at = words.findIndex(
+    (word, i) =>
+      word.includes(`node_modules/${name}/`) ||
+      ((i === 0 || word.includes(".bin/")) && named.test(path.basename(word))),
+  );
+  return at < 0
+    ? []
+    : [{ ...launchOf("", context.folder), ...launchesOf(command)[0], ...context, argv: words.slice(at + 1) }];
+}
+
+/** Drizzle's files in the order of its journal, or else Prisma's in the order of their directories. */
+function sqlMigrations(folder: string, files: readonly string[]): Step[] {
+  const journal = files.find((file) => file.endsWith("/meta/_journal.json"));
+  if (journal !== undefined) {
+    const { entries } = manifestOf(folder, journal);
+    return (Array.isArray(entries) ? entries : []).map((entry) => {
+      const file = path.join(folder, journal, "../..", `${entry?.tag}.sql`);
+      if (isFile(file)) return file;
+      throw new UsageError(
+        `${journal} lists ${path.basename(file)}, which does not exist. Restore it, or pass --setup FILE.`,
+      );
+    });
+  }
+  const all = files.filter((file) => /(?:migrations|drizzle)\/[^/]+\/migration\.sql$/.test(file));
+  const homeOf = (file: string): string => path.posix.join(file, "../..");
+  return all.filter((file) => homeOf(file) === homeOf(all[0]!)).map((file) => path.join(folder, file));
+}
+
+function prismaSeed(folder: string): Step[] {
+  const config = /\bseed:\s*(["'`])(.+?)\1/.exec(textOf(path.join(folder, "prisma.config.ts")));
+  const text = String(config?.[2] ?? Object(manifestOf(folder)["prisma"]).seed ?? "");
+  return commandsIn(text, { folder, variables: {}, envFiles: [], words: [], isAwaited: false }).flatMap(ownPrograms);
+}
+
+function flagFor(flag: string, files: readonly string[], wanted: RegExp): string[] | null {
+  const file = files.find((each) => wanted.test(each));
+  return file === undefined ? null : [flag, file];
+}
+
+function hasMigrations(files: readonly string[]): boolean {
+  return files.some((file) => /(?:^|\/)migrations?\//.test(file));
+}
+
+/** Relative paths with "/": sorted, and the files of a directory before its subdirectories. Other packages are left out. */
+function filesIn(folder: string, depth: number): string[] {
+  const own = fs.readdirSync(folder).filter((name) => isFile(path.join(folder, name)));
+  const isSearched = (name: string): boolean =>
+    !NO_SOURCES.test(name) && !isFile(path.join(folder, name, "package.json"));
+  const below = (name: string): string[] =>
+    filesIn(path.join(folder, name), depth - 1).map((file) => `${name}/${file}`);
+  return [
+    ...own.sort((x, y) => (x < y ? -1 : 1)),
+    ...(depth === 0 ? [] : foldersIn(folder).filter(isSearched).flatMap(below)),
+  ];
+}

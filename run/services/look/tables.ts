@@ -1,0 +1,61 @@
+/** Which tables the programs create in Postgres, and which they miss. It is read from the wire, so no log is needed. */
+import type { Net } from "../../../sim/host.ts";
+import { trafficDecoder } from "../../traffic/traffic.ts";
+import type { Tables } from "./looked.ts";
+
+const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."$]+)/gi;
+const ABSENCE = /(?:^|; )ERROR 42P01: relation "([^"]+)" does not exist/g;
+
+export class TableCensus {
+  readonly #created: Set<string> = new Set();
+  readonly #missed: Set<string> = new Set();
+  #error: string | null = null;
+
+  /** A program may look for a table, fail, and then create it. */
+  get found(): Tables {
+    return {
+      created: [...this.#created],
+      missing: [...this.#missed].filter((name) => !this.#created.has(name)),
+      error: this.#error,
+    };
+  }
+
+  watched(net: Net): Net {
+    const connect: Net["connect"] = (to, handlersOf, options) => {
+      const decode = trafficDecoder();
+      let isPostgres = false;
+      const onWrite = (bytes: Uint8Array): void => {
+        isPostgres ||= decode("", { host: "", port: 0 }, bytes)?.["protocol"] === "postgres";
+        if (isPostgres) addNames(this.#created, Buffer.from(bytes).toString(), CREATION);
+      };
+      const onRead = (bytes: Uint8Array): void => {
+        for (const text of (decode("", to, bytes)?.["responses"] ?? []) as readonly string[]) {
+          addNames(this.#missed, text, ABSENCE);
+          this.#error = /(?:^|; )ERROR \w{5}: (.*)/.exec(text)?.[1] ?? this.#error;
+        }
+      };
+      return net.connect(
+        to,
+        (connection) => {
+          const write = (bytes: Uint8Array): boolean => {
+            onWrite(bytes);
+            return connection.write(bytes);
+          };
+          const handlers = handlersOf({ ...connection, write });
+          const onData = (bytes: Uint8Array): void | Promise<void> => {
+            onRead(bytes);
+            return handlers.onData(bytes);
+          };
+          return { ...handlers, onData };
+        },
+        options,
+      );
+    };
+    return { ...net, connect };
+  }
+}
+
+/** Without schema and quotes, and in lower case. */
+function addNames(names: Set<string>, text: string, pattern: RegExp): void {
+  for (const [, name] of text.matchAll(pattern)) names.add(name!.replace(/^.*\.|"/g, "").toLowerCase());
+}
