@@ -61,7 +61,7 @@ const reproSchema = z.strictObject({
   isValidated: z.boolean().optional(),
   /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */
   recorded: z.record(z.string(), z.string()).optional(),
-  /** Guests that ran, with the hash of each bundle. */
+  /** Guests that ran, with the hash of the files of each. */
   programs: z.record(z.string(), z.string()).optional(),
   /** How a shrunk repro came to be (docs/shrinking.md). */
   shrunk: z

@@ -91,7 +91,7 @@ export type RunResult = {
   readonly counts: { readonly [name: string]: number };
   /** Present if the run was validated against its specification. */
   readonly specification?: ValidationResult;
-  /** The SHA-256 of each guest's bundle, by program name. With guests, the digest depends on the exact Node version. */
+  /** A hash of the files that each guest has loaded or read, by program name. With guests, the digest depends on the exact Node version. */
   readonly programs?: { readonly [name: string]: string };
   readonly input: ResolvedInput;
 };

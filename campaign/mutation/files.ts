@@ -29,7 +29,7 @@ export async function findFiles(patterns: readonly string[]): Promise<string[]> 
       `--files ${quoted(pattern)} matches no JavaScript or TypeScript file. Tests, fixtures, declarations${excluded.length > 0 ? ", excluded files" : ""} and node_modules do not count.`,
     );
   });
-  // Node and the bundler load a file by its real path.
+  // Node and guests load a file by its real path.
   return [...new Set(files.map((file) => portable(path.relative(process.cwd(), fs.realpathSync(file)))))].sort();
 }
 

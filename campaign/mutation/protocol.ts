@@ -12,7 +12,7 @@ export type Outcome = {
   /** Besides the verdicts of a run: something was thrown outside of it, or the process ended or was killed. */
   readonly verdict: RunVerdict | "error" | "timeout" | "memory";
   readonly digest: string | null;
-  /** The hash of each guest's bundle. */
+  /** The hash of each guest's files. */
   readonly programs?: RunResult["programs"];
   /** The properties that decided a verdict other than "held", each with the start of its reason. */
   readonly properties: readonly { readonly name: string; readonly reason: string }[];

@@ -27,7 +27,7 @@ import {
   takeOver,
   untilAborted,
 } from "./connection.ts";
-import { GuestBundles } from "./guest-bundles.ts";
+import { GuestVersions } from "./guest-versions.ts";
 import { type Announcement, type ChunkResult, readChunkResult } from "./messages.ts";
 
 /** Some seconds of work: little is lost with a worker. */
@@ -58,7 +58,7 @@ export class Coordinator implements Elsewhere {
   readonly #waiting: Map<string, readonly Task[]> = new Map();
   readonly #stop: AbortController = new AbortController();
   readonly #open: Open[] = [];
-  readonly #bundles: GuestBundles = new GuestBundles();
+  readonly #guests: GuestVersions = new GuestVersions();
   /** Why Redis refuses the heartbeat. Workers cannot find a campaign without it. */
   #refusal: unknown = null;
   #completing: Promise<void> = Promise.resolve();
@@ -149,7 +149,7 @@ export class Coordinator implements Elsewhere {
   async #complete(listener: RemoteListener): Promise<void> {
     await this.#crew.run(this.#options.workers, this.#open.splice(0), (task, result) => {
       if (result.type === "done") {
-        this.#bundles.confirm(result.summary, task.remote);
+        this.#guests.confirm(result.summary, task.remote);
         compare(task, task.remote?.digest, result.summary.digest, listener);
       }
       listener.onResult(task, result);
@@ -215,7 +215,7 @@ export class Coordinator implements Elsewhere {
       else if (found === undefined) unanswered.push(task);
       else if (found.type === "oversize") this.#open.push(task);
       else if (found.type !== "done") listener.onResult(task, found);
-      else if (found.summary.verdict === "held" && this.#bundles.areConfirmed(found.summary))
+      else if (found.summary.verdict === "held" && this.#guests.areConfirmed(found.summary))
         listener.onResult(task, { ...found, details: null });
       else this.#open.push({ ...task, remote: found.summary });
     }

@@ -4,7 +4,7 @@ import type { Looked, LookRequest, Refused } from "../../run/services/look/looke
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 
-/** Bundling large programs, and the first start of Postgres, take most of it. */
+/** Compiling large programs, and the first start of Postgres, take most of it. */
 const LOOK_MS_MAX = 300_000;
 const OUTPUT_BYTES_MAX = 10_000_000;
 

@@ -84,6 +84,8 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
   define("process", process);
   define("globalThis", globals);
   define("global", globals);
+  // reflect-metadata adds a registry that cannot be removed again.
+  define("Reflect", Object.defineProperties({}, Object.getOwnPropertyDescriptors(Reflect)));
   define("WeakRef", StrongRef);
   define("FinalizationRegistry", SilentRegistry);
   define("performance", makePerformance());

@@ -50,7 +50,7 @@ function installed(folder: string): string {
   return project;
 }
 
-/** The first command in a project: nothing is bundled, and Postgres has no image yet. */
+/** The first command in a project: nothing is compiled, and Postgres has no image yet. */
 async function measure(project: string): Promise<void> {
   const words = ["node_modules/seedbed/dist/cli/main.js", "try", "--base", "bench", "--workers", "2"];
   const load = os.loadavg()[0]!;

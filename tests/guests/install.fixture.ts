@@ -7,6 +7,6 @@ import { plainEnv } from "../package/pack.ts";
 /** Test files run side by side, so those that share a folder take turns. */
 export function install(folder: string): void {
   const options = { cwd: path.join(repository, folder), env: plainEnv(), stdio: "pipe" } as const;
-  // Not `npm ci`, which would remove the cached bundles with the packages.
+  // Not `npm ci`, which would remove the cache of compiled modules with the packages.
   execFileSync("flock", [".", "npm", "install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund"], options);
 }

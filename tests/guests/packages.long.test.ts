@@ -2,8 +2,6 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { guest } from "../../runtime/guests/index.ts";
-import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage, repository } from "../docs/pages.ts";
 import { campaign } from "./campaign.fixture.ts";
@@ -23,31 +21,6 @@ test("every package outlives a partition, a kill and a power loss, with one dige
   const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
   expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
 }, 600_000);
-
-test("decorator metadata is emitted where an extended tsconfig.json asks for it, and frames keep their lines", async () => {
-  const folder = fs.realpathSync(temporaryFolder());
-  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
-  const files = {
-    "base.json": '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true, }, } // end',
-    "tsconfig.json": '{ "extends": "./base", "compilerOptions": { "paths": { "@/*": ["./*"] } } }',
-    "store.ts": "export class Store {}\nexport interface Settings { port: number }",
-    "main.ts": `import { Settings, Store as Kept } from "@/store";
-      Reflect.metadata = (key, types) => () => console.log(key, types.map?.((type) => type.name).join());
-      const injectable = (target) => target;
-      @injectable class Service {
-        constructor(readonly store: Kept, readonly settings: Settings, readonly name: string) {
-          console.log(new Error().stack.split("\\n")[1].trim());
-        }
-      }
-      new Service();
-      setInterval(() => {}, 1000);`,
-  };
-  fs.mkdirSync(path.join(folder, "node_modules"));
-  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, name), text);
-  const { lines } = await simulate({ n1: guest(path.join(folder, "main.ts")) }, (control) => control.run(1_000));
-  expect(lines).toContain("design:paramtypes Store,Object,String");
-  expect(lines).toContain("at new Service (/app/main.ts:6)");
-});
 
 const guide = new Map(blocksOf(readPage("docs/guests-redis.md")).map(({ info, text }) => [info.split(" ")[1]!, text]));
 const inTypeScript = new Map([

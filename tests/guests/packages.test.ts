@@ -4,8 +4,6 @@ import { readPage } from "../docs/pages.ts";
 test("guests.md names every package that runs in a test, and no other", () => {
   const installed = ["tests/guests", "scenarios/guests/programs", "runtime/emulators/postgres"]
     .flatMap((folder) => Object.keys(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
-    // It compiles decorators, and is no guest.
-    .filter((name) => name !== "@swc/core")
     // An alias for the older major version.
     .filter((name) => name !== "express4")
     // The page lists Automerge's adapters together with the package.

@@ -52,7 +52,7 @@ function exitOnFailure(module: MainLoop): void {
   module.stackRestore = (pointer) => (hasFailed ? process.exit(1) : stackRestore(pointer));
 }
 
-/** The process that writes the image is not bundled, so it is given the URL of the project's PGlite. */
+/** The process that writes the image is no guest, so it is given the URL of the project's PGlite. */
 function loadPglite(): Promise<typeof import("@electric-sql/pglite")> {
   const url = process.env["SEEDBED_PGLITE"];
   return url === undefined ? import("@electric-sql/pglite") : import(url);

@@ -10,7 +10,7 @@ export const FUNCTION_NAME = "$unction";
 
 type Token = { readonly type: string; value: string };
 
-const CALL = /(?<![\w$.])import(?=\s*\()/g;
+const CALL = /(?<![\w$.])import(?=\s*(?:\(|\/\*))/g;
 const INSIGNIFICANT = /^(?:WhiteSpace|LineTerminatorSequence|\w+Comment)$/;
 
 export function withOwnImports(code: string): string {

@@ -14,8 +14,9 @@ const ADVICE: readonly (readonly [packages: RegExp, instead: string])[] = [
 ];
 
 /** The error for the add-on of a package, or of the project itself. */
-export function addOnError(file: string): Error {
-  const name = packageOf(file)?.replace(/-(?:linux|darwin|win32)-.*/, "") ?? null;
+export function addOnError(file: string, importer: string = file): Error {
+  // The file itself is often in a package for one platform, which users never installed by name.
+  const name = packageOf(importer) ?? packageOf(file);
   const instead = ADVICE.find(([packages]) => packages.test(name ?? file))?.[1];
   return new GuestError(
     name === null ? `The native add-on ${path.posix.basename(file)}` : `The native add-on of the package ${name}`,
@@ -30,7 +31,7 @@ export class AddOns {
 
   /** The error to throw. Its code is that of a missing module, so that a package with a fallback uses it. */
   refuse(file: string, importer: string = file): Error {
-    const error = Object.assign(addOnError(file), { code: "MODULE_NOT_FOUND" });
+    const error = Object.assign(addOnError(file, importer), { code: "MODULE_NOT_FOUND" });
     this.#refusals.set(importer, error);
     return error;
   }

@@ -1,11 +1,11 @@
 /**
- * The bundles of guests that the coordinator has executed itself. A scenario names a guest by a path and does not import
+ * The versions of guests that the coordinator has executed itself. A scenario names a guest by a path and does not import
  * it, so the announced hashes do not cover it: a worker could report "held" for another version of the program.
  */
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { RunSummary } from "../protocol.ts";
 
-export class GuestBundles {
+export class GuestVersions {
   readonly #confirmed: Set<string> = new Set();
 
   /** Whether every guest of a worker's run is known to be the same here. */
@@ -13,7 +13,7 @@ export class GuestBundles {
     return keysOf(remote).every((key) => this.#confirmed.has(key));
   }
 
-  /** Takes a run that was executed here. Throws UsageError where a worker ran it with another bundle. */
+  /** Takes a run that was executed here. Throws UsageError where a worker ran it with other files. */
   confirm(local: RunSummary, remote: RunSummary | undefined): void {
     for (const [name, hash] of Object.entries(local.programs ?? {})) {
       if ((remote?.programs?.[name] ?? hash) === hash) continue;
