@@ -80,7 +80,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     // Plug-in loaders look here to see whether they may load TypeScript.
     _preload_modules: isTypeScript(filename) ? ["tsx"] : [],
     dlopen: (_module: object, file: string) => {
-      throw addOnError(file);
+      throw addOnError(String(file));
     },
     // The variables come from the option `env`, and stacks are always mapped.
     loadEnvFile: () => {},
