@@ -34,7 +34,8 @@ const PROJECTS = {
   Sequelize: {
     "package.json": { devDependencies: { "sequelize-cli": "*" } },
     "config/config.json": { development: { use_env_variable: "DATABASE_URL", dialect: "postgres" } },
-    "migrations/1.js": `exports.up = (query, { INTEGER }) => query.createTable("notes", { id: INTEGER });`,
+    "migrations/1.js": `exports.up = (query, { INTEGER }) => query.createTable("notes", { id: INTEGER })
+      .then(() => query.sequelize.query('CREATE EXTENSION "uuid-ossp"; SELECT uuid_generate_v4()'));`,
     "seeders/1.js": `exports.up = (query) => query.bulkInsert("notes", [{ id: 1 }]);`,
   },
   TypeORM: {

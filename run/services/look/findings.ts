@@ -7,6 +7,8 @@ import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
 const DEFAULT_NAMES = { postgres: "db", redis: "redis", etcd: "etcd" };
+/** Those of PGlite that applications use. */
+const EXTENSIONS = /^(?:uuid-ossp|pgcrypto|citext|pg_trgm|unaccent|hstore|ltree|fuzzystrmatch|btree_gi(?:n|st))$/;
 const TIMEOUTS_MAX = 4;
 /** Shorter ones are outlasted by ordinary faults. Longer ones would make runs too slow. */
 const EXPIRY_MS = { min: 200, max: 600_000 };
@@ -34,8 +36,8 @@ export class Findings {
     this.#programs.set(program, { port, ...this.#programs.get(program)! });
   }
 
-  /** Returns whether the probe has seen a new address. Servers come first: a program may only listen once it has them. */
-  learn({ strays, ports }: Probe): boolean {
+  /** Returns whether the probe has seen a new address or extension. Servers come first: a program may only listen once it has them. */
+  learn({ strays, ports, tables }: Probe): boolean {
     const found = [...strays].map(([address, stray]) => ({
       address,
       stray,
@@ -43,7 +45,7 @@ export class Findings {
     }));
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVER_PORTS, protocol ?? ""));
     for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
-    if (servers.length > 0) return true;
+    if (servers.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
       const isInternal = !/\.[a-z]+:/.test(address) || /\.(?:local|internal):/.test(address);
@@ -82,6 +84,19 @@ export class Findings {
       ...(server === "postgres" && this.#usesOwnEngine ? { engine: "seedbed" } : {}),
       ...(address === `${name}:${SERVER_PORTS[server]}` ? {} : { at: [address] }),
     });
+  }
+
+  /** Returns whether one is new. PGlite loads an extension only when it starts. */
+  #addExtensions(names: ReadonlySet<string>): boolean {
+    const flags = [...names].filter((name) => EXTENSIONS.test(name)).map((name) => `--extension=${name}`);
+    let isNew = false;
+    for (const [name, host] of this.#servers) {
+      const added = flags.filter((flag) => !host.argv?.includes(flag));
+      if (this.#usesOwnEngine || host.server !== "postgres" || added.length === 0) continue;
+      this.#servers.set(name, { ...host, argv: [...(host.argv ?? []), ...added] });
+      isNew = true;
+    }
+    return isNew;
   }
 
   /** One program is a client of another. */

@@ -1,12 +1,14 @@
-/** Which tables the programs create in Postgres, and which they miss. It is read from the wire, so no log is needed. */
+/** Which tables and extensions the programs create in Postgres, and which tables they miss, as read from the wire. */
 import type { Net } from "../../../sim/host.ts";
 import { trafficDecoder } from "../../traffic/traffic.ts";
 import type { Tables } from "./looked.ts";
 
 const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."$]+)/gi;
+const EXTENSION = /\bCREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w"-]+)/gi;
 const ABSENCE = /(?:^|; )ERROR 42P01: relation "([^"]+)" does not exist/g;
 
 export class TableCensus {
+  readonly extensions: Set<string> = new Set();
   readonly #created: Set<string> = new Set();
   readonly #missed: Set<string> = new Set();
   #error: string | null = null;
@@ -26,7 +28,10 @@ export class TableCensus {
       let isPostgres = false;
       const onWrite = (bytes: Uint8Array): void => {
         isPostgres ||= decode("", { host: "", port: 0 }, bytes)?.["protocol"] === "postgres";
-        if (isPostgres) addNames(this.#created, Buffer.from(bytes).toString(), CREATION);
+        if (!isPostgres) return;
+        const text = Buffer.from(bytes).toString();
+        addNames(this.#created, text, CREATION);
+        addNames(this.extensions, text, EXTENSION);
       };
       const onRead = (bytes: Uint8Array): void => {
         for (const text of (decode("", to, bytes)?.["responses"] ?? []) as readonly string[]) {

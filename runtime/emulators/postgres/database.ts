@@ -58,18 +58,31 @@ function loadPglite(): Promise<typeof import("@electric-sql/pglite")> {
   return url === undefined ? import("@electric-sql/pglite") : import(url);
 }
 
+/** One of the extensions that come with PGlite. Its module has it as the only export. */
+async function loadExtension(name: string): Promise<[string, unknown]> {
+  const module: object = await import(`@electric-sql/pglite/contrib/${name.replace("-", "_")}`).catch((cause) => {
+    throw new Error(`--extension: PGlite has no extension ${JSON.stringify(name)}.`, { cause });
+  });
+  return [name, Object.values(module)[0]];
+}
+
 /** Runs initdb where the folder has no database. `settings` are those of postgresql.conf, as "name=value". */
-export async function openDatabase(folder: string, settings: readonly string[]): Promise<PGlite> {
+export async function openDatabase(
+  folder: string,
+  settings: readonly string[],
+  extensions: readonly string[] = [],
+): Promise<PGlite> {
   const { PGlite } = await loadPglite();
   const setup = (_: PGlite, options: Emscripten) => ({
     emscriptenOpts: { ...options, preRun: [...options.preRun, addSync] },
   });
   const own = [...SETTINGS, ...settings].flatMap((setting) => ["-c", setting]);
+  const loaded = extensions.length === 0 ? [] : await Promise.all(extensions.map(loadExtension));
   const database = await PGlite.create({
     dataDir: folder,
     initDbStartParams: ["--wal-segsize=1"],
     startParams: [...PGlite.defaultStartParams.filter((flag) => flag !== "-F"), ...own],
-    extensions: { sync: { name: "sync", setup } },
+    extensions: { sync: { name: "sync", setup }, ...Object.fromEntries(loaded) },
     onStderr: (line: string) => console.error(line),
   });
   exitOnFailure((database as unknown as { Module: MainLoop }).Module);

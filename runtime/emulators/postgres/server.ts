@@ -12,6 +12,7 @@ const { values } = parseArgs({
     bind: { type: "string", default: "127.0.0.1" },
     dir: { type: "string", default: "pgdata" },
     set: { type: "string", short: "c", multiple: true, default: [] },
+    extension: { type: "string", multiple: true, default: [] },
     sql: { type: "string" },
     "idle-ms": { type: "string", default: "2000" },
     image: { type: "string" },
@@ -30,7 +31,7 @@ async function serve(): Promise<void> {
   if (values.image !== undefined) unpackImage(values.image, values.dir);
   // Postgres does not start on a lock file that a power loss has torn. It locks nothing here: PGlite has no real pid.
   rmSync(`${values.dir}/postmaster.pid`, { force: true });
-  const database = await openDatabase(values.dir, values.set);
+  const database = await openDatabase(values.dir, values.set, values.extension);
   if (values.sql !== undefined) await database.exec(values.sql);
   const service = await makeService(database, idleMsMax, values.sql ?? "");
   createServer(service).listen(port, values.bind, () => console.log(`Postgres listens on port ${port}.`));
