@@ -64,8 +64,8 @@ test("a tool that is not installed, and a file that a journal lacks, are errors"
 });
 
 /** The number of steps in the scenario, if the first probe finds these tables and the step `failing` fails. */
-function stepCount(tables, failing = 2) {
-  const found = project({ scripts: { seed: "node seed.js" } }, ["schema.sql", "seed.js"]);
+function stepCount(tables, failing = 2, files = ["schema.sql", "seed.js"]) {
+  const found = project({ scripts: { seed: "node seed.js" } }, files, []);
   const first = {
     hosts: { db: { server: "postgres" } },
     tables: { ...tables, error: null },
@@ -93,4 +93,9 @@ test.each([
 
 test("seeds that fail are left out, and so are failing migrations if no table was missed", () => {
   expect([1, 0].map((failing) => stepCount({ created: [], missing: [] }, failing))).toEqual([1, 0]);
+});
+
+test("a tool that is not installed stops only a program that misses a table", () => {
+  expect(stepCount({ created: ["users"], missing: [] }, 2, [".sequelizerc"])).toBe(0);
+  expect(() => stepCount({ created: [], missing: ["users"] }, 2, [".sequelizerc"])).toThrow("need sequelize-cli");
 });

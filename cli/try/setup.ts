@@ -1,9 +1,10 @@
 /** Decides whether `try` applies a project's migrations, and probes the application again with them. */
 import * as path from "node:path";
 import type { Looked, LookRequest, SetupStep } from "../../run/services/look/looked.ts";
+import { UsageError } from "../../runtime/errors.ts";
 import type { Variables } from "./env-file.ts";
 import type { Environment } from "./environment.ts";
-import { dependsOn, migrationsOf, type Step } from "./migrations.ts";
+import { dependsOn, type Migrations, migrationsOf, type Step } from "./migrations.ts";
 import { invocationOf } from "./programs.ts";
 import type { Project } from "./project.ts";
 
@@ -28,7 +29,13 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
   const hasPostgres = Object.values(first.hosts).some((host) => "server" in host && host.server === "postgres");
   const postgresAt = hasPostgres ? undefined : unseenPostgres(first, project, env);
   if (postgresAt === null || (own.length > 0 && own.length < created.length)) return unchanged;
-  const found = migrationsOf(project);
+  let found: Migrations | null = null;
+  try {
+    found = migrationsOf(project);
+  } catch (error) {
+    if (!(error instanceof UsageError) || missing.length > 0) throw error;
+    if (own.length === 0) say([`continuing without the migrations. ${error.message}`]);
+  }
   if (found === null || (missing.length === 0 && own.length > 0 && !found.isPartOfStart)) return unchanged;
 
   const attempt = (why: string, steps: readonly Step[]): Looked & Pick<Setup, "setup"> => {
