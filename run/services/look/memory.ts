@@ -24,6 +24,8 @@ const PATIENCE_US = 5_000_000;
 const BUDGET_MS = 80_000;
 /** A round that keeps more needs no confirmation, and the next ones might exhaust the heap. */
 const ROUND_BYTES_MAX = 100_000_000;
+/** After a collection, V8 sometimes reports up to 250 KB too much. The least of several readings counts. */
+const COLLECTIONS = 4;
 const CLIENT = "m1";
 
 /** Turns the compilers of this process off for good: their code would pass for growth. */
@@ -109,9 +111,13 @@ class MemoryProbe {
   async #usedBytes(): Promise<number> {
     this.#control.world.prints.length = 0;
     // Native objects go in one collection, and what they held in the next.
-    for (let i = 0; i < 2; i++) await setImmediate().then(() => this.#collect());
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return heapUsed + arrayBuffers;
+    let bytes = Number.POSITIVE_INFINITY;
+    for (let i = 0; i < COLLECTIONS; i++) {
+      await setImmediate().then(() => this.#collect());
+      const { heapUsed, arrayBuffers } = process.memoryUsage();
+      bytes = Math.min(bytes, heapUsed + arrayBuffers);
+    }
+    return bytes;
   }
 }
 
