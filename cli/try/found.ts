@@ -6,10 +6,16 @@ const SERVER_NAMES = { postgres: "Postgres", redis: "Redis", etcd: "etcd" };
 const RESPONSE_CHARS_MAX = 60;
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
+const REFUSAL = /\bGuestError: (.*)/;
 const ABOUT_VARIABLES = [
-  /\benv(?:ironment)? var|\b(?:invalid|missing) env|\.env\b/i,
+  /\benv(?:ironment)? var|\b(?:invalid|missing) env|(?:find|load|open|missing|no) \S*\.env\b/i,
   new RegExp(`${VARIABLE}\\W{1,4}(?:is )?(?:not set|unset|[Rr]equired|[Mm]issing|undefined|must be)`),
   new RegExp(`\\b(?:[Mm]issing|[Ss]et)\\W{1,3}${VARIABLE}`),
+];
+const HINTS: readonly (readonly [patterns: readonly RegExp[], hint: string])[] = [
+  [[/Cannot find module '\.prisma\/|did not initialize yet/], "Generate Prisma's client first: npx prisma generate"],
+  [[/Cannot find module '\.\.?\//], "try runs no build step. If one generates that file, run it once yourself."],
+  [ABOUT_VARIABLES, "If it needs environment variables, put them in .env or pass them with --env NAME=value."],
 ];
 
 /** A 5xx status or no response, without any fault. */
@@ -76,6 +82,15 @@ export function failingLines(looked: Looked): readonly string[] {
     ]);
 }
 
+/** What the failing routes need and Seedbed cannot run, such as a native add-on. Those failures are not the service's. */
+export function refusalLines(looked: Looked): readonly string[] {
+  const refusals = requestsOf(looked).flatMap(({ method, path, log = [] }) => {
+    const refusal = REFUSAL.exec(log.join("\n"))?.[1];
+    return refusal === undefined ? [] : [[refusal, `${method} ${path} fails. ${refusal}`] as const];
+  });
+  return [...new Map(refusals.toReversed()).values()];
+}
+
 function requestsOf({ spoken }: Looked): readonly Known[] {
   return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
 }
@@ -97,13 +112,12 @@ export function failingAdvice(looked: Looked, scenario: string): string {
 
 export function troubleLines({ trouble, printed }: Looked): readonly string[] {
   if (trouble === null) return [];
-  const isAboutVariables = [trouble, ...printed].some((line) => ABOUT_VARIABLES.some((each) => each.test(line)));
+  const lines = [trouble, ...printed];
+  const hint = HINTS.find(([patterns]) => lines.some((line) => patterns.some((each) => each.test(line))))?.[1];
   return [
     trouble,
     ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]),
-    ...(isAboutVariables
-      ? ["If it needs environment variables, put them in .env or pass them with --env NAME=value."]
-      : []),
+    ...(hint === undefined || REFUSAL.test(trouble) ? [] : [hint]),
   ];
 }
 

@@ -11,7 +11,15 @@ import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
 import { engineLines, requireFallback } from "./engine.ts";
 import { Environment } from "./environment.ts";
-import { failingAdvice, failingLines, foundLines, lacksWrites, troubleLines, unservedLines } from "./found.ts";
+import {
+  failingAdvice,
+  failingLines,
+  foundLines,
+  lacksWrites,
+  refusalLines,
+  troubleLines,
+  unservedLines,
+} from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { programsOf, relative } from "./programs.ts";
@@ -96,6 +104,9 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
   const unserved = unservedLines(looked);
   if (unserved.length > 0)
     throw new UsageError([...unserved, `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"));
+  const refusals = refusalLines(looked);
+  if (refusals.length > 0)
+    throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`].join("\n"));
   const failing = failingLines(looked);
   if (failing.length > 0) {
     say([...failing, "", ...(advice.length > 0 ? advice : [`next: ${failingAdvice(looked, scenario)},`, `  ${then}`])]);

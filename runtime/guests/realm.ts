@@ -88,8 +88,8 @@ export function bootGuest(
     // Node's library keeps the real functions of the language for itself: these are as the guards have them.
     primordials: Object.create(internals.primordials, {
       Date: { value: Date },
-      DateNow: { value: () => Date.now() },
-      MathRandom: { value: () => Math.random() },
+      DateNow: { value: Date.now },
+      MathRandom: { value: Math.random },
     }),
   });
   const { runNextTicks } = library.load("internal/process/task_queues")["setupTaskQueue"]();

@@ -1,4 +1,7 @@
 /** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
+import * as path from "node:path";
+import { programOf } from "../../../runtime/guests/project/program.ts";
+import { isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../node-names.ts";
 import type { Application, ProgramHost, ServerHost } from "../definition.ts";
 import { SERVER_PORTS } from "../layout.ts";
@@ -24,7 +27,7 @@ export class Findings {
 
   constructor({ programs, usesOwnEngine, postgresAt }: LookRequest) {
     this.#usesOwnEngine = usesOwnEngine;
-    this.#programs = new Map(Object.entries(programs));
+    this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
     if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
   }
 
@@ -36,7 +39,7 @@ export class Findings {
     this.#programs.set(program, { port, ...this.#programs.get(program)! });
   }
 
-  /** Returns whether the probe has seen a new address or extension. Servers come first: a program may only listen once it has them. */
+  /** Returns whether the probe has seen a new address or extension. Servers come first: a program may need them to listen. */
   learn({ strays, ports, tables }: Probe): boolean {
     const found = [...strays].map(([address, stray]) => ({
       address,
@@ -108,4 +111,11 @@ export class Findings {
     if (isAwaitedBy(listener)) return;
     this.#programs.set(from, { ...caller, after: [...new Set([...(caller.after ?? this.#servers.keys()), listener])] });
   }
+}
+
+/** A program without packages would otherwise see its own directory as /app, and not the one in which it is started. */
+function withRoot(host: ProgramHost): ProgramHost {
+  const { entry, project } = programOf(host.entry, host.root);
+  const root = manifestFolder(path.dirname(entry));
+  return root === null || isWithin(root, project.root) ? host : { ...host, root };
 }

@@ -3,6 +3,7 @@
  * Whenever a program connects to a new address, the application is booted again with what belongs there.
  */
 import * as fs from "node:fs";
+import { stripVTControlCharacters } from "node:util";
 import { withNodeEngine } from "../../../runtime/engine.ts";
 import { UsageError } from "../../../runtime/errors.ts";
 import { guest } from "../../../runtime/guests/guest.ts";
@@ -50,7 +51,9 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
   if (findings.learn(probe)) return null;
   const { trouble, layout, control } = probe;
   const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
-  const printed = control.world.prints.filter(({ host }) => isProgram(host)).map(({ text }) => text);
+  const printed = control.world.prints
+    .filter(({ host }) => isProgram(host))
+    .map(({ text }) => stripVTControlCharacters(text));
   const operations = client === null ? null : await operationsOf(probe, client);
   const spoken: { [program: string]: Spoken } = {};
   for (const [group, ports] of probe.ports) {
@@ -132,7 +135,7 @@ function logDuring({ control }: Probe, client: string, request: string): readonl
   const exits = properties.violations.filter(isDuring).map(({ host, details }) => ({ host, text: String(details) }));
   return [...prints.slice(from + 1, to), ...crashes, ...exits]
     .slice(0, PRINTED_MAX)
-    .map(({ host, text }) => `${host}: ${text}`);
+    .map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
 }
 
 /** Other methods have the right to keep something. */
