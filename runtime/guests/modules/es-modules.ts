@@ -159,7 +159,7 @@ export function markAsCompiled(namespace: Internal): Internal {
 /** What `import` gives for the exports of a CommonJS module. Its members stay current, as they do in compiled code. */
 export function namespaceOf(exports: unknown): Internal {
   const isObject = exports === Object(exports);
-  const namespace: Internal = Object.create(isObject && typeof exports !== "function" ? (exports as object) : null);
+  const namespace: Internal = Object.create(isObject ? (exports as object) : null);
   for (const name of isObject ? Object.getOwnPropertyNames(exports) : []) {
     const enumerable = Object.prototype.propertyIsEnumerable.call(exports, name);
     if (name === "default" || (!enumerable && /^(?:length|name|prototype|arguments|caller)$/.test(name))) continue;

@@ -42,7 +42,7 @@ export class Loader {
   readonly Module: Internal;
   readonly #parts: LoaderParts;
   readonly #locator: Locator;
-  readonly #addOns: AddOns = new AddOns();
+  readonly #addOns: AddOns = new AddOns((filename) => this.#textOf(filename));
   readonly #substitute: ReturnType<typeof makeSubstitutes>;
   readonly #bind: ReturnType<typeof makeScope>;
   readonly #announce: ReturnType<typeof followStacks>;
@@ -128,7 +128,7 @@ export class Loader {
     try {
       this.#run(module, source, undefined);
     } catch (error) {
-      throw this.#addOns.causeOf(error, filename);
+      module.exports = this.#addOns.exportsAfter(error, module);
     }
     this.#report(module);
   }

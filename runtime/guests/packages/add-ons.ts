@@ -1,6 +1,7 @@
 /** Native add-ons cannot run in a simulation. A program that needs one learns which package it is, and what to do. */
 import * as path from "node:path";
 import { GuestError } from "../errors.ts";
+import type { GuestModule } from "../modules/module-class.ts";
 import { packageOf } from "../project/project.ts";
 
 const USE_POSTGRES = "configure the program to use Postgres, which Seedbed provides.";
@@ -29,6 +30,12 @@ export class AddOns {
   /** By the module that asked for the add-on. */
   readonly #refusals: Map<string, Error> = new Map();
 
+  readonly #textOf: (filename: string) => string;
+
+  constructor(textOf: (filename: string) => string) {
+    this.#textOf = textOf;
+  }
+
   /** The error to throw. Its code is that of a missing module, so that a package with a fallback uses it. */
   refuse(file: string, importer: string = file): Error {
     const error = Object.assign(addOnError(file, importer), { code: "MODULE_NOT_FOUND" });
@@ -36,8 +43,38 @@ export class AddOns {
     return error;
   }
 
-  /** What to report if a module has failed with `error`: loaders of add-ons catch the refusal and advise a reinstall. */
-  causeOf(error: unknown, module: string): unknown {
-    return this.#refusals.get(module) ?? error;
+  /**
+   * The exports of a module that has failed with `error`. Programs import packages that they seldom use, so one that lacks
+   * its add-on loads, and throws when it is called. Any other error is thrown now, and so is one that an importer may catch.
+   */
+  exportsAfter(error: unknown, module: GuestModule): object {
+    // Loaders of add-ons catch the refusal and advise a reinstall.
+    const cause = this.#refusals.get(module.filename) ?? error;
+    const isRefusal = [...this.#refusals.values()].includes(cause as Error);
+    const isEntry = module.parent && packageOf(module.parent.filename) !== packageOf(module.filename);
+    if (!isRefusal || !isEntry || !this.#isUnguarded(module)) throw cause;
+    return throwing(() => Object.assign(addOnError(module.filename), { code: "MODULE_NOT_FOUND" }));
   }
+
+  /** Whether each package on the way to this module was imported by a statement at the top level of a file. */
+  #isUnguarded({ filename, parent }: GuestModule): boolean {
+    const name = packageOf(filename);
+    if (name === null || !parent) return true;
+    const isImport = (line: string): boolean =>
+      /^(?:const|let|var|import|export|\} from)\b/.test(line) && !/\btry\b|=>/.test(line) && line.includes(name);
+    const isSame = name === packageOf(parent.filename);
+    return (isSame || this.#textOf(parent.filename).split("\n").some(isImport)) && this.#isUnguarded(parent);
+  }
+}
+
+/** A function that throws, and whose members are such functions. */
+export function throwing(errorOf: () => Error, members: object = {}): object {
+  // biome-ignore lint/complexity/useArrowFunction: it is also called with `new`, and extended
+  const refuse = Object.assign(function (): never {
+    throw errorOf();
+  }, members);
+  const isOpen = (name: string | symbol): boolean => typeof name === "string" && !/^(?:__esModule|then)$/.test(name);
+  return new Proxy(refuse, {
+    get: (target, name) => (name in target || !isOpen(name) ? Reflect.get(target, name) : throwing(errorOf)),
+  });
 }

@@ -25,6 +25,21 @@ test("an add-on, a thread or a process is refused with the name of its package, 
   ]);
 });
 
+test("a package that is imported unconditionally loads without its add-on, and throws when it is called", async () => {
+  const entry = write({
+    "main.mjs": `import { send } from "mailer"; console.log("loaded");
+      try { send(); } catch (error) { console.log(error.message); }`,
+    "node_modules/mailer/index.js": 'const { inline } = require("css");\nexports.send = () => inline("mail");',
+    "node_modules/css/index.js": 'module.exports = require("./binding");',
+    "node_modules/css/binding.js": 'module.exports = require("./css.node");',
+    "node_modules/css/css.node": "",
+  });
+  expect((await runScript(entry)).lines).toEqual([
+    "loaded",
+    expect.stringMatching(/^The native add-on of the package css /),
+  ]);
+});
+
 test("watchers report nothing, and keep a script running until they are closed", async () => {
   const entry = write({
     "main.js": `const fs = require("fs"), changed = () => console.log("changed");

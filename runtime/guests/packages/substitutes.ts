@@ -3,7 +3,7 @@ import { EventEmitter } from "node:events";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { packageOf } from "../project/project.ts";
-import { type AddOns, addOnError } from "./add-ons.ts";
+import { type AddOns, addOnError, throwing } from "./add-ons.ts";
 import { argon2Binding, bcryptBinding } from "./password-hashes.ts";
 
 type Parts = { readonly boot: Boot; readonly process: NodeJS.Process; readonly addOns: AddOns };
@@ -47,12 +47,13 @@ export function makeSubstitutes(
   };
 }
 
-/** Most programs use it only for uploads, so it loads, and throws when it gets an image. */
+/** Programs configure it when they start, and use it only for uploads. */
 function inertSharp(): object {
-  const sharp = (): never => {
-    throw addOnError("/node_modules/sharp/");
-  };
-  return Object.assign(sharp, { cache: () => ({}), concurrency: () => 1, simd: () => false, fit: {}, format: {} });
+  return throwing(() => addOnError("/node_modules/sharp/"), {
+    cache: () => ({}),
+    concurrency: () => 1,
+    simd: () => false,
+  });
 }
 
 /** pino runs its transports in a thread. Here their lines go to standard output, and the transports are not loaded. */
