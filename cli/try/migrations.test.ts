@@ -48,6 +48,11 @@ test.each([
     ["prisma/migrations/2/migration.sql", "prisma/migrations/1/migration.sql", "s.ts"],
     "prisma/migrations/1/migration.sql, prisma/migrations/2/migration.sql, s.ts",
   ],
+  [
+    {},
+    ["10_b.up", "9_a.up", "9_a.down"].map((name) => `migrations/${name}.sql`),
+    "migrations/9_a.up.sql, migrations/10_b.up.sql",
+  ],
   [{ workspaces: ["db"] }, [["db/package.json", {}], "db/migrations/1/migration.sql"], "db/migrations/1/migration.sql"],
 ])("%j with %j runs %s", (manifest, files, expected) => {
   const found = project(manifest, files);

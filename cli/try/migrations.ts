@@ -65,6 +65,7 @@ const SEED_SCRIPT = /^(?:db[:-])?seeds?(?::(?:run|all))?(?::(?:dev|relational|po
 /** A tool's command that names what it does. The others leave that to the caller: `npm run knex migrate:latest`. */
 const VERB = /^(?:[a-z]+:[\w:]+|up|down|create|redo|init|query)$/;
 const SCHEMAS = ["", "db/", "sql/"].flatMap((folder) => [`${folder}schema.sql`, `${folder}init.sql`]);
+const SQL_MIGRATION = /^(.*(?:migrations|drizzle))\/(?:[^/]+\/migration|V?\d[^/]*)\.sql$/;
 const NO_SOURCES = /^(?:dist|build|out|coverage|public|tests?|__tests__|e2e|fixtures|examples?)$/;
 const DEPTH_MAX = 5;
 
@@ -166,7 +167,7 @@ function callOf({ name, command: named }: Tool, command: Command): Launch[] {
     : [{ ...launchOf("", context.folder), ...launchesOf(command)[0], ...context, argv: words.slice(at + 1) }];
 }
 
-/** Drizzle's files in the order of its journal, or else Prisma's in the order of their directories. */
+/** Drizzle's files in the order of its journal, or else Prisma's or other numbered ones in the order of their names. */
 function sqlMigrations(folder: string, files: readonly string[]): Step[] {
   const journal = files.find((file) => file.endsWith("/meta/_journal.json"));
   if (journal !== undefined) {
@@ -179,9 +180,12 @@ function sqlMigrations(folder: string, files: readonly string[]): Step[] {
       );
     });
   }
-  const all = files.filter((file) => /(?:migrations|drizzle)\/[^/]+\/migration\.sql$/.test(file));
-  const homeOf = (file: string): string => path.posix.join(file, "../..");
-  return all.filter((file) => homeOf(file) === homeOf(all[0]!)).map((file) => path.join(folder, file));
+  const homeOf = (file: string): string | undefined => SQL_MIGRATION.exec(file)?.[1];
+  const all = files.filter((file) => homeOf(file) !== undefined && !/[._-](?:down|undo)[._]/.test(file));
+  return all
+    .filter((file) => homeOf(file) === homeOf(all[0]!))
+    .sort(new Intl.Collator("en", { numeric: true }).compare)
+    .map((file) => path.join(folder, file));
 }
 
 function prismaSeed(folder: string): Step[] {

@@ -46,6 +46,11 @@ export class Connections {
     return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
   }
 
+  /** Whether it has lost a connection, and has none left. */
+  get isCutOff(): boolean {
+    return this.#open.size === 0 && this.#lostUs > Number.NEGATIVE_INFINITY;
+  }
+
   /**
    * Whether an unreachable host explains that the program ends now, with this uncaught error or none. `isKnownLost`: the
    * caller knows of one that the connections may not show.

@@ -22,6 +22,8 @@ const BACKOFF_US = { min: 100_000, max: 10_000_000 };
 /** As a startup probe would. Without it, a half-open connection blocks a program without timeouts forever. */
 const START_US_MAX = 30_000_000;
 const SETUP_BYTES_MAX = 4 * MIB;
+/** Begins the part of a migration that undoes it, in the files of dbmate, goose and node-pg-migrate. */
+const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose down|\+migrate down|down migration)\b/im;
 /** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
 const REDIS_FLAGS = {
   appendonly: "yes",
@@ -120,7 +122,7 @@ export class Supervisor {
         reordersFileCalls: true,
       });
     }
-    const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX }));
+    const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
     return async (host) => {
       const answer = await askPostgres(host, this.#layout.server("postgres"), sql);
       if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
@@ -156,6 +158,8 @@ export class Supervisor {
     const probeLater = (): Timer =>
       host.timers.after(START_US_MAX, () => {
         if (connections.isSilentFor(START_US_MAX)) restartLater("it waited too long for its server while starting");
+        // One that only logs the error has nothing left to do, so under Node it would exit.
+        else if (connections.isCutOff) restartLater("it could not reach its server");
         else probe = probeLater();
       });
     let probe = node.port === null || isSetup ? null : probeLater();

@@ -3,10 +3,10 @@ import { run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 import { application } from "./application.ts";
 
-function impatient({ env = {}, ...more } = {}) {
+function impatient({ env = {}, entry = "./fixtures/impatient.cjs", ...more } = {}) {
   const hosts = {
     cache: { server: "redis", at: ["localhost:6379"] },
-    api: { entry: "./fixtures/impatient.cjs", port: 80, env },
+    api: { entry, port: 80, env },
   };
   return application({ name: "impatient", hosts, requests: { "GET /": {} }, operations: 4, ...more });
 }
@@ -29,6 +29,12 @@ test.each([{ kind: "pause" }, { kind: "kill" }, { kind: "partition", shape: "iso
     expect(result.restarts.api).toBeGreaterThan(0);
   },
 );
+
+test("a program that gives up on its server during start-up is restarted too", async () => {
+  const plan = restartDuring({ kind: "kill" });
+  const result = await run(impatient({ entry: "./fixtures/resigned.cjs" }), { seed: "1", settings, plan });
+  expect([failures(result), result.restarts]).toEqual([[], { api: 1 }]);
+});
 
 test("a program that cannot start after the fault either fails the run", async () => {
   const plan = restartDuring({ kind: "pause" });
