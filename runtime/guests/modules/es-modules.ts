@@ -131,15 +131,17 @@ export class EsModule {
   }
 
   #publish(namespace: Internal, name: string | Internal, value: unknown): void {
-    const differs = (key: string, now: unknown): boolean => !Object.is(namespace[key], now) || !(key in namespace);
     // Modules that export each other's names would notify each other forever.
     const isNews =
-      this.#importers.length > 0 &&
-      (typeof name === "string" ? differs(name, value) : Object.keys(name).some((key) => differs(key, name[key])));
+      this.#importers.length > 0 && differs(namespace, typeof name === "string" ? { [name]: value } : name);
     if (typeof name === "string") namespace[name] = value;
     else Object.assign(namespace, name);
     if (isNews) for (const setter of this.#importers) setter(namespace);
   }
+}
+
+function differs(namespace: Internal, exported: Internal): boolean {
+  return Object.keys(exported).some((key) => !Object.is(namespace[key], exported[key]) || !(key in namespace));
 }
 
 /** `import()`: evaluates the module in a later microtask, and takes no virtual time. */

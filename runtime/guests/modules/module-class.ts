@@ -49,7 +49,6 @@ export function makeModuleClass(parts: ModuleParts): Internal {
     this.filename = id;
     this.loaded = false;
     this.children = [];
-    this.paths = Module["_nodeModulePaths"](this.path);
     this.parent = parent;
     parent?.children?.push(this);
   };
@@ -70,6 +69,16 @@ export function makeModuleClass(parts: ModuleParts): Internal {
       this.filename = filename;
       (Module["_extensions"][path.posix.extname(filename)] ?? Module["_extensions"][".js"])(this, filename);
       this.loaded = true;
+    },
+  });
+  // Few modules ever read it.
+  Object.defineProperty(Module["prototype"], "paths", {
+    get(this: GuestModule): string[] {
+      this.paths = Module["_nodeModulePaths"](this.path);
+      return this.paths;
+    },
+    set(this: GuestModule, value: string[]) {
+      Object.defineProperty(this, "paths", { value, writable: true, enumerable: true, configurable: true });
     },
   });
   return Object.assign(Module, loadingMembers(Module, parts), {
@@ -155,15 +164,8 @@ function folderOf(file: string): string {
   return folders.get(file)!;
 }
 
-const searchPaths = new Map<string, readonly string[]>();
-
 function nodeModulePaths(folder: string): string[] {
-  let paths = searchPaths.get(folder);
-  if (paths === undefined) {
-    const parent = path.posix.dirname(folder);
-    const own = path.posix.basename(folder) === "node_modules" ? [] : [path.posix.join(folder, "node_modules")];
-    paths = parent === folder ? own : [...own, ...nodeModulePaths(parent)];
-    searchPaths.set(folder, paths);
-  }
-  return paths.slice();
+  const parent = path.posix.dirname(folder);
+  const own = path.posix.basename(folder) === "node_modules" ? [] : [path.posix.join(folder, "node_modules")];
+  return parent === folder ? own : [...own, ...nodeModulePaths(parent)];
 }
