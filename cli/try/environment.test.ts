@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the references of .env files
+import { sign, verify } from "node:crypto";
 import * as path from "node:path";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -43,12 +44,21 @@ test("values of --env lose only the passwords of servers", () => {
   expect(read({}, { given }).env).toEqual({ JWT_SECRET: "mine", DB: "postgres://app:placeholder@db/app" });
 });
 
-test.each([".env.example", ".example.env", ".env.sample", "env-example-relational"])("%s replaces .env", (name) => {
-  const files = { [name]: "A=1\nJWT_SECRET=\nOIDC_CLIENT_SECRET=", "env-example-document": "A=2" };
-  const { env, notices } = read(files);
-  expect(env).toEqual({ A: "1", JWT_SECRET: "placeholder".padEnd(64, "x"), OIDC_CLIENT_SECRET: "" });
-  expect(notices).toContain(`${name}, because there is no .env`);
-  expect(read({ ...files, ".env": "B=1" }).env).toEqual({ B: "1" });
+test.each([".env.example", ".example.env", ".example-env", ".env.sample", "env-example-relational"])(
+  "%s replaces .env",
+  (name) => {
+    const files = { [name]: "A=1\nJWT_SECRET=\nOIDC_CLIENT_SECRET=", "env-example-document": "A=2" };
+    const { env, notices } = read(files);
+    expect(env).toEqual({ A: "1", JWT_SECRET: "placeholder".padEnd(64, "x"), OIDC_CLIENT_SECRET: "" });
+    expect(notices).toContain(`${name}, because there is no .env`);
+    expect(read({ ...files, ".env": "B=1" }).env).toEqual({ B: "1" });
+  },
+);
+
+test("an example's empty key pair becomes one that works", () => {
+  const { env } = read({ ".env.example": "JWT_PUBLIC_KEY_BASE64=\nJWT_PRIVATE_KEY=" });
+  const signature = sign("sha256", Buffer.from("a"), env.JWT_PRIVATE_KEY);
+  expect(verify("sha256", Buffer.from("a"), Buffer.from(env.JWT_PUBLIC_KEY_BASE64, "base64"), signature)).toBe(true);
 });
 
 test("expansion ends, runs nothing, and inserts values as they are", () => {

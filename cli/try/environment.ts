@@ -1,4 +1,5 @@
 /** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
+import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
 import { exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
@@ -8,6 +9,7 @@ import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 
 /** An example leaves these empty for the user to fill in, and programs do not start without them. */
 const OWN_SECRET = /(?:JWT|COOKIE|SESSION|TOKEN)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
+const OWN_KEY = /JWT_(?:\w+_)?(PUBLIC|PRIVATE)_KEY(_BASE64)?$/;
 const OWN_SECRET_LENGTH = 64;
 /** Configurations of knex and Sequelize, which have a section for each value of NODE_ENV. */
 const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =>
@@ -75,10 +77,19 @@ export class Environment {
     const example = files.length > 0 ? null : (exampleIn(folder) ?? exampleIn(this.#root));
     if (example === null) return Object.assign({}, ...files.map(readEnvFile));
     this.#notices.add(`read ${shown(example)}, because there is no .env`);
-    const entries = Object.entries(readEnvFile(example));
-    const invented = (name: string): string => name.toLowerCase().padEnd(OWN_SECRET_LENGTH, "x");
-    return Object.fromEntries(
-      entries.map(([name, value]) => [name, value || (OWN_SECRET.test(name) ? invented(name) : "")]),
-    );
+    return completed(readEnvFile(example));
   }
+}
+
+/** An example with the secrets and the key pair that it leaves to the user. */
+function completed(example: Variables): Variables {
+  let pair: KeyPairKeyObjectResult | undefined;
+  const invented = (name: string): string => {
+    const [, half, isEncoded] = OWN_KEY.exec(name) ?? [];
+    if (half === undefined) return OWN_SECRET.test(name) ? name.toLowerCase().padEnd(OWN_SECRET_LENGTH, "x") : "";
+    pair ??= generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const pem = (half === "PUBLIC" ? pair.publicKey : pair.privateKey).export({ type: "pkcs1", format: "pem" });
+    return Buffer.from(pem).toString(isEncoded ? "base64" : "utf8");
+  };
+  return Object.fromEntries(Object.entries(example).map(([name, value]) => [name, value || invented(name)]));
 }

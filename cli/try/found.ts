@@ -9,7 +9,7 @@ const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
 const REFUSAL = /\bGuestError: (.*)/;
 const ABOUT_VARIABLES = [
   /\benv(?:ironment)? var|\b(?:invalid|missing) env|(?:find|load|open|missing|no) \S*\.env\b/i,
-  new RegExp(`${VARIABLE}\\W{1,4}(?:is )?(?:not set|unset|[Rr]equired|[Mm]issing|undefined|must be)`),
+  new RegExp(`${VARIABLE}\\W{1,4}(?:is )?(?:not set|unset|[Rr]equired|[Mm]issing|undefined|must be|not allowed)`),
   new RegExp(`\\b(?:[Mm]issing|[Ss]et)\\W{1,3}${VARIABLE}`),
 ];
 const HINTS: readonly (readonly [patterns: readonly RegExp[], hint: string])[] = [
