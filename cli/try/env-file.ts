@@ -10,7 +10,8 @@ import { looksRandom } from "./secrets.ts";
 
 export type Variables = { readonly [name: string]: string };
 
-const EXAMPLE = /^\.?(?:env[._-](?:example|sample|template|dist|defaults)(?:[._-][\w-]+)?|(?:example|sample)[.-]env)$/i;
+const EXAMPLE =
+  /^\.?(?:env(?:\.local|\.dev(?:elopment)?)?[._-](?:example|sample|template|dist|defaults)(?:[._-][\w-]+)?|(?:example|sample)[.-]env)$/i;
 /** Takes the place of a dollar sign that begins no reference. */
 const DOLLAR = "\uf8ff";
 const INHERITED = Object.fromEntries(Object.getOwnPropertyNames(Object.prototype).map((name) => [name, ""]));

@@ -44,16 +44,20 @@ test("values of --env lose only the passwords of servers", () => {
   expect(read({}, { given }).env).toEqual({ JWT_SECRET: "mine", DB: "postgres://app:placeholder@db/app" });
 });
 
-test.each([".env.example", ".example.env", ".example-env", ".env.sample", "env-example-relational"])(
-  "%s replaces .env",
-  (name) => {
-    const files = { [name]: "A=1\nJWT_SECRET=\nOIDC_CLIENT_SECRET=", "env-example-document": "A=2" };
-    const { env, notices } = read(files);
-    expect(env).toEqual({ A: "1", JWT_SECRET: "placeholder".padEnd(64, "x"), OIDC_CLIENT_SECRET: "" });
-    expect(notices).toContain(`${name}, because there is no .env`);
-    expect(read({ ...files, ".env": "B=1" }).env).toEqual({ B: "1" });
-  },
-);
+test.each([
+  ".env.example",
+  ".example.env",
+  ".example-env",
+  ".env.local.example",
+  ".env.sample",
+  "env-example-relational",
+])("%s replaces .env", (name) => {
+  const files = { [name]: "A=1\nJWT_SECRET=\nOIDC_CLIENT_SECRET=", "env-example-document": "A=2" };
+  const { env, notices } = read(files);
+  expect(env).toEqual({ A: "1", JWT_SECRET: "placeholder".padEnd(64, "x"), OIDC_CLIENT_SECRET: "" });
+  expect(notices).toContain(`${name}, because there is no .env`);
+  expect(read({ ...files, ".env": "B=1" }).env).toEqual({ B: "1" });
+});
 
 test("an example's empty key pair becomes one that works", () => {
   const { env } = read({ ".env.example": "JWT_PUBLIC_KEY_BASE64=\nJWT_PRIVATE_KEY=" });

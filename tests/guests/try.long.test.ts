@@ -43,6 +43,8 @@ test("a program that does not start is an error that shows what it printed and w
   );
   expect(alone.stderr).toContain("It could not connect to localhost:3306.");
   expect(alone.code).toBe(EXIT.usage);
+  const idle = await seedbed(["try", "server.js"], { cwd: folderWith("setInterval(() => {}, 1000);") });
+  expect([idle.code, idle.stderr]).toEqual([EXIT.usage, expect.stringContaining("so there is nothing to test.")]);
 }, 600_000);
 
 const PLAIN = `require("http").createServer((_, response) => response.end()).listen(80)`;

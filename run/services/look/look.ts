@@ -76,7 +76,7 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
     retention: layout.nodes.some(({ definition }) => isServer(definition))
       ? null
       : await retentionOf(probe, findings, spoken),
-    trouble,
+    trouble: trouble ?? probe.idleness,
     printed: [...new Set(printed)].slice(-PRINTED_MAX),
     operations,
   };

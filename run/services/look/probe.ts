@@ -97,6 +97,16 @@ export class Probe {
     return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
   }
 
+  /** Why there is nothing to test; null if a program has used the network or its disk. */
+  get idleness(): string | null {
+    const { control, layout } = this;
+    const isBusy = ({ name, definition }: Node): boolean =>
+      isServer(definition) || control.host(name).disk.usedBytes > 0;
+    if (this.trouble !== null || this.ports.size + this.#missing.size > 0 || layout.nodes.some(isBusy)) return null;
+    const seconds = Math.round(control.nowUs / 1_000_000);
+    return `In ${seconds} s no program listened on a port, connected to a server or wrote a file, so there is nothing to test.`;
+  }
+
   async start(): Promise<void> {
     const { control, layout } = this;
     await this.runWhile(START_US_MAX, () => this.trouble === null && !this.#supervisor.isReady);

@@ -33,6 +33,8 @@ const BY_SPECIFIER: ReadonlyMap<string, Make> = new Map([
   ["node-pre-gyp", preGyp],
   ["@mapbox/node-pre-gyp", preGyp],
   ["sharp", inertSharp],
+  // The command line of knex before 0.95 starts Node to list its flags.
+  ["v8flags", noFlags],
 ]);
 
 /** Returns the function that gives the substitute for a specifier, if it has one. */
@@ -45,6 +47,10 @@ export function makeSubstitutes(
     if (specifier === "thread-stream" && packageOf(importer) === "pino") return { exports: logStream(parts) };
     return LOADER_HOOKS.test(specifier) ? { exports: {} } : undefined;
   };
+}
+
+function noFlags({ process }: Parts): object {
+  return (done: (error: null, flags: string[]) => void) => process.nextTick(done, null, []);
 }
 
 /** Programs configure it when they start, and use it only for uploads. */
