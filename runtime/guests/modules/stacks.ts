@@ -15,6 +15,13 @@ export type Frames = { readonly project: Project; readonly sources: Map<string, 
 
 type Format = (global: object, error: object, sites: NodeJS.CallSite[]) => unknown;
 
+/**
+ * Real paths, and Node's dispatch of ticks and timers. Tracing wraps those callbacks, so these frames and the name that V8
+ * infers for an immediate would differ between two runs of one seed.
+ */
+const HIDDEN = /^(?:\/|file:|\w:\\|node:internal\/(?:timers|process\/task_queues)$)/;
+const INFERRED = /(?<=at Immediate\.)_onImmediate(?= )| \[as _onImmediate\]/g;
+
 const ofBoots = new WeakMap<object, Frames>();
 /** For a stack that is first read outside of its boot's events. */
 const latest = new Map<string, readonly [Project, Source]>();
@@ -45,11 +52,11 @@ function install({ internalBinding, requireBuiltin }: Internals): void {
     const isGuest = (site: NodeJS.CallSite): boolean => latest.has(site.getFileName() ?? "");
     if (boot === undefined && !sites.some(isGuest)) return format(global, error, sites);
 
-    const kept = sites.filter((site) => isGuest(site) || !/^(?:\/|file:|\w:\\)/.test(site.getFileName() ?? ""));
+    const kept = sites.filter((site) => isGuest(site) || !HIDDEN.test(site.getFileName() ?? ""));
     const stack = format(global, error, kept);
     if (typeof stack !== "string") return stack;
     const mapped = kept.filter(isGuest).reduce((text, site) => withSourcePlace(text, site, boot), stack);
-    return mapped.replaceAll(":\0", ":");
+    return mapped.replaceAll(":\0", ":").replace(INFERRED, (name) => (name.startsWith(" ") ? "" : "<anonymous>"));
   };
   internalBinding("errors")["setPrepareStackTraceCallback"](formatForGuests);
 }
