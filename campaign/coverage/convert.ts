@@ -18,6 +18,11 @@ export async function emptyCoverage(file: string, libraries: Libraries): Promise
   const found = (await coverageOf(await asScript(file), [], libraries)).get(file);
   if (found === undefined) return undefined;
   const { path, statementMap, fnMap, branchMap, s, f, b } = found;
+  // A compiler adds a constructor to initialize fields.
+  const lines = fs.readFileSync(file, "utf8").split("\n");
+  for (const [id, { name, decl }] of Object.entries(fnMap))
+    if (name === "constructor" && !lines[decl.start.line - 1]?.includes("constructor"))
+      for (const table of [fnMap, f]) Reflect.deleteProperty(table, id);
   return { path, statementMap, fnMap, branchMap, s, f, b };
 }
 

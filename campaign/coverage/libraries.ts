@@ -13,7 +13,7 @@ type ById<T> = { [id: string]: T };
 export type FileCoverage = {
   readonly path: string;
   readonly statementMap: ById<Location>;
-  readonly fnMap: ById<{ readonly name: string; readonly loc: Location }>;
+  readonly fnMap: ById<{ readonly name: string; readonly decl: Location; readonly loc: Location }>;
   readonly branchMap: ById<{ readonly type: string; readonly loc: Location; readonly locations: readonly Location[] }>;
   readonly s: ById<number>;
   readonly f: ById<number>;

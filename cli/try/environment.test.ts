@@ -86,3 +86,10 @@ test("the scenario shows where the variables of a program differ from the shared
   const text = scenarioText({ application: { name: "x", hosts }, env, failing: {}, missing: [], remembers: null });
   expect(text.match(/env.* },$/gm)).toEqual(["env },", 'env: { ...env, B: "2" } },', 'env: { C: "3" } },']);
 });
+
+test("the value of a flag that is named like a secret is replaced", () => {
+  const words = ["--db-password", "abc", "--token=def", "--config", "./a.json", "--port=$PORT", "serve"];
+  expect(new Environment("/nowhere", {}).arguments(words, { PORT: "80" }).join(" ")).toBe(
+    "--db-password placeholder --token=placeholder1 --config ./a.json --port=80 serve",
+  );
+});

@@ -57,9 +57,18 @@ export class Environment {
     return Object.fromEntries(names.map((name) => [name, env.get(name)!]));
   }
 
-  /** An argument of a script, with its variables filled in and without passwords. */
-  argument(word: string, env: Variables): string {
-    return withoutPasswords(expanded(word, env), this.#placeholders);
+  /** The arguments of a script, with its variables filled in and without secrets. */
+  arguments(words: readonly string[], env: Variables): string[] {
+    return words.map((word, i) => {
+      const [, start = "", own, rest = word] = /^(--([\w-]+)=)(.*)$/s.exec(word) ?? [];
+      const flag = own ?? (word.startsWith("-") ? undefined : /^--([\w-]+)$/.exec(words[i - 1] ?? "")?.[1]);
+      const value = expanded(rest, env);
+      // A variable's value has no secret left, or was typed with --env.
+      if (flag === undefined || value !== rest) return start + withoutPasswords(value, this.#placeholders);
+      const masked = withoutSecrets(flag, value, this.#placeholders);
+      if (masked !== value) this.#replaced.add(`--${flag}`);
+      return start + masked;
+    });
   }
 
   /** Without NODE_ENV these tools take the section "development", but the default of guests is "production". */

@@ -26,7 +26,9 @@ export function packageOf(folder: string): string | null {
 export function workspacesOf(root: string): string[] {
   const { workspaces } = manifestOf(root);
   const listed: unknown = Array.isArray(workspaces) ? workspaces : Object(workspaces).packages;
-  const ofPnpm = [...textOf(path.join(root, "pnpm-workspace.yaml")).matchAll(/^\s*-\s*["']?([\w./*-]+)/gm)];
+  const ofPnpm = [
+    ...textOf(path.join(root, "pnpm-workspace.yaml")).matchAll(/(?:^\s*-|(?<=^packages:.*)[[,])\s*["']?([\w./*-]+)/gm),
+  ];
   const patterns = Array.isArray(listed) ? listed.map(String) : ofPnpm.map((match) => match[1]!);
   const below = (folders: string[], part: string): string[] =>
     folders.flatMap((folder) =>

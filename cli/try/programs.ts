@@ -43,7 +43,7 @@ export function invocationOf(
   environment: Environment,
 ): Pick<ProgramHost, "entry" | "env" | "argv" | "preload"> {
   const env = environment.of(launch);
-  const argv = launch.argv.map((word) => environment.argument(word, env));
+  const argv = environment.arguments(launch.argv, env);
   const { entry } = launch;
   const preload = launch.preload.map((name) => (path.isAbsolute(name) ? relative(path.dirname(entry), name) : name));
   return { entry, env, ...(argv.length === 0 ? {} : { argv }), ...(preload.length === 0 ? {} : { preload }) };

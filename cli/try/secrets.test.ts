@@ -10,6 +10,11 @@ const RANDOM = "q7ZxK2mP9vL4tR8wB3nY";
 test.each([
   ["DATABASE_URL", "postgres://app:p@ss/word@db:5432/app?a=b", "postgres://app:placeholder!@db:5432/app?a=b"],
   ["DATABASE_URL", "postgres://app@db/app?password=abc&x=1", "postgres://app@db/app?password=placeholder&x=1"],
+  ["DATABASE_URL", "postgres://app:abc", "postgres://app:placeholder"],
+  ["API", "http://localhost:3000", "http://localhost:3000"],
+  ["ARGS", "--port 80 --password abc", "--port 80 --password placeholder"],
+  ["APP_KEYS", "a,b", "placeholder,placeholder1"],
+  ["SORT_KEY", "createdAt", "createdAt"],
   ["MAIL", "smtp://me@example.com:abc@host", "smtp://me@example.com:placeholder@host"],
   ["REDIS_URL", "redis://:abc@cache", "redis://:placeholder@cache"],
   ["NODES", "redis://:abc@a:1,redis://:abc@b:2", "redis://:placeholder@a:1,redis://:placeholder@b:2"],

@@ -11,6 +11,8 @@ const SECRET_WORD =
 const LAST_SECRET_WORD = /^(?:AUTH|AUTHORIZATION|JWT|COOKIE|SESSION|SIGN|BEARER)$/;
 const LAST_SETTING_WORD =
   /^(?:PREFIX|SUFFIX|HEADER|HOST|HOSTNAME|DOMAIN|FILE|PATH|DIR|ROUTE|ALG|ALGO|ALGORITHM|NAME|MODE|TYPE|STORE|STRATEGY|PROVIDER|DRIVER|ISSUER|AUDIENCE|SCOPES?|ENCODING|FORMAT|REGION|POLICY|REGEX|PATTERN|SUBJECT|TEMPLATE|FIELD|ENABLED|EXPIRY|EXPIRATION|IN|TTL)$/;
+const KEY_OF_DATA =
+  /^(?:(?!.*(?:SECRET|TOKEN|PASS)).*_)?(?:SORT|PARTITION|PRIMARY|FOREIGN|CACHE|ROUTING|SHARD|RANGE)_KEYS?$/;
 const QUANTITY_WORD = /^(?:MAX|MIN|LIMIT|PER|TTL|EXPIR\w+|TIMEOUT|LIFETIME|TOKENS|KEYS)$/;
 /** Names of things that look random and are public. */
 const LAST_PUBLIC_WORD = /^(?:ID|HOST|HOSTNAME|DOMAIN|ALPHABET|CHARSET|BUCKET|NAME|VERSION|SHA|PATH|DIR|FILE)$/;
@@ -24,6 +26,9 @@ const USER_INFORMATION = /([a-z][a-z\d+.-]{0,30}:\/\/)([^\s:/]*)(?::((?:(?![,;]\
 /** What follows the colon in http://localhost:3000/users/@me. */
 const PORT_AND_PATH = /^\d{1,5}(?:\/(?:.*[/=])?|\/?\?.*=[^=]*|\/.*\?.*=[^=]*)$/;
 const PARAMETER = /(?<![\w-])([\w-]+)(["']?\s*(?:=|:(?!\/\/))\s*)('[^']*'|"[^"]*"|[^\s&;,}]+)/g;
+const FLAG = /(?<!\S)--([\w-]+) +((?!-)\S+)/g;
+/** What dotenv leaves of a URL whose unquoted password has a "#". */
+const CUT_URL = /^([a-z][a-z\d+.-]*:\/\/[^\s:/@[]*:)(?!\d*(?:[/?,;]|$))([^\s@]+)$/i;
 const CREDENTIALS = /\b(Bearer|Basic|Token|Bot) +([\w.~+/=-]+)(?=$|["',;])/gi;
 /** A whole URL up to its path, which is kept, or a run of the characters of keys. */
 const RUN = /\w:\/\/[^/\s]*|eyJ[\w-]+\.[\w-]+\.[\w-]*|[\w+-]{16,}={0,2}/g;
@@ -41,7 +46,7 @@ export function withoutSecrets(name: string, value: string, placeholders: Placeh
   const last = words.at(-1) ?? "";
   const endsInSecret = SECRET_WORD.test(last) || LAST_SECRET_WORD.test(last);
   const hasSecretWord = endsInSecret || words.some((word) => SECRET_WORD.test(word));
-  const isSecret = hasSecretWord && !LAST_SETTING_WORD.test(last);
+  const isSecret = hasSecretWord && !LAST_SETTING_WORD.test(last) && !KEY_OF_DATA.test(words.join("_"));
   if (SWITCH.test(value)) return value;
   if (QUANTITY.test(value)) {
     const isPassword = words.some((word) => /PASS|SECRET/.test(word)) && /^(?:PROD|DEV|TEST|ADMIN|ROOT|DB)/.test(last);
@@ -55,10 +60,14 @@ export function withoutSecrets(name: string, value: string, placeholders: Placeh
   if (value.search(PEM_KEY) >= 0) return placeholders.withNewKeys(value);
   if (/^-----BEGIN CERTIFICATE-----/.test(value)) return value;
   const isFile = /^\.{0,2}\/[\w./-]+\.(?:pem|key|json|p8|p12|crt)$/.test(value);
-  if (isSecret && !URL_START.test(value) && !isFile && value.search(CREDENTIALS) !== 0) return placeholders.of(value);
+  if (isSecret && !URL_START.test(value) && !isFile && value.search(CREDENTIALS) !== 0)
+    return last.endsWith("S") && last !== "PASS"
+      ? value.replace(/[^,]+/g, (item) => placeholders.of(item))
+      : placeholders.of(value);
 
   const masked = withoutUserSecrets(value, placeholders)
     .replace(CREDENTIALS, (_, scheme: string, secret: string) => `${scheme} ${placeholders.of(secret)}`)
+    .replace(FLAG, (_, flag: string, text: string) => `--${flag} ${withoutSecrets(flag, text, placeholders)}`)
     .replace(PARAMETER, (all, key: string, sign: string, text: string, at: number, whole: string) => {
       // The user or host of a URL is no parameter.
       if (sign === ":" && /:\/\/[^/\s]*$/.test(whole.slice(0, at))) return all;
@@ -89,6 +98,7 @@ export function looksRandom(text: string): boolean {
 
 function withoutUserSecrets(value: string, placeholders: Placeholders): string {
   return value
+    .replace(CUT_URL, (_, start: string, password: string) => start + placeholders.of(password))
     .replace(USER_INFORMATION, (all, scheme: string, user: string, password?: string) => {
       if (password === "" || PORT_AND_PATH.test(password ?? "")) return all;
       const isWeb = /^(?:http|redis)/i.test(scheme);

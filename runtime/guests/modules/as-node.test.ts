@@ -74,10 +74,11 @@ const PROJECTS = {
       const loaders = { import(file) { return import(file); }, made: Function("return (f) => import(f)")(), evaluated: (f) => eval("import(f)") };
       (async () => { for (const load of Object.values(loaders)) console.log((await load(__dirname + "/es.js")).name); })();`,
     "package.json": json({ type: "module" }),
-    "es.js": `import compiled, { named } from "./compiled.cjs"; import data from "./data.json" with { type: "json" };
+    "es.js": `import compiled, { named } from "./compiled.cjs"; import data from "./data.json" with { type: "json" }; import "./umd.js";
       export const name = [named, compiled.default, data.n].join(); export default 2;`,
     "compiled.cjs": 'exports.__esModule = true; exports.named = "named"; exports.default = "default";',
     "data.json": '{ "n": 3 }',
+    "umd.js": 'if (typeof module === "object") module.exports = 1; else console.log(typeof exports);',
     "awaits.mjs": "await 1;",
   },
   "a workspace with the links of pnpm": {

@@ -151,7 +151,7 @@ export class Loader {
     const hooks = { dependency: (specifier: string) => this.#dependency(specifier, module, source) };
     const load = source.hasImportCalls ? (specifier: unknown) => importWith(hooks, specifier) : undefined;
     const require = source.hasRequire ? requireOf(this.Module, module, this.#main) : undefined;
-    code.call(exports, System, load, load && functionWith(load), exports, require, module, filename, module.path);
+    code.call(exports, System, load, load && functionWith(load), require, filename, module.path, module, exports);
   }
 
   #report({ filename: file, exports }: GuestModule): void {

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { runAs } from "../../guards.ts";
 import type { Assets } from "../files/assets.ts";
 import type { GuestProgram } from "../project/program.ts";
+import { isHiddenFile } from "../project/project.ts";
 import { type ImportKind, isPath, NOT_FOUND } from "./resolver.ts";
 
 const WRITTEN_ENDINGS = ["", ".js", ".json", "/index.js"];
@@ -66,7 +67,7 @@ export class Locator {
     const found = resolver.resolve(wanted, from ?? wanted, kind);
     if ("code" in found) return found;
     const isInstalled = found.isPackage || (wanted !== specifier && specifier.includes("/node_modules/"));
-    if (!isInstalled && !project.shows(found.file)) return { code: NOT_FOUND[kind] };
+    if (isInstalled ? isHiddenFile(found.file) : !project.shows(found.file)) return { code: NOT_FOUND[kind] };
     const name = runAs(null, () => project.admit(found.file));
     this.#known.reals.set(name, found.file);
     return name;

@@ -13,12 +13,11 @@ import { inScope, type ScopedCode } from "./scope.ts";
 import { type Format, transform } from "./transform.ts";
 import { isTypeScript } from "./tsconfig.ts";
 
-/** In the order in which a module's function takes them. */
-const PARAMETERS = ["System", IMPORT_NAME, FUNCTION_NAME, "exports", "require", "module", "__filename", "__dirname"];
-/** The ES modules of packages test for `require` and `__dirname`. A project's own may rely on a compiler for them. */
-const MODULE_PARAMETER_COUNT = 3;
+/** In the order in which a module's function takes them. It declares only the first few if it is an ES module. */
+const PARAMETERS = ["System", IMPORT_NAME, FUNCTION_NAME, "require", "__filename", "__dirname", "module", "exports"];
 
 const USES_COMMONJS = /\brequire\s*\(|\bmodule\.exports\b|(?<![\w$.])exports\.\w/;
+const UMD = /\btypeof (?:module|exports)\b/;
 const TYPESCRIPT_COMMONJS = /^\s*(?:export\s*=|(?:export\s+)?import\s+[\w$]+\s*=\s*require\s*\()/m;
 const MAP_COMMENT = /\/\/[#@] sourceMappingURL=(\S+)\s*$/;
 
@@ -42,11 +41,11 @@ export class Source {
   constructor(file: string, contents: string) {
     this.file = file;
     this.text = contents.replace(/^\uFEFF/, "").replace(/^#!/, "//");
-    this.hash = hashOf(contents);
     const { text } = this;
     const isDeclared = /\.m[jt]s$/.test(file) || (!/\.c[jt]s$/.test(file) && isInModulePackage(file));
     const needsCompiler = isTypeScript(file) || file.endsWith(".jsx");
-    const mayBeScript = !isDeclared || (file.endsWith(".js") && !isInPackages(file) && USES_COMMONJS.test(text));
+    const mayBeScript =
+      !isDeclared || (file.endsWith(".js") && !isInPackages(file) && USES_COMMONJS.test(text) && !UMD.test(text));
     const isScript = !needsCompiler && mayBeScript && isValidScript(text);
     this.format = isScript || (!isDeclared && exportsAsCommonJs(text)) ? "commonjs" : "module";
     this.isCompiled = this.format === "module" && needsCompiler && !isDeclared;
@@ -57,6 +56,8 @@ export class Source {
       ? null
       : transform(file, text.replace(MAP_COMMENT, ""), this.format, ownMap?.text ?? null);
     this.#code = withOwnImports(compiled?.code ?? text);
+    // With the code, so that it changes with tsconfig.json too.
+    this.hash = hashOf(contents + (compiled?.code ?? ""));
     this.hasImportCalls = this.#code.includes(IMPORT_NAME);
     this.#map = () => (compiled === null ? ownMap : { text: compiled.map(), file: ownMap?.file ?? file });
   }
@@ -86,7 +87,7 @@ export class Source {
   codeAs(name: string): ScopedCode {
     let code = this.#scripts.get(name);
     if (code === undefined) {
-      const [head, tail] = inScope(this.hasRequire ? PARAMETERS : PARAMETERS.slice(0, MODULE_PARAMETER_COUNT));
+      const [head, tail] = inScope(this.#parameters());
       const url = registerGuestScript({ file: this.file, code: this.#code, offset: head.length + 1, map: this.#map });
       const text = `${head}\n${this.#code}\n${tail}\n//# sourceMappingURL=${url}`;
       code = runAs(null, () =>
@@ -95,6 +96,13 @@ export class Source {
       this.#scripts.set(name, code);
     }
     return code;
+  }
+
+  /** The ES modules of packages test for `require` and `__dirname`. A project's own may rely on a compiler for them. */
+  #parameters(): readonly string[] {
+    if (this.format === "commonjs" || this.isCompiled) return PARAMETERS;
+    if (!this.hasRequire) return PARAMETERS.slice(0, PARAMETERS.indexOf("require"));
+    return PARAMETERS.slice(0, PARAMETERS.indexOf(this.text.includes("require.main") ? "exports" : "module"));
   }
 }
 

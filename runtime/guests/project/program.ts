@@ -12,6 +12,7 @@ import { type Source, sourceOf } from "../modules/source.ts";
 import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
 import {
   ancestorsOf,
+  isHiddenFile,
   isInPackages,
   isWithin,
   manifestFolder,
@@ -90,7 +91,7 @@ function follow(entry: string, top: string | null, resolver: Resolver): { files:
       );
       if ("code" in found && isDeclared && !source!.isCompiled)
         throw cannotLoad(entry, `Could not resolve ${quoted(specifier)} (${placeOf(specifier, source!, entry)})`);
-      if ("code" in found) continue;
+      if ("code" in found || isHiddenFile(found.file)) continue;
       const isOwn = !found.isPackage || (top !== null && isWithin(found.file, top));
       const holder = packagesHolder(found.file);
       if (holder !== null && isWithin(entry, holder)) holders.add(holder);

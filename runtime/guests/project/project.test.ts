@@ -14,7 +14,8 @@ test("secrets, version control and what lies outside of the project are invisibl
   const hidden = [".env", ".env.local", "config/test.env", ".git/config", ".npmrc", "link", "alias", "../outside.js"];
   const files = {
     "main.js": `${READ} console.log(${JSON.stringify(hidden)}.map(read).join(), read("config/a"), fs.readdirSync(".").join());
-      for (const name of ["../outside.js", "./link"]) try { require(name); } catch (error) { console.log(error.code); }`,
+      for (const name of ["../outside.js", "./link"]) try { require(name); } catch (error) { console.log(error.code); }
+      try { require("./.env"); } catch (error) { console.log(error.code); }`,
     "package.json": "{}",
     ...Object.fromEntries(hidden.map((name) => [name, "exports.secret = 1;"])),
     link: "-> ../outside.js",
@@ -23,6 +24,7 @@ test("secrets, version control and what lies outside of the project are invisibl
   };
   expect((await runScript(write(files))).lines).toEqual([
     `${hidden.map(() => "ENOENT").join()} shown config,main.js,node_modules,package.json`,
+    "MODULE_NOT_FOUND",
     "MODULE_NOT_FOUND",
     "MODULE_NOT_FOUND",
   ]);
@@ -87,8 +89,10 @@ test("paths, stacks and the digest do not depend on where the project and its li
 
 test("the hash of a program changes with any file that it has loaded or read", async () => {
   const files = {
-    "main.js": `${READ} require("./" + "late"); require("one"); read("view"); setInterval(() => {}, 1e3);`,
+    "main.js": `${READ} require("./" + "late"); require("one"); require("./typed"); read("view"); setInterval(() => {}, 1e3);`,
     "late.js": "",
+    "typed.ts": "export class A { field; }",
+    "tsconfig.json": '{ "compilerOptions": { "target": "ES2021" } }',
     "node_modules/one/index.js": "1",
     view: "2",
     unused: "3",
@@ -102,8 +106,8 @@ test("the hash of a program changes with any file that it has loaded or read", a
     return hash;
   };
   const hashes = [];
-  for (const name of ["new", "unused", "late.js", "node_modules/one/index.js", "view"])
+  for (const name of ["new", "unused", "late.js", "node_modules/one/index.js", "view", "tsconfig.json"])
     hashes.push(await hashWith(name));
   expect(hashes[1]).toBe(hashes[0]);
-  expect(new Set(hashes).size).toBe(4);
+  expect(new Set(hashes).size).toBe(5);
 });

@@ -70,14 +70,14 @@ export class Project {
     const located = this.locate(guest);
     const real = located === null || isHidden(guest) ? null : realOrNull(located);
     if (real === null) return null;
-    const isLinkedPackage = guest.includes("/node_modules/") && !isHidden(path.basename(real));
+    const isLinkedPackage = guest.includes("/node_modules/") && !isHiddenFile(real);
     return isLinkedPackage || this.shows(real) ? real : null;
   }
 
   /** Whether the guest may see a real path: a visible one, or a directory on the way to one. */
   shows(real: string): boolean {
     if (this.#isVisible(real)) return true;
-    return isWithin(real, this.root) && [this.#top, ...this.#files].some((each) => isWithin(each, real));
+    return isWithin(real, this.root) && [this.#top, ...this.#files].some((each) => isWithin(path.dirname(each), real));
   }
 
   /** The names in a directory that exists only to hold linked packages. */
@@ -98,6 +98,12 @@ export class Project {
 /** Whether a path in the guest's form has a part that guests never see. */
 export function isHidden(guest: string): boolean {
   return CACHE.test(guest) || guest.split("/").some((name) => HIDDEN_NAME.test(name) && !EXAMPLE_NAME.test(name));
+}
+
+/** The same for a real path, of which only the part within its package counts. */
+export function isHiddenFile(real: string): boolean {
+  const holder = packagesHolder(real);
+  return isHidden(holder === null ? path.basename(real) : posixOf(path.relative(holder, real)));
 }
 
 export function isInPackages(file: string): boolean {
