@@ -107,16 +107,19 @@ test("the reader of pm2 files returns the strings of JSON, and ends on any text"
   fc.assert(fc.property(apps, fc.nat(60), holds), { seed: 1 });
 });
 
-test("a workspace without a start script starts its packages", () => {
-  const root = folderWith({
-    "package.json": { scripts: { dev: "turbo dev" } },
-    "pnpm-workspace.yaml": "packages:\n  - 'apps/*'\n",
-    "apps/api/package.json": { scripts: { dev: "tsx a.ts" } },
-    "apps/api/a.ts": "",
-    "apps/web/package.json": { scripts: { dev: "next dev" } },
-  });
-  expect(projectOf([], root).launches).toMatchObject([{ entry: path.join(root, "apps/api/a.ts") }]);
-});
+test.each(["\n  - 'apps/*'", ' ["libs/*", "apps/*"]'])(
+  "a workspace without a start script starts its packages: %j",
+  (list) => {
+    const root = folderWith({
+      "package.json": { scripts: { dev: "turbo dev" } },
+      "pnpm-workspace.yaml": `packages:${list}\n`,
+      "apps/api/package.json": { scripts: { dev: "tsx a.ts" } },
+      "apps/api/a.ts": "",
+      "apps/web/package.json": { scripts: { dev: "next dev" } },
+    });
+    expect(projectOf([], root).launches).toMatchObject([{ entry: path.join(root, "apps/api/a.ts") }]);
+  },
+);
 
 test.each([
   [{ scripts: { start: "node dist/main.js" } }, ["src/main.ts", "dist/main.js"], ["src/main.ts"]],
