@@ -17,6 +17,7 @@ import { Assets } from "./files/assets.ts";
 import { foldersOf, makeFiles } from "./files/binding.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
+import { collectIfLarge } from "./garbage.ts";
 import { completeGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
@@ -42,6 +43,7 @@ export function bootGuest(
   role: "service" | "client",
 ): { readonly exports: Internal } {
   finishEarlierBoots();
+  collectIfLarge();
   // First, so that a result names its guests also where this Node cannot run them.
   const fingerprint = startFingerprint(host, program.name);
   fingerprint(sourceOf(program.entry).hash);
