@@ -7,7 +7,7 @@
 import type { HostGlobals } from "../../sim/engine.ts";
 import { wallMs } from "./clocks.ts";
 import { bindContext } from "./contexts.ts";
-import { type AnyFunction, GuardError, nodeRequire, type Owner, type Replace, simulate } from "./kit.ts";
+import { type AnyFunction, GuardError, nodeRequire, type Owner, perHost, type Replace, simulate } from "./kit.ts";
 
 const BYTES_MAX = 2 ** 31 - 1;
 const RANDOM_VALUES_BYTES_MAX = 65_536;
@@ -19,10 +19,17 @@ function fill(owner: HostGlobals, target: Uint8Array): Uint8Array {
   return target;
 }
 
+/** The callbacks of node:crypto that a boot still waits for. They keep a guest running. */
+export const pendingJobsOf: (owner: HostGlobals) => { count: number } = perHost(() => ({ count: 0 }));
+
 /** Calls back with the result in the next event, as a result of Node's thread pool would come at some later time. */
 function later(owner: HostGlobals, callback: unknown, ...results: unknown[]): void {
   const bound = bindContext(callback as (...args: unknown[]) => unknown);
-  owner.after(0, () => void bound(...results));
+  pendingJobsOf(owner).count++;
+  owner.after(0, () => {
+    pendingJobsOf(owner).count--;
+    bound(...results);
+  });
 }
 
 function uuidOf(bytes: Uint8Array, version: number): string {

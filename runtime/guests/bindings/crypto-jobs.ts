@@ -1,4 +1,6 @@
 /** The jobs of Web Crypto, which Node runs on its thread pool. Here each is computed at once, and ends in a later event. */
+import { pendingJobsOf } from "../../guards/chance.ts";
+import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
@@ -7,6 +9,8 @@ type NativeJob = new (...args: unknown[]) => { run(): [error: Error | undefined,
 /** Node's crypto binding with such jobs. library/web-crypto.ts keeps away those that would draw random numbers. */
 export function makeCryptoJobs(boot: Boot): Internal {
   const real = boot.internals.internalBinding("crypto");
+  const pending = pendingJobsOf(current()!); // called in the boot's first event
+  boot.waiting.add({ hasRef: () => pending.count > 0 });
   const deferring = (Native: NativeJob): object =>
     function Job(mode: number, ...args: unknown[]): object {
       const native = new Native(real["kCryptoJobSync"], ...args);

@@ -57,3 +57,12 @@ test("what a program adds to Reflect, even permanently, stays in its boot", asyn
   });
   for (const _ of [1, 2]) expect((await runScript(entry)).lines).toEqual(["undefined"]);
 });
+
+test("a script does not end while it waits for a callback of node:crypto", async () => {
+  const entry = write({
+    "main.mjs": `import { randomBytes } from "node:crypto"; import { setTimeout } from "node:timers/promises";
+      for (let i = 0; i < 30; i++) await setTimeout(10).then(() => new Promise((done) => randomBytes(1, done)));
+      console.log("done");`,
+  });
+  expect((await runScript(entry)).lines).toEqual(["done"]);
+});
