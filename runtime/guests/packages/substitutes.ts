@@ -30,6 +30,7 @@ const BY_SPECIFIER: ReadonlyMap<string, Make> = new Map([
   [ADD_ON, addOnOf],
   ["bindings", finder],
   ["node-gyp-build", finder],
+  ["node-gyp-build-optional-packages", finder],
   ["node-pre-gyp", preGyp],
   ["@mapbox/node-pre-gyp", preGyp],
   ["sharp", inertSharp],
