@@ -60,13 +60,14 @@ export class Locator {
   }
 
   #inProject(specifier: string, importer: string, kind: ImportKind): string | { readonly code: string } {
-    const { project, resolver } = this.#program;
-    const wanted = path.posix.isAbsolute(specifier) ? project.locate(path.posix.normalize(specifier)) : specifier;
+    const { project, resolver, absolute } = this.#program;
+    const isOfGuest = path.posix.isAbsolute(specifier) && !absolute.has(specifier);
+    const wanted = isOfGuest ? project.locate(path.posix.normalize(specifier)) : specifier;
     const from = this.#known.reals.get(importer) ?? project.locate(importer);
     if (wanted === null || (from === null && wanted === specifier)) return { code: NOT_FOUND[kind] };
     const found = resolver.resolve(wanted, from ?? wanted, kind);
     if ("code" in found) return found;
-    const isInstalled = found.isPackage || (wanted !== specifier && specifier.includes("/node_modules/"));
+    const isInstalled = found.isPackage || (path.isAbsolute(specifier) && specifier.includes("/node_modules/"));
     if (isInstalled ? isHiddenFile(found.file) : !project.shows(found.file)) return { code: NOT_FOUND[kind] };
     const name = runAs(null, () => project.admit(found.file));
     this.#known.reals.set(name, found.file);

@@ -31,6 +31,8 @@ export type GuestProgram = {
   readonly resolver: Resolver;
   /** The real paths of its own files, as far as their imports show without running them. */
   readonly files: readonly string[];
+  /** The real paths by which they import a module. Any other absolute path is one of the guest. */
+  readonly absolute: ReadonlySet<string>;
   /** The guest's paths of the directories that hold those files, apart from packages. */
   readonly folders: readonly string[];
 };
@@ -58,12 +60,12 @@ function inspect(given: string, givenRoot: string | undefined, resolver: Resolve
     throw new UsageError(`root must be a directory that holds ${quoted(given)}, found ${quoted(givenRoot)}.`);
   const start = packagesHolder(entry) ?? path.dirname(entry);
   const found = wanted ?? topOf(start);
-  const { files, holders } = follow(entry, found, resolver);
+  const { files, holders, absolute } = follow(entry, found, resolver);
   const own = files.filter((file) => !isInPackages(file)).map((file) => path.dirname(file));
   const root = wanted === undefined ? commonFolder([start, ...own, ...holders]) : commonFolder([wanted, ...own]);
   const project = new Project(root, found ?? commonFolder([start, ...own]), files);
   const folders = [...new Set(own)].map((folder) => project.guestPath(folder)!).sort(); // the root holds them
-  return { entry, name: project.admit(entry), project, resolver, files, folders };
+  return { entry, name: project.admit(entry), project, resolver, files, absolute, folders };
 }
 
 /** The root of the workspace, or else the directory of the nearest package.json. */
@@ -75,10 +77,14 @@ function topOf(folder: string): string | null {
 }
 
 /** The program's own files, and the directories above it whose node_modules it uses. */
-function follow(entry: string, top: string | null, resolver: Resolver): { files: string[]; holders: string[] } {
+function follow(
+  entry: string,
+  top: string | null,
+  resolver: Resolver,
+): Pick<GuestProgram, "files" | "absolute"> & { readonly holders: readonly string[] } {
   /** Whether only `import` declarations lead to each file, so that Node reads it before it runs any code. */
   const files = new Map([[entry, true]]);
-  const holders = new Set<string>();
+  const [holders, absolute] = [new Set<string>(), new Set<string>()];
   for (const [file, isNeeded] of files) {
     const source = read(file, isNeeded, entry);
     for (const specifier of source?.specifiers() ?? []) {
@@ -92,6 +98,7 @@ function follow(entry: string, top: string | null, resolver: Resolver): { files:
       if ("code" in found && isDeclared && !source!.isCompiled)
         throw cannotLoad(entry, `Could not resolve ${quoted(specifier)} (${placeOf(specifier, source!, entry)})`);
       if ("code" in found || isHiddenFile(found.file)) continue;
+      if (path.isAbsolute(specifier)) absolute.add(specifier);
       const isOwn = !found.isPackage || (top !== null && isWithin(found.file, top));
       const holder = packagesHolder(found.file);
       if (holder !== null && isWithin(entry, holder)) holders.add(holder);
@@ -102,7 +109,7 @@ function follow(entry: string, top: string | null, resolver: Resolver): { files:
       if (!files.has(found.file)) files.set(found.file, isDeclared);
     }
   }
-  return { files: [...files.keys()], holders: [...holders].filter((holder) => isWithin(entry, holder)) };
+  return { files: [...files.keys()], absolute, holders: [...holders].filter((holder) => isWithin(entry, holder)) };
 }
 
 function read(file: string, isNeeded: boolean, entry: string): Source | null {

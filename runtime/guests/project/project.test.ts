@@ -30,6 +30,12 @@ test("secrets, version control and what lies outside of the project are invisibl
   ]);
 });
 
+test("a program may import a file by its real path", async () => {
+  const library = write({ "library.mjs": 'export { n } from "./n.mjs";', "n.mjs": "export const n = 1;" });
+  const entry = write({ "main.mjs": `import { n } from ${JSON.stringify(library)}; console.log(n);` });
+  expect((await runScript(entry)).lines).toEqual(["1"]);
+});
+
 test("files shows more, and seesProject less", async () => {
   const entry = write({
     "main.js": `${READ} console.log(read(".env"), read("data"), read("../x"));`,
