@@ -27,8 +27,8 @@ test.each(["global", "undeclared", "setter", "polyfill", "defaults", "process", 
   },
 );
 
-test.each(["transfer", "watch"])("%s does not reach the real event loop", async (habit) => {
-  expect(await linesOf("habits.cjs", { argv: [habit] })).toEqual([
+test("a transfer does not reach the real event loop", async () => {
+  expect(await linesOf("habits.cjs", { argv: ["transfer"] })).toEqual([
     expect.stringContaining("cannot run in a simulation"),
   ]);
 });

@@ -113,7 +113,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const own = project.at("measured");
     own.write(PROJECT);
     const campaign = "seedbed campaign measured.scenario.mjs --seeds 1..2 --workers 1 --coverage --out out";
-    expect(await own.expect(campaign)).toContain("code coverage of 9 files in 2 runs");
+    expect(await own.expect(campaign)).toContain("code coverage of 8 files in 2 runs");
     const unexecuted = unexecutedIn(own.read("out/coverage/lcov.info"));
     for (const [file, lines] of Object.entries(unexecuted)) expect(lines, file).toEqual(markedGaps(file).never);
     expect(own.has("out/coverage/index.html")).toBe(true);

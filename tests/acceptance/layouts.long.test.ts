@@ -61,9 +61,10 @@ const LAYOUTS: readonly Layout[] = [
     name: "with pnpm, without hoisting, next to the newest versions",
     node: 22,
     install: async (root) => {
-      // pnpm refuses an install until the build script of esbuild, which is not needed, is allowed or denied.
+      // pnpm refuses an install until the build scripts of esbuild and swc, which are not needed, are allowed or denied.
       root.write({
-        "pnpm-workspace.yaml": "hoist: false\nallowBuilds:\n  esbuild: false\n  msgpackr-extract: false\n",
+        "pnpm-workspace.yaml":
+          "hoist: false\nallowBuilds:\n  '@swc/core': false\n  esbuild: false\n  msgpackr-extract: false\n",
       });
       const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 abstract-level@3.1.1 ${PGLITE}@0.6.4 pg@8.23.1`;
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);

@@ -37,7 +37,8 @@ test("try finds a lost update without an invariant, and shows the statements of 
     String.raw`A: api (?:\([^)]*\) )?to db: COMMIT`,
     String.raw`B: api (?:\([^)]*\) )?to db: COMMIT`,
   ];
-  expect(output).toMatch(new RegExp(steps.join(".*")));
+  // The read and the lost update both precede A's commit. Their own order depends on how far shrinking got.
+  for (const first of steps.slice(0, 2)) expect(output).toMatch(new RegExp([first, ...steps.slice(2)].join(".*")));
   expect(output).toMatch(/B: api \(\S*server\.js:7[^)]*\) to db: update .*?<- overwrites A's update/);
 }, 600_000);
 

@@ -45,6 +45,7 @@ test("watchers report nothing, and keep a script running until they are closed",
     "main.js": `const fs = require("fs"), changed = () => console.log("changed");
       const watcher = fs.watch(__dirname, changed);
       fs.watchFile(__filename, changed);
+      fs.promises.watch(__dirname, { persistent: false }).next().then(changed);
       setTimeout(() => { fs.writeFileSync("new", ""); watcher.close(); fs.unwatchFile(__filename); console.log("closed"); }, 100).unref();
       process.on("exit", (code) => console.log(code));`,
   });
