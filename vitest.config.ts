@@ -69,6 +69,8 @@ const config: ViteUserConfig = defineConfig({
           exclude: [foreign, ...guests],
           globalSetup: ["tests/cli/compiled.ts"],
           testTimeout: 300_000,
+          // Hooks remove copies of the sources and installed packages, which takes long on a busy disk.
+          hookTimeout: 300_000,
         },
       },
     ],
