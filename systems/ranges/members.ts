@@ -53,8 +53,9 @@ export class Members {
     const { descriptor, change } = state;
     for (const { id, node } of descriptor.members) {
       if (id === raft.id) continue;
-      if (!this.isResponsive(id) && id !== change?.remove)
-        context.wire.send(node, { kind: "invite", descriptor, member: id });
+      // A voter that is on its way out may have missed the founding, and be needed for the quorum that removes it.
+      const isWanted = id !== change?.remove || raft.configuration.voters.includes(id);
+      if (isWanted && !this.isResponsive(id)) context.wire.send(node, { kind: "invite", descriptor, member: id });
       this.#silentTicks.set(id, (this.#silentTicks.get(id) ?? 0) + 1);
     }
     if (change !== null) this.#holder.job("members", () => this.#continue(change));

@@ -173,3 +173,23 @@ test("on the direct path, a node's router refuses what is invalid, and follows t
     };
     expect(await ask(script, home)).toEqual([1, "invalid", 2, 3, 3, 0]);
   }));
+
+test("a voter that is being removed, and has missed the split that founded its range, still completes a quorum", () =>
+  withCluster({ raft: { hasCheckQuorum: false } }, async ({ ask, until, serving, control, join }) => {
+    join("n4");
+    const absent = ["n1", "n2", "n3"].find((name) => serving().every(({ node }) => node !== name))!;
+    control.kill(absent);
+    expect(await ask(({ admin }) => admin.split("\x01e"))).toBe(true);
+    await until(() => serving().length === 3 && serving().every(({ state }) => state!.underWay === null));
+    await ask(({ add }) => add("a", 1));
+    const other = ["n1", "n2", "n3"].find((name) => name !== absent && name !== serving()[2]!.node)!;
+    const cut = { pairs: [[serving()[2]!.node, "n4"] as const], props: { block: true }, fault: null };
+    const heal = control.network.addRule(cut);
+    await ask(async ({ admin }) => void admin.move("\x01e", absent, "n4").catch(() => false));
+    await until(() => serving()[2]!.learners.length === 1);
+    control.kill(other);
+    heal();
+    control.boot(absent);
+    await until(() => serving()[2]?.state!.underWay === null);
+    expect(await ask(({ add }) => add("x", 1))).toBe(1);
+  }));
