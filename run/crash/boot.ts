@@ -42,7 +42,8 @@ export type Recording = {
   readonly start: Start;
   readonly entries: readonly Entry[];
   readonly endUs: number;
-  readonly hasUsedDisk: boolean;
+  /** Every disk operation, whether or not it succeeded. Empty unless the boot was asked for "use". */
+  readonly accesses: readonly { readonly verb: string; readonly path: string; readonly isOk: boolean }[];
   readonly problem: Problem | null;
 };
 
@@ -54,7 +55,7 @@ const EVENTS_MAX = 2_000_000;
 const ENTRIES_MAX = 200_000;
 const MIB_MAX = 64;
 
-/** Slower kinds of boot: one finds the source location of each change, the other finds out `hasUsedDisk`. */
+/** Slower kinds of boot: one finds the source location of each change, the other records `accesses`. */
 export type Detail = "sites" | "use";
 
 export async function boot(environment: Environment, task: Task, start: Start, detail?: Detail): Promise<Recording> {
@@ -125,10 +126,14 @@ export async function boot(environment: Environment, task: Task, start: Start, d
   } finally {
     finishRun();
   }
-  const hasUsedDisk = world.traceRecords.some(
-    ({ action, data }) => action.startsWith("disk.") && data?.["path"] !== "/dev/stdin",
-  );
-  return { start, entries, endUs: start.epochUs + world.nowUs, hasUsedDisk, problem: problem ?? null };
+  const accesses = world.traceRecords
+    .filter(({ action, data }) => action.startsWith("disk.") && data?.["path"] !== "/dev/stdin")
+    .map(({ action, data }) => ({
+      verb: action.slice("disk.".length),
+      path: String(data?.["path"]),
+      isOk: data?.["result"] === "ok",
+    }));
+  return { start, entries, endUs: start.epochUs + world.nowUs, accesses, problem: problem ?? null };
 }
 
 const STACK_LINES_MAX = 12;

@@ -146,3 +146,17 @@ test.each<[string, object, object?]>([
   const refusal = checkEveryCrash({ ...register(), ...changed }, options);
   await expect(refusal).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(message) });
 });
+
+test.each<[string, string, (host: Host, notes: readonly number[]) => Promise<unknown>]>([
+  ["another file", "unknown", ({ disk }) => disk.open("/typo").catch(() => null)],
+  ["nothing of the file that it opens", "unknown", ({ disk }) => disk.open("/value", { create: true })],
+  [
+    "the file only before the last note",
+    "held",
+    (host, { length }) => (length < 2 ? read(host, "/value") : host.disk.syncDir("/")),
+  ],
+])("a verifier that reads %s is %s", async (_, expected, verify) => {
+  const { verdict, text } = await checkEveryCrash({ ...register(), verify });
+  expect(verdict).toBe(expected);
+  expect(text.includes("recovery never reads what the workload wrote (/value, /new)")).toBe(expected === "unknown");
+});

@@ -5,6 +5,7 @@ import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
 import { boot, type Environment, FIRST_START, type Problem, type Recording, type Task } from "./boot.ts";
 import { describeCrash } from "./operations.ts";
 import { CrashPoint, isOperation } from "./points.ts";
+import { WrittenPaths } from "./reads.ts";
 import { type CrashFailure, type CrashReport, reportText } from "./report.ts";
 import { type Finding, Search, type SearchOptions } from "./search.ts";
 import { shrink } from "./shrink.ts";
@@ -46,12 +47,18 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
   // Guests report their source locations only while contents are traced.
   return withNodeEngine({ isTracingContents: true }, async (engine) => {
     const environment = { engine, seed, sectorBytes };
-    const recording = await recordWorkload(environment, tasks);
+    const { recording, recovered } = await recordWorkload(environment, tasks);
+    const written = new WrittenPaths(recording.entries);
+    let isRead = written.isReadBy(recovered);
     const searchOptions: SearchOptions = {
       seed,
       sectorBytes,
       hasPowerLoss,
-      recover: (at) => boot(environment, tasks.recovery, at),
+      recover: async (at) => {
+        const recovery = await boot(environment, tasks.recovery, at, isRead ? undefined : "use");
+        isRead ||= written.isReadBy(recovery);
+        return recovery;
+      },
     };
     const search = new Search(searchOptions);
     const found = await search.visitWorkload(recording, checksMax, recoveryChecksMax);
@@ -59,14 +66,22 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
     const workload = { ...search.workload, isExhaustive: found === null && search.workload.isExhaustive };
     // Without all first crashes, some recoveries were never run.
     const recovery = { ...search.recovery, isExhaustive: workload.isExhaustive && search.recovery.isExhaustive };
+    const { names } = tasks;
+    const reason = `${names.recovery} never reads what ${names.workload} wrote (${written.text}), so no crash can make it fail.`;
+    const unread = isRead ? null : { reason, crashes: [] };
     const report: Omit<CrashReport, "text"> = {
-      verdict: finding === null ? "held" : finding.problem.kind === "limit" ? "unknown" : "failed",
+      verdict:
+        finding !== null && finding.problem.kind !== "limit"
+          ? "failed"
+          : finding === null && isRead
+            ? "held"
+            : "unknown",
       hasPowerLoss,
       states: search.states.size,
       isExhaustive: recovery.isExhaustive,
       workload,
       recovery,
-      failure: finding && (await describeFailure(environment, tasks, finding)),
+      failure: finding === null ? unread : await describeFailure(environment, tasks, finding),
     };
     return { ...report, text: reportText(report) };
   });
@@ -78,17 +93,21 @@ function requireCount(name: string, value: number, min: number): void {
 }
 
 /** Throws UsageError if the tasks fail without a crash, or if no crash could make them fail. */
-async function recordWorkload(environment: Environment, { workload, recovery, names }: Tasks): Promise<Recording> {
+async function recordWorkload(
+  environment: Environment,
+  { workload, recovery, names }: Tasks,
+): Promise<{ recording: Recording; recovered: Recording }> {
   const recording = await boot(environment, workload, FIRST_START, "sites");
   if (recording.problem !== null)
     throw new UsageError(`Without a crash, ${problemText(names.workload, recording.problem)}`);
   if (recording.entries.every((entry) => !isOperation(entry) || /^(?:note|sync)/.test(entry.verb)))
     throw new UsageError(`There is nothing to check: ${names.workload} writes nothing to the disk.`);
   const end = new CrashPoint(recording, environment.sectorBytes).moveTo(recording.entries.length);
-  const { problem, hasUsedDisk } = await boot(environment, recovery, end.startAfter(null), "use");
+  const recovered = await boot(environment, recovery, end.startAfter(null), "use");
+  const { problem, accesses } = recovered;
   if (problem !== null) throw new UsageError(`Without a crash, ${problemText(names.recovery, problem)}`);
-  if (!hasUsedDisk) throw new UsageError(`There is nothing to check: ${names.recovery} never reads the disk.`);
-  return recording;
+  if (accesses.length === 0) throw new UsageError(`There is nothing to check: ${names.recovery} never reads the disk.`);
+  return { recording, recovered };
 }
 
 function problemText(subject: string, { kind, message }: Problem): string {

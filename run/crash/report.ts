@@ -30,12 +30,12 @@ export type Crash = {
 export type CrashFailure = {
   /** How the last recovery failed. */
   readonly reason: string;
-  /** One crash, or two if the failure needs a second one during recovery. */
+  /** One crash, or two if the failure needs a second one during recovery. None if recovery reads nothing. */
   readonly crashes: readonly Crash[];
 };
 
 export type CrashReport = {
-  /** "unknown": a recovery exceeded a limit of the checker, which `failure` describes. */
+  /** "unknown": a recovery exceeded a limit of the checker, or none read what was written. `failure` has the reason. */
   readonly verdict: "held" | "failed" | "unknown";
   /** False if only kills were checked. */
   readonly hasPowerLoss: boolean;

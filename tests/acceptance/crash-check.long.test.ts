@@ -74,6 +74,11 @@ test.each([
   expect(await check(words, 64)).toContain(message);
 });
 
+test("a verifier that reads another file than the script wrote is unknown", async () => {
+  project.write({ "typo.js": 'require("node:fs").existsSync("stat.json")' });
+  expect(await check("save.js --verify typo.js", 2)).toContain("never reads what the script wrote (/app/state.json");
+});
+
 // The table in docs/findings.md. Each package holds up to one level, and fails the next.
 const ROWS = [
   ["write-file-atomic", {}, "atomic", /LOST +rename/],
