@@ -4,6 +4,7 @@ import type { Fault } from "../../nemesis/plan.ts";
 import type { LiveInput } from "../../run/live/input.ts";
 import type { LiveOutcome } from "../../run/live/run.ts";
 import { toolVersion } from "../../runtime/version.ts";
+import { clientsOf } from "../report/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { detailsOf } from "../report/html/faults-data.ts";
 import { counted } from "../report/numbers.ts";
@@ -51,7 +52,10 @@ export function printLive(terminal: Terminal, { input, outcome, folder, again, i
           `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${seconds(result.virtualUs)}`,
           `  run the plan again: ${again}`,
         ]
-      : formatFailure({ result, verdicts, faultWindows, replay: again, isLive: true }, terminal.style);
+      : formatFailure(
+          { result, verdicts, faultWindows, replay: again, isLive: true, clients: clientsOf(outcome.trace) },
+          terminal.style,
+        );
   if (isInterrupted) lines.unshift("Interrupted. This verdict covers only the operations until then.");
   lines.push(`A live run cannot be replayed exactly. Its history, plan, logs and report.html are in ${folder}`);
   terminal.out(`${lines.join("\n")}\n`);

@@ -53,14 +53,24 @@ test("however long the reason, there are fifteen lines, and the last one is whol
   expect(lines.at(-1)).toBe(`  replay: ${replay}`);
 });
 
-test("operations that prove it stand instead of all but the first sentences, the others are counted", () => {
+test("the sentences precede the operations that prove it, and what does not fit is counted", () => {
   const verdict = invalidVerdict("sane", 9, ["one", "two", "three"]);
   if (verdict.kind !== "invalid") throw new Error("unreachable");
   const proof = Array.from({ length: 8 }, (_, i) => operation(i));
   const verdicts = [{ name: "sane", verdict: { ...verdict, evidence: { ...verdict.evidence, proof } } }];
   const lines = textOf([broken("sane", "one\ntwo\nthree")], { verdicts });
-  expect(lines.slice(2, 5)).toEqual(["    one", "    two", `    process 0   ${"read k -> 3".padEnd(36)} 1.0 - 2.5 ms`]);
-  expect(lines.join("\n")).not.toContain("three");
+  expect(lines.slice(2, 6)).toEqual([
+    "    one",
+    "    two",
+    "    three",
+    `    process 0   ${"read k -> 3".padEnd(36)} 1.0 - 2.5 ms`,
+  ]);
+  const long = textOf([broken("sane", "1\n2\n3\n4\n5")], { verdicts, clients: new Map([[0, "c1"]]) });
+  expect(long.slice(5, 7)).toEqual([
+    "    … 2 more lines in verdict.json",
+    expect.stringMatching(/^ {4}client c1 {3}read/),
+  ]);
+  expect(long).toHaveLength(15);
   expect(lines).toContain("    … and 2 more operations in verdict.json");
 });
 

@@ -7,13 +7,14 @@ import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { FailureDetails } from "../../campaign/protocol.ts";
 import type { FaultWindow, RunResult } from "../../run/result.ts";
+import { withClientNames } from "./client-names.ts";
 import { describeFates } from "./fates.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
 const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
-const SENTENCES_WITH_PROOF = 2;
+const SENTENCES_WITH_PROOF = 4;
 
 export type FailureText = {
   readonly result: RunResult;
@@ -24,6 +25,8 @@ export type FailureText = {
   readonly replay: string;
   /** The run was against real servers: its time is real, and it has no digest. */
   readonly isLive?: boolean;
+  /** The client host of each process, to name clients as the report does. */
+  readonly clients?: ReadonlyMap<number, string>;
 };
 
 export function failureOf(details: FailureDetails, replay: string): FailureText {
@@ -35,7 +38,7 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   const broken = result.properties.filter(({ verdict }) => verdict === "invalid");
   const first = broken[0];
   const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
-  const reasons = reasonsOf(failure);
+  const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
   const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
   const others = broken.slice(1).map(({ name }) => name);
   if (first !== undefined) {
@@ -51,10 +54,7 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
     `  ${isLive ? "run the plan again" : "replay"}: ${style.bold(failure.replay)}`,
   ];
   const room = LINES_MAX - head.length - tail.length;
-  const shown =
-    reasons.length > room
-      ? [...reasons.slice(0, room - 1), `… ${reasons.length - room + 1} more lines in verdict.json`]
-      : reasons;
+  const shown = atMost(reasons, room, (more) => `… ${more} more lines in verdict.json`);
   return [...head, ...shown.map((line) => cut(`    ${line}`)), ...tail.map((line) => line)];
 }
 
@@ -70,9 +70,15 @@ function reasonsOf({ result, verdicts }: FailureText): string[] {
   const lines = property.reason.split("\n");
   if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0) return lines;
   const proof = evidence.evidence.proof;
-  const shown = proof.slice(0, PROOF_MAX).map(describeOperation);
-  if (proof.length > PROOF_MAX) shown.push(`… and ${proof.length - PROOF_MAX} more operations in verdict.json`);
-  return [...lines.slice(0, SENTENCES_WITH_PROOF), ...shown];
+  const sentences = atMost(lines, SENTENCES_WITH_PROOF, (more) => `… ${more} more lines in verdict.json`);
+  const operationsMax = Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length);
+  const rest = (more: number): string => `… and ${more} more operations in verdict.json`;
+  return [...sentences, ...atMost(proof.map(describeOperation), operationsMax, rest)];
+}
+
+/** The last line counts those that are left out. */
+function atMost(lines: readonly string[], max: number, rest: (more: number) => string): readonly string[] {
+  return lines.length > max ? [...lines.slice(0, max - 1), rest(lines.length - max + 1)] : lines;
 }
 
 /** The last ones where there are too many: with them it became wrong. */

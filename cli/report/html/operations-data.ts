@@ -2,6 +2,7 @@
 import { type HistoryEvent, type Operation, pairOperations, show } from "../../../checkers/history.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
+import { clientsOf } from "../client-names.ts";
 import type { PageOperation } from "./page-data.ts";
 
 type Source = Pick<RunOutcome, "history" | "trace" | "verdicts"> & { readonly result: { readonly virtualUs: number } };
@@ -48,11 +49,7 @@ function pointsOf(history: readonly HistoryEvent[], verdicts: Source["verdicts"]
 
 /** On which host each process ran. */
 function clientHosts(trace: readonly TraceRecord[], hosts: readonly string[]): ReadonlyMap<number, number> {
-  const found = new Map<number, number>();
-  for (const { action, host, data } of trace) {
-    if (action === "client.invoke" && host !== null) found.set(Number(data?.["process"]), hosts.indexOf(host));
-  }
-  return found;
+  return new Map([...clientsOf(trace)].map(([process, host]) => [process, hosts.indexOf(host)]));
 }
 
 /** A client that is killed asks again under the number of another process: its operations must not seem to overlap. */

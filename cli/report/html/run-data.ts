@@ -3,6 +3,7 @@ import type { Fault } from "../../../nemesis/index.ts";
 import type { RunOutcome, RunResult } from "../../../run/result.ts";
 import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
+import { clientsOf, withClientNames } from "../client-names.ts";
 import type { Comparison } from "../comparison.ts";
 import { describeFates } from "../fates.ts";
 import { formatRecord } from "../trace/describe.ts";
@@ -38,11 +39,14 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
   const { result, verdicts, trace } = source;
   const hosts = hostsOf(trace);
   const operations = operationsOf(source, hosts);
-  const properties = result.properties.map(({ name, verdict, reason }): PageProperty => {
+  const clients = clientsOf(trace);
+  const properties = result.properties.map(({ name, verdict, reason: text, monitor }): PageProperty => {
     const evidence = verdicts.find((each) => each.name === name)?.verdict;
     const proof = evidence?.kind === "invalid" ? evidence.evidence.proof : [];
     const timeUs = evidence?.kind === "invalid" ? evidence.evidence.timeUs : undefined;
     const when = timeUs === undefined ? {} : { timeUs };
+    // A monitor knows no history, and may mean another kind of process.
+    const reason = monitor ? text : withClientNames(text, clients);
     return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)), ...when };
   });
   const { actions, columns, window, part, texts } = recordsOf(
