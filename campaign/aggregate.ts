@@ -66,6 +66,8 @@ export type ScenarioReport = {
   readonly novelty: NoveltyReport;
   /** The runs that held although they tested little; absent if there are none. */
   readonly untested?: UntestedReport;
+  /** Only if every run held without a successful write, although it had writes: how many were invoked. */
+  readonly failedWrites?: number;
   /** How often each host exited or crashed by itself; absent if none did. */
   readonly restarts?: { readonly [host: string]: number };
   /** Only where runs were validated against a specification. */

@@ -48,6 +48,7 @@ export class Records {
       ...(summary.distances === undefined ? {} : { distances: summary.distances }),
       ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),
       ...(summary.untested === undefined ? {} : { untested: summary.untested }),
+      ...(summary.failedWrites === undefined ? {} : { failedWrites: summary.failedWrites }),
       marks: summary.marks,
       ...(summary.states === undefined ? {} : { states: summary.states }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),

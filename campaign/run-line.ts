@@ -35,6 +35,7 @@ export type RunLine = {
   readonly distances?: { readonly [name: string]: number };
   readonly restarts?: NonNullable<RunResult["restarts"]>;
   readonly untested?: NonNullable<RunResult["untested"]>;
+  readonly failedWrites?: number;
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
   readonly states?: readonly StateVisit[];
@@ -77,6 +78,7 @@ const lineSchema = z.looseObject({
   distances: counts.optional(),
   restarts: counts.optional(),
   untested: z.looseObject({ reasons: z.array(z.string()), isStrict: z.boolean() }).optional(),
+  failedWrites: count.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),
   properties: z.array(

@@ -54,3 +54,31 @@ test("an exit after SIGTERM is not counted as a restart, but a crash then is", a
   expect(await restartsWith((host) => host.exit("done"))).toBeUndefined();
   expect(await restartsWith(() => JSON.parse(""))).toEqual({ db: 1 });
 });
+
+test("a campaign is unknown if writes were invoked and no run had a successful one", async () => {
+  const runOf = (f, type, floors = {}) => {
+    const operations = () => ["read", f].map((f) => ({ process: 0, afterUs: 0, f, value: null }));
+    const client = () => ({
+      invoke: async ({ f }) => (f === "read" || type === "ok" ? { type: "ok" } : { type, error: "no" }),
+    });
+    const livenessOperations = () => operations().slice(0, 1);
+    const given = {
+      ...crashing(false),
+      operations,
+      livenessOperations,
+      client,
+      floors: { operationsMin: 1, ...floors },
+    };
+    return run(given, { seed: "1", settings: { hasFaults: false, healing: "all" } });
+  };
+  const reasons = (...results) => {
+    const sum = new Untested();
+    for (const result of results) sum.add({ ...result, isCorpus: false });
+    return mostlyUntested({ name: "typo", runs: results.length, ...sum.report() });
+  };
+  const [failed, readOnly] = [await runOf("put", "info"), await runOf("read", "ok")];
+  expect(failed.verdict).toBe("held");
+  expect(reasons(failed, readOnly, failed)).toEqual(["no write succeeded in any run of typo (2 invoked)"]);
+  expect(reasons(failed, failed, await runOf("put", "ok"), failed)).toEqual([]);
+  expect(reasons(readOnly, await runOf("put", "fail", { writes: [] }))).toEqual([]);
+});

@@ -12,6 +12,8 @@ export type UntestedReport = {
 
 export type UntestedPart = {
   readonly untested?: UntestedReport;
+  /** Only if every run held without a successful write, although it had writes: how many were invoked. */
+  readonly failedWrites?: number;
   /** How often each host exited or crashed by itself. */
   readonly restarts?: { readonly [host: string]: number };
 };
@@ -21,12 +23,17 @@ export class Untested {
   readonly #restarts: Map<string, number> = new Map();
   #runs = 0;
   #isStrict = false;
+  /** Null once a run has written, or has not held. */
+  #failedWrites: number | null = 0;
 
-  add({ untested, restarts = {}, isCorpus }: RunLine): void {
+  add({ untested, failedWrites, restarts = {}, isCorpus }: RunLine): void {
     for (const [host, count] of Object.entries(restarts))
       this.#restarts.set(host, (this.#restarts.get(host) ?? 0) + count);
     // A repro of the corpus is shrunk to what one failure needed.
-    if (untested === undefined || isCorpus) return;
+    if (isCorpus) return;
+    if (this.#failedWrites !== null)
+      this.#failedWrites = failedWrites === undefined ? null : this.#failedWrites + failedWrites;
+    if (untested === undefined) return;
     this.#runs++;
     this.#isStrict ||= untested.isStrict;
     for (const reason of untested.reasons) this.#reasons.set(reason, (this.#reasons.get(reason) ?? 0) + 1);
@@ -36,16 +43,20 @@ export class Untested {
     const untested = { runs: this.#runs, reasons: mostFirst(this.#reasons), isStrict: this.#isStrict };
     return {
       ...(this.#runs === 0 ? {} : { untested }),
+      ...(this.#failedWrites ? { failedWrites: this.#failedWrites } : {}),
       ...(this.#restarts.size === 0 ? {} : { restarts: mostFirst(this.#restarts) }),
     };
   }
 }
 
-/** Why the campaign of a strict scenario is unknown; nothing if at least half of its runs tested something. */
+/** Why a campaign is unknown: most runs of a strict scenario tested little, or no run had a successful write. */
 export function mostlyUntested(scenario: UntestedPart & { readonly name: string; readonly runs: number }): string[] {
-  const { name, runs, untested } = scenario;
-  if (untested?.isStrict !== true || untested.runs * 2 <= runs) return [];
-  return [`${untested.runs} of ${runs} runs of ${name} tested too little: ${Object.keys(untested.reasons).join("; ")}`];
+  const { name, runs, untested, failedWrites } = scenario;
+  if (untested?.isStrict === true && untested.runs * 2 > runs)
+    return [
+      `${untested.runs} of ${runs} runs of ${name} tested too little: ${Object.keys(untested.reasons).join("; ")}`,
+    ];
+  return failedWrites === undefined ? [] : [`no write succeeded in any run of ${name} (${failedWrites} invoked)`];
 }
 
 function mostFirst(counts: ReadonlyMap<string, number>): { [name: string]: number } {

@@ -12,6 +12,7 @@ import { type NamedChecker, OptionError } from "./named-checker.ts";
 import { jepsenCheckers } from "./jepsen/registry.ts";
 import { transactionCheckers } from "./transactions/registry.ts";
 import type { Unknown, Verdict } from "./verdict.ts";
+import { withoutWrites } from "./writes.ts";
 
 export type CheckRequest = {
   /** A name from CHECKERS. By default, the model is detected from the history. */
@@ -30,15 +31,25 @@ export const CHECKERS: readonly HistoryChecker[] = [
 /**
  * Checks a history. Throws CheckUsageError for an unknown model or option, or if the model cannot be detected. Throws
  * HistoryError if the history is malformed or does not fit the model. A history without a completed operation is
- * unknown.
+ * unknown, and so is a valid one with writes of which none succeeded or was seen by a read.
  */
 export function checkHistory(history: RecordedHistory, request: CheckRequest = {}): Verdict {
+  const verdict = checkAgainstModel(history, request);
+  const { name: model, judgesFailures } = checkerFor(history, request.model);
+  const unwritten = verdict.kind === "valid" && judgesFailures !== true ? withoutWrites(history) : null;
+  if (unwritten === null) return verdict;
+  const isSeen = checkAgainstModel(unwritten.history, { ...request, model, isShrinking: false }).kind === "invalid";
+  return isSeen ? verdict : emptyVerdict(history, model, unwritten.reason);
+}
+
+/** As checkHistory, but it needs no successful write: a campaign asks that of all its runs together. */
+export function checkAgainstModel(history: RecordedHistory, request: CheckRequest): Verdict {
   const checker = checkerFor(history, request.model);
   const options = request.options ?? {};
   demandKnown(checker, options);
   demandInit(checker, history);
   demandOneAtATime(history.events);
-  if (!hasCompletion(history, checker)) return emptyVerdict(history, checker.name);
+  if (!hasCompletion(history, checker)) return emptyVerdict(history, checker.name, "no operation completed with ok");
   const budget = request.budget ?? DEFAULT_BUDGET;
   try {
     return forPeople(checker.check(history, { options, budget, isShrinking: request.isShrinking ?? true }));
@@ -153,13 +164,13 @@ function hasCompletion(history: RecordedHistory, checker: HistoryChecker): boole
   return history.events.some(({ type }) => type === "ok" || (type === "fail" && judgesFailures));
 }
 
-function emptyVerdict(history: RecordedHistory, checker: string): Unknown {
+function emptyVerdict(history: RecordedHistory, checker: string, cause: string): Unknown {
   const operations = history.operations?.length ?? history.events.filter((event) => event.type === "invoke").length;
   return {
     kind: "unknown",
     checker,
     operations,
-    reason: "no operation completed with ok, so there is nothing to check",
+    reason: `${cause}, so there is nothing to check`,
     progress: { operationsPassed: 0, steps: 0, bytes: 0, widest: 0 },
   };
 }

@@ -1,5 +1,5 @@
 /** Checks for scenarios: the checkers of checkers/, with the budget of the run. */
-import { CHECKERS, checkHistory } from "../checkers/check.ts";
+import { CHECKERS, checkAgainstModel } from "../checkers/check.ts";
 import { checkDurability } from "../checkers/durability.ts";
 import {
   HistoryError,
@@ -58,7 +58,7 @@ function judgeByModel(run: RunData, model: string, options: ModelOptions): Verdi
     init: undefined,
   } as const;
   try {
-    return checkHistory(history, { model, options, budget: { stepsMax: run.stepsMax, bytesMax: BYTES_MAX } });
+    return checkAgainstModel(history, { model, options, budget: { stepsMax: run.stepsMax, bytesMax: BYTES_MAX } });
   } catch (error) {
     // A client of the scenario recorded what no model can read: that is not a verdict about the system.
     if (error instanceof HistoryError)

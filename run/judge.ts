@@ -4,6 +4,7 @@
  */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import { noWriteReason, writesOf } from "../checkers/writes.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
@@ -43,6 +44,8 @@ type Evidence = {
   readonly trouble: Trouble | null;
   /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
   readonly idlePlan: string | null;
+  /** The run stands alone, so it needs a successful write. A campaign asks that of all its runs together. */
+  readonly mustWrite?: boolean;
   /** The only property that counts where nothing fails; null for all of them. */
   readonly soleProperty: string | null;
   /** The only property that is asked for; null for all of them. */
@@ -121,8 +124,10 @@ function troubled({ property, lines }: Trouble): NamedVerdict {
   return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
 }
 
-/** What would make a pass say nothing: no property at all, or a plan that must strike and did not. */
-function whatIsVacuous({ idlePlan, history }: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
+/** What would make a pass say nothing: no property at all, no successful write, or a plan without effect. */
+function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
+  const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
+  const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
   const unknown = (name: string, reason: string): NamedVerdict => ({
     name,
     verdict: unknownVerdict(name, history.length, reason),
@@ -132,6 +137,7 @@ function whatIsVacuous({ idlePlan, history }: Evidence, named: readonly NamedVer
     ...(named.length === 0
       ? [unknown("something-judged", "nothing was checked: the scenario has no checks, and no monitor was enabled")]
       : []),
+    ...(unwritten === null ? [] : [unknown("write-succeeded", unwritten + firstThrown(thrown))]),
     ...(idlePlan === null ? [] : [unknown(PLAN_PROPERTY, idlePlan)]),
   ];
 }
@@ -140,11 +146,13 @@ function tooFewOperations({ scenario, thrown }: Evidence, completed: number): Na
   const name = "enough-operations";
   const floor = scenario.floors?.operationsMin ?? 1;
   if (completed >= floor) return null;
-  const [first] = thrown;
-  const threw =
-    first === undefined ? "" : `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
-  const reason = `only ${completed} operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${threw}`;
+  const reason = `only ${completed} operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${firstThrown(thrown)}`;
   return { name, verdict: unknownVerdict(name, completed, reason), monitor: false };
+}
+
+function firstThrown([first]: readonly Thrown[]): string {
+  if (first === undefined) return "";
+  return `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
 }
 
 function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerdict[] {

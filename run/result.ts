@@ -80,6 +80,8 @@ export type RunResult = {
   readonly restarts?: { readonly [host: string]: number };
   /** Why a run that held tested little. `isStrict` is the scenario's `floors.mustTest`. */
   readonly untested?: { readonly reasons: readonly string[]; readonly isStrict: boolean };
+  /** Only for a run that held without a successful write: how many writes it invoked. */
+  readonly failedWrites?: number;
   readonly marks: { readonly [name: string]: number };
   /** Reachability properties: whether each was true at some time in this run. */
   readonly sometimes: { readonly [name: string]: boolean };

@@ -94,6 +94,7 @@ const scenarioSchema = z.strictObject({
       operationsMin: count,
       catchUpUsMax: count.max(US_MAX).optional(),
       mustTest: z.boolean().optional(),
+      writes: z.array(z.string()).optional(),
       gap: anyFunction.optional(),
     })
     .optional(),
@@ -196,7 +197,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
     }
     case "floors":
-      return ["operationsMin", "catchUpUsMax", "mustTest", "gap"];
+      return ["operationsMin", "catchUpUsMax", "mustTest", "writes", "gap"];
     case "limits":
       return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
     case "specification":

@@ -189,6 +189,11 @@ export type Floors = {
    * data. By default, its summary only reports such runs.
    */
   readonly mustTest?: boolean;
+  /**
+   * The functions (`f`) that write. A campaign or a live run is unknown if writes were invoked and none succeeded. By
+   * default they are recognized by their names. An empty list is for a workload whose writes are meant to fail.
+   */
+  readonly writes?: readonly string[];
   /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
   readonly gap?: (history: readonly HistoryEvent[]) => string | null;
 };

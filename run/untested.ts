@@ -1,6 +1,7 @@
 /** What makes a passing run say little: a host that crashes in a loop, faults without effect, a check without data. */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import { writesOf } from "../checkers/writes.ts";
 import type { Exit } from "../sim/control.ts";
 import type { FaultCounts, FaultWindow, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
@@ -22,11 +23,16 @@ const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
 
-export function untestedIn(scenario: Scenario, facts: RunFacts): Pick<RunResult, "restarts" | "untested"> {
+export function untestedIn(
+  scenario: Scenario,
+  facts: RunFacts,
+): Pick<RunResult, "restarts" | "untested" | "failedWrites"> {
   const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE);
   const restarts = countByHost(exits);
   const reasons = facts.isHeld ? reasonsOf(scenario, { ...facts, exits }) : [];
+  const writes = facts.isHeld ? writesOf(facts.history, scenario.floors?.writes) : null;
   return {
+    ...(writes === null || writes.hasSucceeded ? {} : { failedWrites: writes.invoked }),
     ...(restarts.size === 0 ? {} : { restarts: Object.fromEntries(restarts) }),
     ...(reasons.length === 0 ? {} : { untested: { reasons, isStrict: scenario.floors?.mustTest === true } }),
   };

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET, Meter } from "../budget.ts";
-import { CHECKERS, checkHistory } from "../check.ts";
+import { CHECKERS, checkAgainstModel } from "../check.ts";
 import { readHistory } from "../formats/read-history.ts";
 import type { Operation, PlainJson } from "../history.ts";
 import { kvModel } from "../linearizability/models/register.ts";
@@ -36,7 +36,7 @@ function operationsOf(script: readonly string[]): Operation[] {
 
 function check(operations: readonly Operation[], options: Record<string, PlainJson> = OPTIONS): Verdict {
   const history = { format: "jsonl-ops", events: [], operations, model: "cas-register", init: undefined } as const;
-  return checkHistory(history, { options });
+  return checkAgainstModel(history, { options });
 }
 
 /** The definition: tries every order in which no operation precedes an earlier completed one of its process. */
@@ -127,11 +127,13 @@ describe("sequential consistency of registers", () => {
 
   it("refuses a history without processes, other consistency models, and models that cannot check it", () => {
     const history = readHistory(["{:type :invoke, :f :write, :value 1} {:type :ok, :f :write, :value 1}"]);
-    expect(() => checkHistory(history, { options: OPTIONS })).toThrow("expected a process");
-    expect(() => checkHistory(history, { options: { "consistency-models": "causal" } })).toThrow("linearizable, seq");
+    expect(() => checkAgainstModel(history, { options: OPTIONS })).toThrow("expected a process");
+    expect(() => checkAgainstModel(history, { options: { "consistency-models": "causal" } })).toThrow(
+      "linearizable, seq",
+    );
     const knowing = ["register", "cas-register", "kv", "list-append", "rw-register"];
     for (const { name } of CHECKERS.filter((checker) => !knowing.includes(checker.name)))
-      expect(() => checkHistory(history, { model: name, options: OPTIONS }), name).toThrow("consistency-models");
+      expect(() => checkAgainstModel(history, { model: name, options: OPTIONS }), name).toThrow("consistency-models");
   });
 
   it.each([
@@ -141,6 +143,6 @@ describe("sequential consistency of registers", () => {
     const text = [write, read, read.replace(/\[\]|nil/, model === "rw-register" ? "5" : "[5]")]
       .map((txn) => `0 :invoke :txn ${txn}\n0 :ok :txn ${txn}\n`)
       .join("");
-    expect(checkHistory(readHistory([text]), { model, options: OPTIONS }).kind).not.toBe("valid");
+    expect(checkAgainstModel(readHistory([text]), { model, options: OPTIONS }).kind).not.toBe("valid");
   });
 });

@@ -57,6 +57,8 @@ export function warningsOf(result: RunResult): string[] {
   if (unstruck.length > WARNINGS_MAX)
     warnings.push(`${unstruck.length} of the ${planned} planned faults were not injected`);
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
+  if (result.failedWrites)
+    warnings.push(`no write succeeded (${result.failedWrites} invoked), so this run shows little`);
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
   return [...warnings, ...limitWarnings(result.marks)];
 }

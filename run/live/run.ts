@@ -197,6 +197,7 @@ export class LiveRun {
       isSpecificationAlone: false,
       trouble,
       idlePlan: isIdle ? "no fault of the plan had an effect: no packet was dropped, and no node was struck" : null,
+      mustWrite: true,
       soleProperty: null,
       soughtProperty: null,
       thrown,

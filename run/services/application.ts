@@ -17,7 +17,7 @@ import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { Supervisor } from "./supervisor.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
-import { writeGap } from "./writes.ts";
+import { writeFloors } from "./writes.ts";
 
 /** The chaos phase of runs that outlast no long timeout. */
 const SHORT_US = 15_000_000;
@@ -93,7 +93,7 @@ export function application(definition: Application): Scenario {
       return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout)] };
     },
     checks: checksOf(whole),
-    floors: { operationsMin: 1, mustTest: true, ...(whole.mustWrite === true ? { gap: writeGap(whole) } : {}) },
+    floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
   });
 }

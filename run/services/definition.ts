@@ -126,7 +126,10 @@ export type Application = {
   readonly timeouts?: readonly Duration[];
   /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
   readonly longOutages?: boolean;
-  /** Makes a campaign unknown if in most runs no request other than GET, HEAD or OPTIONS succeeded. */
+  /**
+   * A campaign is unknown if no request other than GET, HEAD or OPTIONS succeeded in any run. With true, it is also
+   * unknown if none did in most runs. With false, it can pass without one.
+   */
   readonly mustWrite?: boolean;
   /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
   readonly skipped?: { readonly [request: string]: string };

@@ -1,11 +1,23 @@
-/** The floor of `mustWrite`: a run in which only reads succeeded says little about an application that has writes. */
+/** The floors of writes: a run in which only reads succeeded says little about an application that has writes. */
 import type { Floors } from "../scenario.ts";
 import { type Application, isWrite, routeOf } from "./definition.ts";
 
 const LISTED_MAX = 12;
 
-export function writeGap({ requests = {}, skipped = {} }: Application): NonNullable<Floors["gap"]> {
-  const writes = new Set(Object.keys(requests).filter((f) => isWrite(routeOf(f)!.method))); // the definition is valid
+export function writeFloors(application: Application): Pick<Floors, "writes" | "gap"> {
+  const { requests = {}, client, mustWrite } = application;
+  if (mustWrite === false) return { writes: [] };
+  // A client file has no methods, so its writes are recognized by their names.
+  if (client !== undefined) return {};
+  const routes = Object.keys(requests).filter((f) => isWrite(routeOf(f)!.method)); // the definition is valid
+  const writes = routes.map((f) => requests[f]!.f ?? f);
+  return mustWrite === true ? { writes, gap: writeGap(application, new Set(writes)) } : { writes };
+}
+
+function writeGap(
+  { requests = {}, skipped = {} }: Application,
+  writes: ReadonlySet<string>,
+): NonNullable<Floors["gap"]> {
   const left = Object.entries(skipped).filter(([f]) => !Object.hasOwn(requests, f));
   const listed = left.slice(0, LISTED_MAX).map(([f, response]) => `${f}: ${response}`);
   if (left.length > LISTED_MAX) listed.push(`${left.length - LISTED_MAX} more`);

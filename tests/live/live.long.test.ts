@@ -41,7 +41,11 @@ describe.runIf(canIsolate())("a live run", () => {
   });
 
   test("kills and pauses nodes, cuts clients off, keeps its records, and can run its plan again", async () => {
-    const bench = new Bench("operationUsMax: 500_000");
+    // On a busy machine the first write can time out, and a pass needs one.
+    const last = 'finalOperations: () => [{ process: 0, afterUs: 0, f: "write", value: 2 }]';
+    const bench = new Bench(
+      `operationUsMax: 500_000, workloads: { register: { ...base.workloads.register, ${last} } }`,
+    );
     const plan = bench.plan(
       { kind: "pause", hosts: ["n1"], atUs: 200_000, forUs: 1_200_000 },
       { kind: "partition", shape: "isolate", hosts: ["n1"], cutClients: true, atUs: 1_500_000, forUs: 1_200_000 },
@@ -73,6 +77,8 @@ describe.runIf(canIsolate())("a live run", () => {
     const { code, stdout } = await bench.run(`${RUN} --duration 2s ${plan}`);
     expect([code, stdout]).toEqual([1, expect.stringMatching(/^FAIL.*\n {2}linearizable/)]);
     expect(bench.read("out/logs/n1.log")).toMatch(/boot 2\nfiles: none/);
+    expect(stdout).toMatch(/client c\d/);
+    expect(stdout).not.toMatch(/process \d/);
     expectNothingLeft(bench);
   });
 
@@ -92,6 +98,14 @@ describe.runIf(canIsolate())("a live run", () => {
     const { code, stdout, stderr } = await bench.run(`${RUN} ${plan}`);
     expect([code, stdout]).toEqual([2, expect.stringContaining("no fault of the plan had an effect")]);
     expect(stderr).toContain("n3 exited by itself 1 time");
+  });
+
+  test("is unknown when no write succeeded", async () => {
+    const invoke = 'async ({ f }) => (f === "read" ? { type: "ok", value: null } : {}.putt())';
+    const client = `client: () => ({ invoke: ${invoke} }), livenessOperations: () => []`;
+    const bench = new Bench(`workloads: { register: { ...base.workloads.register, ${client} } }`);
+    const { code, stdout } = await bench.run(`${RUN} --duration 1s --faults none`);
+    expect([code, stdout]).toEqual([2, expect.stringMatching(/no write succeeded \(\d+ calls? of write\).*TypeError/)]);
   });
 
   test("fails when a node does not recover", async () => {

@@ -1,0 +1,100 @@
+/**
+ * Whether the writes of a history came to anything. Reads of a store that never changed satisfy every model, so a
+ * pass without a successful write says nothing. Histories do not mark their writes: they are recognized by name.
+ */
+import type { RecordedHistory } from "./formats/read-history.ts";
+import type { HistoryEvent, Operation, PlainJson } from "./history.ts";
+
+export type Writes = {
+  readonly invoked: number;
+  readonly hasSucceeded: boolean;
+  /** Their functions, in order of first use. */
+  readonly functions: readonly string[];
+};
+
+type Call = Pick<HistoryEvent, "f" | "value">;
+type IsWrite = (call: Call) => boolean;
+
+const WRITES =
+  /^(write|put|post|patch|set|add|append|insert|create|update|upsert|save|cas|inc|incr|increment|faa|transfer|enq|enqueue|push|send|acquire|txn)$/;
+const READS = /^(r|read|get|head|options|scan|range|list|select|query|contains|peek|poll|watch|ping)$/;
+const NAMES_MAX = 4;
+
+/** `declared` names the functions that write. By default they are recognized. */
+export function writesOf(events: readonly HistoryEvent[], declared?: readonly string[]): Writes {
+  const calls = events.filter(({ type }) => type === "invoke");
+  const isWrite: IsWrite = declared === undefined ? recognizer(calls) : ({ f }) => declared.includes(f);
+  const writes = calls.filter(isWrite);
+  // A completion need not repeat the argument, which decides for a transaction.
+  const isWriting = new Map<number, boolean>();
+  const hasSucceeded = events.some((event) => {
+    if (event.type === "invoke") isWriting.set(event.process, isWrite(event));
+    const isOfWrite = event.process < 0 ? isWrite(event) : isWriting.get(event.process) === true;
+    return event.type === "ok" && isOfWrite && !isMismatch(event.f, event.result ?? event.value);
+  });
+  return { invoked: writes.length, hasSucceeded, functions: [...new Set(writes.map(({ f }) => f))] };
+}
+
+/** Why these writes make a pass meaningless; null if one succeeded, or there were none. */
+export function noWriteReason({ invoked, hasSucceeded, functions }: Writes): string | null {
+  if (hasSucceeded || invoked === 0) return null;
+  const names = [...functions.slice(0, NAMES_MAX), ...(functions.length > NAMES_MAX ? ["…"] : [])].join(", ");
+  return `no write succeeded (${invoked} ${invoked === 1 ? "call" : "calls"} of ${names})`;
+}
+
+/**
+ * If no write of the history is known to have succeeded: the reason, and the history in which those with an unknown
+ * outcome have failed. That one is invalid if a read saw any of them.
+ */
+export function withoutWrites(history: RecordedHistory): { reason: string; history: RecordedHistory } | null {
+  const events = history.operations?.flatMap(eventsOf) ?? history.events;
+  const reason = noWriteReason(writesOf(events));
+  if (reason === null) return null;
+  const isWrite = recognizer(events.filter(({ type }) => type === "invoke"));
+  const operations = history.operations
+    ?.filter(({ f, input, isPending }) => !(isPending && isWrite({ f, value: input })))
+    .map((operation, id) => ({ ...operation, id }));
+  return { reason, history: { ...history, operations, events: withFailures(history.events, isWrite) } };
+}
+
+function withFailures(events: readonly HistoryEvent[], isWrite: IsWrite): HistoryEvent[] {
+  const open = new Map<number, HistoryEvent>();
+  const failed = events.map((event): HistoryEvent => {
+    if (event.type === "invoke" && isWrite(event)) open.set(event.process, event);
+    else if (open.delete(event.process) && event.type === "info") return { ...event, type: "fail" };
+    return event;
+  });
+  let index = events.at(-1)?.index ?? 0;
+  for (const call of open.values()) failed.push({ ...call, type: "fail", index: ++index });
+  return failed;
+}
+
+function eventsOf({ id, f, input, output, isPending }: Operation): HistoryEvent[] {
+  const call = { index: id, timeUs: -1, process: id, type: "invoke", f, value: input } as const;
+  return isPending ? [call] : [call, { ...call, type: "ok", result: output }];
+}
+
+/**
+ * Calls with the name of a write, if there are any: the success of a `delete` or of a function with an unknown name
+ * does not make up for them. Otherwise every call that is not a read.
+ */
+function recognizer(calls: readonly Call[]): IsWrite {
+  const verbs = new Map<string, string>();
+  const verbOf = (f: string): string => {
+    // The first word of "pushBack", "get-all" or "POST /orders".
+    if (!verbs.has(f)) verbs.set(f, /^([A-Z]+\b|[A-Za-z][a-z]*)?/.exec(f)![0].toLowerCase());
+    return verbs.get(f)!;
+  };
+  const isRead: IsWrite = ({ f, value }) => READS.test(verbOf(f)) || (f === "txn" && isReadOnly(value));
+  const isNamed: IsWrite = (call) => WRITES.test(verbOf(call.f)) && !isRead(call);
+  return calls.some(isNamed) ? isNamed : (call) => !isRead(call);
+}
+
+function isReadOnly(transaction: PlainJson): boolean {
+  return Array.isArray(transaction) && transaction.every((micro) => Array.isArray(micro) && READS.test(`${micro[0]}`));
+}
+
+/** A compare-and-set that returned false has changed nothing. */
+function isMismatch(f: string, result: PlainJson): boolean {
+  return f === "cas" && result === false;
+}
