@@ -2,7 +2,7 @@
 import type { ServerStatus } from "../../systems/mysql/driver.ts";
 import type { Report } from "../../systems/mysql/manager.ts";
 import { formatPosition } from "../../systems/mysql/position.ts";
-import { type Loss, type Pool, serversOf, type Topology } from "../../systems/mysql/topology.ts";
+import { type Loss, mustAcknowledge, type Pool, serversOf, type Topology } from "../../systems/mysql/topology.ts";
 
 /** A server's answer. The error says why there is none, or why it cannot connect to its source. */
 export type Probe = { readonly status: ServerStatus | null; readonly error: string | null };
@@ -23,7 +23,8 @@ export function reportLines({ request, primary, loss, notAttached }: Report): st
 
 /** Where the servers differ from the topology. */
 export function problemsOf({ pools, operations, isSemiSync }: Topology, probes: Probes): string[] {
-  const ofPool = ({ name, state, primary, replicas }: Pool): (string | false)[] => {
+  const ofPool = (pool: Pool): (string | false)[] => {
+    const { name, state, primary, replicas } = pool;
     const { status } = probes[primary]!;
     return [
       status?.isReadOnly === true && `The primary of ${name} is read-only. Use reopen or failover.`,
@@ -34,11 +35,14 @@ export function problemsOf({ pools, operations, isSemiSync }: Topology, probes: 
       ...replicas.map((replica) => {
         const own = probes[replica.server]!.status;
         if (own === null) return false;
-        const { source, isReceiving, error } = own.replication ?? {};
+        const { source, isReceiving, acknowledges, error } = own.replication ?? {};
         const follows = source === primary && isReceiving && error === null && own.isReadOnly;
+        if (!follows || replica.state !== "attached")
+          return `${replica.server} does not follow the primary of ${name}. Use rejoin.`;
         return (
-          !(follows && replica.state === "attached") &&
-          `${replica.server} does not follow the primary of ${name}. Use rejoin.`
+          isSemiSync &&
+          acknowledges === !mustAcknowledge(pool, replica.server) &&
+          `${replica.server} ${acknowledges ? "is a backup, but acknowledges" : "does not acknowledge"} commits of ${name}. Use rejoin.`
         );
       }),
     ].map((problem) => state === "serving" && problem);

@@ -49,6 +49,20 @@ test("a split whose manager dies before each step is resumed, and leaves each ro
     expect(await manager.topology()).toMatchObject({ spares: ["db1"], retired: ["db2", "db3"] });
   }));
 
+test("a child's replica that misses the order to acknowledge is attached only once it does", () =>
+  withPool(async (bench, manager) => {
+    await manager.run({ kind: "split", pool: "a", children: CHILDREN, replicas: 1 });
+    await manager.run({ kind: "split-reads", pool: "a" });
+    let misses = 1;
+    const replicate: mysql.Driver["replicate"] = async (target, source, acknowledges) => {
+      if (acknowledges && misses-- > 0) throw new mysql.ServerError("unreachable", target.server, "no answer.");
+      return bench.driver.replicate(target, source, acknowledges);
+    };
+    const unlucky = mysql.createManager(bench.host, { ...bench, driver: { ...bench.driver, replicate } });
+    expect(await unlucky.run({ kind: "split-writes", pool: "a" })).toMatchObject({ notAttached: [] });
+    expect(await bench.client.write("db4", 0, "new")).toBe("ok");
+  }));
+
 test("a failover after a replica has restarted needs acceptsLoss, and reports the loss", () =>
   withPool(async ({ crash, restart }, manager) => {
     await crash("db1");

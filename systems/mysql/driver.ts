@@ -11,6 +11,8 @@ export type Replication = {
   readonly source: string;
   /** The receiver is connected, or tries to connect. */
   readonly isReceiving: boolean;
+  /** While it is receiving, it acknowledges its source's commits. Absent if the driver does not report this. */
+  readonly acknowledges?: boolean;
   /** The end of the relay log. Null if replication has not been started since the server started. */
   readonly received: Position | null;
   /** Why replication has stopped for good, as when the source lacks this server's position. Not a lost connection. */

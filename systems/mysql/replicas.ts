@@ -2,7 +2,7 @@
 import { refuse, stall } from "./errors.ts";
 import { attempt, type Job, type Step } from "./job.ts";
 import { isInHistory } from "./position.ts";
-import { isFollower, type Pool, poolOf, replicaOf } from "./topology.ts";
+import { isFollower, mustAcknowledge, type Pool, poolOf, replicaOf } from "./topology.ts";
 
 const EVERY_ID = { min: 0, max: null };
 
@@ -43,9 +43,7 @@ export async function copy(job: Job, server: string, source: string): Promise<vo
 export async function follow(job: Job, name: string, server: string): Promise<void> {
   await job.setState(name, server, "joining");
   const pool = job.pool(name);
-  // A pool that is being built may be dissolved, and nothing may acknowledge for its primary afterwards.
-  const acknowledges = pool.state === "serving" && replicaOf(pool, server).role !== "backup";
-  await job.driver.replicate(job.at(server), pool.primary, acknowledges);
+  await job.driver.replicate(job.at(server), pool.primary, mustAcknowledge(pool, server));
 }
 
 export async function isReceivingFrom(job: Job, server: string, source: string): Promise<boolean> {
@@ -57,7 +55,14 @@ export async function isReceivingFrom(job: Job, server: string, source: string):
 async function confirm(job: Job, name: string, server: string): Promise<void> {
   const { primary } = job.pool(name);
   const goal = (await job.driver.status(primary)).applied;
-  const { applied, history, replication } = await job.poll(server, goal);
+  const acknowledges = mustAcknowledge(job.pool(name), server);
+  let status = await job.poll(server, goal);
+  // If `follow` failed, the replica may still follow this primary as it did before, as in the child of a split.
+  if (status.replication?.source === primary && status.replication.acknowledges === !acknowledges) {
+    await follow(job, name, server);
+    status = await job.poll(server, goal);
+  }
+  const { applied, history, replication } = status;
   if (replication?.source !== primary) return;
   const isPrefix = isInHistory(applied, (await job.driver.status(primary)).history);
   if (replication.error !== null || !isPrefix) {

@@ -123,6 +123,11 @@ export function isFollower({ state }: Replica): boolean {
   return state === "attached" || state === "joining";
 }
 
+/** A pool that is being built may be dissolved, and nothing may acknowledge for its primary afterwards. */
+export function mustAcknowledge(pool: Pool, server: string): boolean {
+  return pool.state === "serving" && replicaOf(pool, server).role !== "backup";
+}
+
 export function claimSpares(topology: Topology, count: number): readonly string[] {
   const { spares } = topology;
   if (spares.length < count) refuse(`This needs ${count} spare servers, and there are ${spares.length}.`);

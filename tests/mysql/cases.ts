@@ -20,6 +20,7 @@ export type Case = {
 };
 
 const ALL = { min: 0, max: null };
+const FOLLOWS = { isReceiving: true, acknowledges: false, error: null };
 const on = (server: string, epoch: number = 1): Target => ({ server, epoch });
 
 async function statusWhen(
@@ -106,11 +107,11 @@ export const CASES: readonly Case[] = [
       const { driver } = bench;
       await driver.replicate(on(b), a, false);
       await driver.replicate(on(c), b, false);
-      expect((await driver.status(b)).replication).toEqual({ source: a, isReceiving: true, received: [], error: null });
+      expect((await driver.status(b)).replication).toEqual({ ...FOLLOWS, source: a, received: [] });
       await driver.openForWrites(on(a), false);
       await writeAll(bench, a, [1, 2]);
       const { applied, replication } = await caughtUp(bench, c, a);
-      expect(replication).toEqual({ source: b, isReceiving: true, received: applied, error: null });
+      expect(replication).toEqual({ ...FOLLOWS, source: b, received: applied });
       await driver.closeForWrites(on(a));
       await driver.detach(on(b));
       await driver.openForWrites(on(b), false);
@@ -201,15 +202,11 @@ export const CASES: readonly Case[] = [
       const { applied } = await driver.status(a);
       await bench.crash(a);
       await bench.sleep(200);
-      expect((await driver.status(b)).replication).toEqual({
-        source: a,
-        isReceiving: true,
-        received: applied,
-        error: null,
-      });
+      const acknowledging = { ...FOLLOWS, source: a, acknowledges: true, received: applied };
+      expect((await driver.status(b)).replication).toEqual(acknowledging);
       await driver.stopReceiving(on(b));
       const { replication } = await statusWhen(bench, b, (status) => hasReached(status.applied, applied));
-      expect(replication).toEqual({ source: a, isReceiving: false, received: applied, error: null });
+      expect(replication).toEqual({ ...acknowledging, isReceiving: false });
       await bench.crash(b);
       await bench.restart(b);
       await driver.stopReceiving(on(b));

@@ -57,9 +57,9 @@ export class Replicator {
   status(): Replication | null {
     const { source } = this.#data;
     if (source === null) return null;
-    if (this.#link === null) return { source, isReceiving: false, received: null, error: null };
-    const { isReceiving, received, error } = this.#link;
-    return { source, isReceiving, received: received === null ? [] : [received], error };
+    if (this.#link === null) return { source, isReceiving: false, acknowledges: false, received: null, error: null };
+    const { isReceiving, acknowledges, received, error } = this.#link;
+    return { source, isReceiving, acknowledges, received: received === null ? [] : [received], error };
   }
 
   start(source: string, acknowledges: boolean): void {

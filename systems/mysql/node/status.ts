@@ -33,6 +33,7 @@ export async function readStatus(session: Session): Promise<ServerStatus> {
   const isReadOnly = (await session.value("SELECT @@global.read_only + 0")) === "1";
   const [row] = await session.rows(
     `SELECT @@global.gtid_binlog_pos AS applied, @@global.gtid_binlog_state AS history,
+      @@rpl_semi_sync_slave_enabled AS acknowledges,
       @@rpl_semi_sync_master_enabled AND @@rpl_semi_sync_master_wait_no_slave
         AND @@rpl_semi_sync_master_wait_point = 'AFTER_SYNC' AND @@rpl_semi_sync_master_timeout >= ${ACK_TIMEOUT_MS} AS waits`,
   );
@@ -41,11 +42,11 @@ export async function readStatus(session: Session): Promise<ServerStatus> {
     isSemiSync: row!["waits"] === "1",
     applied: parsePosition(row!["applied"]!),
     history: parsePosition(row!["history"]!),
-    replication: replica === undefined ? null : replicationOf(replica),
+    replication: replica === undefined ? null : replicationOf(replica, row!["acknowledges"] === "1"),
   };
 }
 
-function replicationOf(row: Row): Replication {
+function replicationOf(row: Row, acknowledges: boolean): Replication {
   const host = row["Master_Host"]!;
   const isReceiving = row["Slave_IO_Running"] !== "No";
   const hasApplierFailed = row["Last_SQL_Errno"] !== "0";
@@ -56,6 +57,7 @@ function replicationOf(row: Row): Replication {
   return {
     source: `${host.includes(":") ? `[${host}]` : host}:${row["Master_Port"]}`,
     isReceiving,
+    acknowledges,
     received: hasRelayLog ? parsePosition(row["Gtid_IO_Pos"]!) : null,
     error: hasApplierFailed ? row["Last_SQL_Error"]! : hasReceiverFailed ? row["Last_IO_Error"]! : null,
   };
