@@ -12,6 +12,8 @@ export type Known = {
   readonly reads: { readonly span: SpanRecord; readonly timestamp: number }[];
   /** Null until the application commits. */
   writes: readonly WriteRecord[] | null;
+  /** The highest timestamp at which any snapshot had been taken when the application asked it to commit. */
+  snapshotBefore: number;
   /** Its record can be created only before this time. */
   deadline: number;
   /** The highest expiry that its coordinator has asked for. */
@@ -39,6 +41,7 @@ export function newTransaction(id: string, isolation: IsolationRecord, priority:
     timestamp: 0,
     reads: [],
     writes: null,
+    snapshotBefore: 0,
     deadline: 0,
     askedExpiry: 0,
     record: null,

@@ -45,7 +45,7 @@ const COMMITTED = [...PREPARED, record("committed", "commit")];
 const TWO_VERSIONS = [...begin("t", 10), ...onePhase("t", 10), ...begin("u", 20), ...onePhase("u", 20)];
 
 function watch(events: readonly Event[]): TransactionMonitor {
-  const monitor = new TransactionMonitor(RETENTION_US);
+  const monitor = new TransactionMonitor({ retentionUs: RETENTION_US, offsetUsMax: 100 });
   const moment = { timeUs: 0, host: "n1", incarnation: 1, isQuarantined: false };
   for (const [i, event] of events.entries()) {
     if ("coordinator" in event) monitor.listens["txn.coordinator"]!(event.coordinator, moment);
@@ -67,6 +67,15 @@ test.each<[string, string | undefined, Event[]]>([
   ["an expiry", undefined, [...PREPARED, record("pending", "heartbeat", 50, 0), record("aborted", "expired", 100)]],
   ["a collection", undefined, [...TWO_VERSIONS, collected(20, [20], 1_020)]],
   ["a commit at another's read", "no-commit-below-read", [...begin("u", 10), ...read("u", 10), ...COMMITTED]],
+  [
+    "a session's commit far below an earlier snapshot",
+    "no-commit-in-the-past",
+    [
+      { coordinator: { kind: "begin", txn: "t", isolation: "serializable", priority: 10, isLocking: true } },
+      ...begin("u", 1_111),
+      ...onePhase("t", 10),
+    ],
+  ],
   ["a read of an intent", "reads-match-versions", [...PREPARED, ...begin("u", 20), ...read("u", 20, writes)]],
   ["a read that misses a commit", "reads-match-versions", [...COMMITTED, ...begin("u", 20), ...read("u", 20)]],
   ["a read below an earlier commit", "no-stale-read", [...COMMITTED, ...begin("u", 5), ...read("u", 5)]],

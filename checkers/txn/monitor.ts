@@ -7,6 +7,9 @@ import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnSte
 import { RowRules } from "./row-rules.ts";
 import { VersionRules } from "./version-rules.ts";
 
+/** How far counting may carry a hybrid clock beyond the fastest wall clock. */
+const COUNTED_US_MAX = 1_000;
+
 export class TransactionMonitor implements Monitor<TxnRecords> {
   readonly name: string = "transactions";
   readonly violations: Violation[] = [];
@@ -24,9 +27,12 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   readonly #commands = new AppliedCommands();
   readonly #versions = new VersionRules(this.#demand);
   readonly #rows: RowRules;
+  readonly #offsetUsMax: number;
+  #newestSnapshot = 0;
 
-  /** `retentionUs` is that of the service. */
-  constructor(retentionUs: number) {
+  /** `retentionUs` is that of the service, and `offsetUsMax` that of the clocks. */
+  constructor({ retentionUs, offsetUsMax }: { readonly retentionUs: number; readonly offsetUsMax: number }) {
+    this.#offsetUsMax = offsetUsMax;
     this.#rows = new RowRules(this.#demand, retentionUs);
   }
 
@@ -49,9 +55,11 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
       this.#transactions.set(txn, newTransaction(txn, record.isolation, record.priority, record.isLocking));
     const known = this.#known(txn);
     if (record.kind === "snapshot") this.#versions.snapshot(txn, record.limit);
+    if (record.kind === "snapshot") this.#newestSnapshot = Math.max(this.#newestSnapshot, record.timestamp);
     if (record.kind === "snapshot" || record.kind === "advance") known.timestamp = record.timestamp;
     if (record.kind === "read") known.reads.push(record);
     if (record.kind === "commit") known.writes = record.writes;
+    if (record.kind === "commit") known.snapshotBefore = this.#newestSnapshot;
     if (record.kind === "prepare") known.deadline = record.expires;
     if (record.kind === "prepare" || record.kind === "heartbeat")
       known.askedExpiry = Math.max(known.askedExpiry, record.expires);
@@ -116,6 +124,10 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     );
     this.#demand(known.writes !== null && outcome !== "aborted", "true-outcome", () => {
       return `${id} committed, though it was reported as aborted or was not asked to commit.`;
+    });
+    const behindUs = known.snapshotBefore - timestamp;
+    this.#demand(!known.isLocking || behindUs <= this.#offsetUsMax + COUNTED_US_MAX, "no-commit-in-the-past", () => {
+      return `${id} committed at ${timestamp}, ${behindUs} µs below a snapshot that was taken before its commit began.`;
     });
     known.committedAt = timestamp;
     this.#versions.commit(known, timestamp);

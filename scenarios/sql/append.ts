@@ -5,6 +5,7 @@ import type { Check, Outcome } from "../../run/scenario.ts";
 import { seesCompletedAppends } from "../txn/isolation.ts";
 import type { Schema } from "./audit.ts";
 import type { Row } from "./driver.ts";
+import { observeStep } from "./snapshots.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Workload } from "./workload.ts";
 
@@ -59,12 +60,17 @@ async function read(transaction: Transaction, key: number): Promise<PlainJson> {
 }
 
 async function perform(transaction: Transaction, planned: readonly Micro[]): Promise<Outcome> {
+  const { host, level } = transaction;
   const done: Micro[] = [];
   for (const [f, key, item] of planned) {
     if (done.length > 0) await transaction.pause();
     if (f === "append") await append(transaction, key, item as number);
-    done.push([f, key, f === "r" ? await read(transaction, key) : item]);
+    const value = f === "r" ? await read(transaction, key) : item;
+    if (done.length === 0 || level === "read-committed") observeStep(host, { kind: "snapshot" });
+    if (f === "r") observeStep(host, { kind: "read", items: (value ?? []) as number[] });
+    done.push([f, key, value]);
   }
+  observeStep(host, { kind: "committing", items: done.flatMap(([f, , item]) => (f === "r" ? [] : [item as number])) });
   return { type: "ok", value: done };
 }
 

@@ -23,14 +23,18 @@ export function startFrontEnd(host: Host, db: TransactionClient): void {
 }
 
 /** An internal error fails the run even if it reaches no client. */
-export function watchFrontEnds(control: Control, options: WatchOptions): Watch {
+export function watchFrontEnds(
+  control: Control,
+  options: WatchOptions,
+  others: Parameters<typeof watchMonitors>[3] = [],
+): Watch {
   const violations: Violation[] = [];
   const monitor: Monitor<{ readonly "sql.internal": InternalRecord }> = {
     name: "no-internal-error",
     violations,
     listens: { "sql.internal": ({ message, sql }) => void violations.push({ message: `${message}, in: ${sql}` }) },
   };
-  return { monitors: watchMonitors(control, [], options, [monitor]).monitors };
+  return { monitors: watchMonitors(control, [], options, [monitor, ...others]).monitors };
 }
 
 export function driverOf(host: Host, { settings }: SqlContext): Driver {

@@ -12,6 +12,7 @@ import { PORT } from "./driver.ts";
 import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
 import { listed } from "./index.ts";
 import { PLAIN_DRIVER, SQL_SETTINGS } from "./settings.ts";
+import { snapshotMonitor } from "./snapshots.ts";
 import { declarePaths, drawOperations, finalOperations, livenessOperations, sqlClient } from "./workload.ts";
 
 const SETTINGS = {
@@ -63,7 +64,10 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
     livenessOperations,
     finalOperations: (context) => finalOperations(context, drawnWorkload(context)),
     faults: { kinds, killsClients: true, points: { disk: ["write", "sync", "sync-done"], message: ["stream"] } },
-    watch: (control, _, options) => watchFrontEnds(control, options),
+    watch: (control, context, options) => {
+      const hasSnapshots = isSingleNode && context.settings.workload === "append";
+      return watchFrontEnds(control, options, hasSnapshots ? [snapshotMonitor()] : []);
+    },
     checks: [DRAWN_CHECKS],
     floors: floorsOf(isBrief ? 10 : 20),
   });

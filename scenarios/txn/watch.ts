@@ -31,11 +31,17 @@ export const LOCKING_PATHS: readonly string[] = ALL_PATHS.filter((path) => path 
 
 export function watchTransactions(
   control: Control,
-  { nodes, settings }: { readonly nodes: readonly string[]; readonly settings: { readonly retentionUs: number } },
+  {
+    nodes,
+    settings,
+  }: {
+    readonly nodes: readonly string[];
+    readonly settings: { readonly retentionUs: number; readonly offsetUsMax: number };
+  },
   options: WatchOptions,
   paths: readonly string[],
 ): Watch {
-  const monitor = new TransactionMonitor(settings.retentionUs);
+  const monitor = new TransactionMonitor(settings);
   const live = inspectNodes(control);
   const count = (path: string): number => monitor.paths.get(path) ?? 0;
   return {

@@ -4,6 +4,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
 import { TransactionRetryError } from "./errors.ts";
+import type { OpenTransactions } from "./open-transactions.ts";
 import type { ClientLimits } from "./options.ts";
 import type { Contender } from "./protocol.ts";
 
@@ -12,8 +13,8 @@ export type Coordinator = {
   readonly router: Router;
   readonly limits: ClientLimits;
   readonly self: Contender;
-  /** Where the client lists its open transactions, if its store asks for them. */
-  readonly open: Set<Contender> | null;
+  /** Where the client lists its open transactions, if the store has no other client. */
+  readonly open: OpenTransactions | null;
 };
 
 type Step<Record = CoordinatorRecord> = Record extends unknown ? Omit<Record, "txn"> : never;

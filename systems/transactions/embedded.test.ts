@@ -93,6 +93,28 @@ test("old versions are kept for an open transaction, and collected once it ends"
   expect(await boots([script])).toEqual([["1", "entries", "refused"]]);
 });
 
+test.each([
+  ["serializable", false],
+  ["serializable", true],
+  ["snapshot", false],
+  ["snapshot", true],
+] as const)(
+  "a snapshot sees no later commit of an older %s transaction (session: %s)",
+  async (isolation, isSession) => {
+    const script: Script = async ({ db }) => {
+      const writer = isSession ? db.session().begin({ isolation }) : db.begin({ isolation });
+      await ("statement" in writer ? writer.statement() : writer).get("read");
+      const reader = db.begin({ isolation: "snapshot" });
+      // A snapshot that has ended holds up no commit: this write would then be a conflict.
+      await db.run((txn) => txn.put("read", "1"));
+      writer.put("written", "1");
+      await writer.commit();
+      return reader.scan();
+    };
+    expect(await boots([script])).toEqual([[]]);
+  },
+);
+
 test("a read takes no event, and an idle minute about one a second", async () => {
   const script: Script = async (store, host, { world }) => {
     await increment(store, host, null as never);

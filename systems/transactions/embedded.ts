@@ -4,7 +4,7 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
 import { SOLE_TIMEOUT_US, startSoleNode } from "../ranges/sole.ts";
 import { type TransactionClient, type TransactionClientOptions, listingClient } from "./client.ts";
-import type { Contender } from "./protocol.ts";
+import { OpenTransactions } from "./open-transactions.ts";
 import { serviceKeeping } from "./service.ts";
 
 export type EmbeddedStore = { readonly router: Router; readonly db: TransactionClient };
@@ -21,10 +21,10 @@ const OPEN_US_MAX = 3_600_000_000;
  * wall time. Rejects with RangeError for invalid options, and for damaged or foreign data.
  */
 export async function startEmbeddedStore(host: Host, options: TransactionClientOptions = {}): Promise<EmbeddedStore> {
-  const open = new Set<Contender>();
+  const open = new OpenTransactions();
   const oldestNeeded = (now: Timestamp): Timestamp => {
     let oldest = now;
-    for (const { priority } of open) if (priority > now - OPEN_US_MAX) oldest = Math.min(oldest, priority);
+    for (const { priority } of open.all()) if (priority > now - OPEN_US_MAX) oldest = Math.min(oldest, priority);
     return oldest;
   };
   const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded)]);

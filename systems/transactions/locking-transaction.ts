@@ -151,15 +151,19 @@ export class LockingAttempt implements LockingTransaction, Reads {
     return this.#failure;
   }
 
-  /** A serializable transaction stays at its snapshot if it can, since its reads need no refresh there. */
+  /**
+   * A serializable transaction commits as early as it can, since its reads must still hold there. But a snapshot that
+   * is already taken must not see it, and those of other clients are unknown.
+   */
   async #commitWrites(writes: Committing["writes"], snapshot: Snapshot, locks: CommitLocks): Promise<Timestamp> {
     const { coordinator } = this;
     if (this.isolation !== "serializable" || snapshot.spans().length === 0) {
       const timestamp = coordinator.router.clock.now();
       return new Commit(coordinator, { writes, timestamp, snapshot: null, locks }).run();
     }
-    const seen = Math.max(this.#seen, this.#latest?.timestamp ?? 0);
-    if (seen > snapshot.timestamp) await snapshot.advance(seen, new Patience(coordinator));
+    const floor = coordinator.open?.commitFloor(coordinator.self) ?? coordinator.router.clock.now();
+    const lowest = Math.max(floor, this.#seen, this.#latest?.timestamp ?? 0);
+    if (lowest > snapshot.timestamp) await snapshot.advance(lowest, new Patience(coordinator));
     return new Commit(coordinator, { writes, timestamp: snapshot.timestamp, snapshot, locks }).run();
   }
 

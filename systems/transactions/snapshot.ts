@@ -36,6 +36,7 @@ export class Snapshot {
     this.#timestamp = clock.now();
     this.#limit = clock.upperBound();
     this.#reads = new ReadSet(coordinator.limits.readBytesMax);
+    coordinator.open?.noteSnapshot(coordinator.self, this.#limit);
     observeStep(coordinator, { kind: "snapshot", timestamp: this.#timestamp, limit: this.#limit });
   }
 

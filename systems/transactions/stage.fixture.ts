@@ -59,7 +59,7 @@ export class Stage {
     this.#system = system;
     this.#options = options;
     this.#service = system.transactionService(options.service);
-    this.monitor = new TransactionMonitor(options.service?.retentionUs ?? 60_000 * MS);
+    this.monitor = new TransactionMonitor({ retentionUs: 60_000 * MS, ...options.service, offsetUsMax: OFFSET_US });
     const starts = Object.entries(options.ranges ?? { "": "n1", m: "n2" });
     for (const [i, [start, name]] of starts.entries()) {
       const range = { id: i + 1, bounds: { start, end: starts[i + 1]?.[0] ?? null }, threshold: 0 } as Range;

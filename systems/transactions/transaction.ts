@@ -133,7 +133,10 @@ export class Attempt implements Transaction {
     // Under snapshot isolation the first committer of a key wins.
     const writes = this.isolation === "snapshot" ? buffered.map((write) => ({ ...write, since: timestamp })) : buffered;
     const mustRefresh = this.isolation === "serializable" && snapshot!.spans().length > 0;
-    return new Commit(this.#coordinator, { writes, timestamp, snapshot: mustRefresh ? snapshot : null }).run();
+    const { open, self } = this.#coordinator;
+    const lowest = Math.max(timestamp, open?.commitFloor(self) ?? 0);
+    if (mustRefresh && lowest > timestamp) await snapshot!.advance(lowest, new Patience(this.#coordinator));
+    return new Commit(this.#coordinator, { writes, timestamp: lowest, snapshot: mustRefresh ? snapshot : null }).run();
   }
 
   #write(key: Bytes, value: Bytes | null, since: Timestamp | null): void {

@@ -126,4 +126,13 @@ export const CASES: { readonly [id: string]: Case } = {
     ],
     "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM t WHERE v = 1)",
   ),
+  "SQL-9": scripted(
+    "snapshots-see-no-later-commit",
+    [
+      ["b", "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM t"],
+      ["a", BEGIN_SNAPSHOT],
+      ["b", "INSERT INTO t VALUES (2, 2); COMMIT"],
+    ],
+    "SELECT * FROM t WHERE id = 2",
+  ),
 };

@@ -97,4 +97,16 @@ export const BUGS: readonly Bug[] = [
     checks: CHECKS,
     difficulty: "medium",
   },
+  {
+    id: "SQL-9",
+    title: "A serializable transaction commits below a snapshot that is already taken",
+    source: "Seedbed: a bug in systems/transactions",
+    mechanism:
+      "It commits at its own snapshot, since no other transaction has read its keys yet. A later snapshot then gains the rows between two of its statements.",
+    invariant: "a snapshot sees no transaction that commits after its first statement",
+    scenario: "sql-single",
+    settings: { workload: "append" },
+    checks: ["snapshots-see-no-later-commit"],
+    difficulty: "easy",
+  },
 ];
