@@ -5,10 +5,17 @@ export type ErrorFields = {
   readonly detail?: string;
   readonly hint?: string;
   readonly position?: number;
+  readonly schema?: string;
   readonly table?: string;
   readonly column?: string;
   readonly constraint?: string;
+  /** The function of Postgres that raises the error. It is set where drivers use it to prepare a statement again. */
+  readonly routine?: string;
 };
+
+export function fieldsOfTable({ schema, name }: { readonly schema: string; readonly name: string }): ErrorFields {
+  return { schema, table: name };
+}
 
 export class SqlError extends Error {
   override readonly name: string = "SqlError";

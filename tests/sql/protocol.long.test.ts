@@ -138,7 +138,7 @@ test.each([
     servers.map(async ({ port }) => {
       const [client, replies] = [dial(port), [] as string[]];
       for (const each of messages) replies.push(...(await client.ask(each)));
-      return replies.filter((reply) => !/^(K|S se(rver_version|ssion_authorization))/.test(reply)).sort();
+      return replies.filter((reply) => !/^(K|S server_version)/.test(reply)).sort();
     }),
   );
   expect(ours).toEqual(theirs);

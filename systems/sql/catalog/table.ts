@@ -53,6 +53,19 @@ export function isCandidateKey({ isUnique, predicate, keys }: IndexDefinition): 
   return isUnique && predicate === null && keys.every((key) => typeof key === "string");
 }
 
+/** Whether an update has changed one of these key columns. As in Postgres, 1.0 and 1.00 are different keys here. */
+export function rewritesKey(
+  table: Table,
+  columns: readonly number[],
+  a: readonly Value[],
+  b: readonly Value[],
+): boolean {
+  return columns.some((at) => {
+    const [x, y, { type }] = [a[at]!, b[at]!, table.columns[at]!];
+    return !Object.is(x, y) && (x === null || y === null || type.format(x) !== type.format(y));
+  });
+}
+
 /** Whether two rows differ in one of these columns. Nulls equal each other. */
 export function differIn(table: Table, columns: readonly number[], a: readonly Value[], b: readonly Value[]): boolean {
   return columns.some((at) => {

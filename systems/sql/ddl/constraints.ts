@@ -3,7 +3,7 @@ import type { Constraint, Node } from "libpg-query";
 import { type ForeignKey, hasConstraint, type ReferentialAction, type RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { type Column, isCandidateKey, positionOf, type Table } from "../catalog/table.ts";
-import { SqlError, UnsupportedError } from "../errors.ts";
+import { fieldsOfTable, SqlError, UnsupportedError } from "../errors.ts";
 import { bindCondition } from "../expressions/bind.ts";
 import { frameOf } from "../expressions/expression.ts";
 import { resolveOperator } from "../functions/index.ts";
@@ -91,7 +91,7 @@ export async function setNotNull(editor: Editor, table: Table, column: string): 
   for await (const rows of editor.rows(table)) {
     if (rows.every(({ row }) => row[position] !== null)) continue;
     const message = `column "${column}" of relation "${table.name}" contains null values`;
-    throw new SqlError("23502", message, { table: table.name, column });
+    throw new SqlError("23502", message, { ...fieldsOfTable(table), column });
   }
   editor.changeColumn(table, position, { isNotNull: true });
 }
@@ -121,7 +121,7 @@ async function addCheck(editor: Editor, table: Table, node: Constraint): Promise
     for (const { row } of rows) {
       if ((await bound.evaluate(frameOf(editor.execution, row))) !== false) continue;
       const message = `check constraint "${name}" of relation "${table.name}" is violated by some row`;
-      throw new SqlError("23514", message, { table: table.name, constraint: name });
+      throw new SqlError("23514", message, { ...fieldsOfTable(table), constraint: name });
     }
   }
   editor.change(table, ({ checks }) => ({ checks: [...checks, { name, condition }] }));

@@ -4,7 +4,7 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import { hasConstraint, type IndexDefinition, type RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { positionOf, type Table, tableOf } from "../catalog/table.ts";
-import { SqlError, UnsupportedError } from "../errors.ts";
+import { fieldsOfTable, SqlError, UnsupportedError } from "../errors.ts";
 import { type BoundIndex, describeKey, entryOf, keysOf } from "../storage/bound-table.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import type { Editor } from "./editor.ts";
@@ -92,7 +92,7 @@ async function build(editor: Editor, table: Table, bound: BoundIndex): Promise<v
         const detail = `${describeKey(execution, bound, row)} is duplicated.`;
         throw new SqlError("23505", `could not create unique index "${name}"`, {
           detail,
-          table: table.name,
+          ...fieldsOfTable(table),
           constraint: name,
         });
       }

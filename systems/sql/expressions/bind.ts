@@ -44,7 +44,7 @@ export function bindNode(node: Node, scope: Scope): Expression {
     if ("A_Star" in node.ColumnRef.fields!.at(-1)!) throw new UnsupportedError("whole-row references");
     if (scope.clause === "DEFAULT expressions")
       throw new SqlError("0A000", "cannot use column reference in DEFAULT expression");
-    return scope.column(names).expression;
+    return scope.column(names, node.ColumnRef.location).expression;
   }
   if ("A_Const" in node) {
     const { type, value } = constantOf(node.A_Const);

@@ -197,7 +197,7 @@ function bindAggregate(name: string, node: FuncCall, given: readonly Expression[
   const order = sortKeysOf(node.agg_order, (key) => scope.bind(key));
   if (isDistinct) {
     for (const { type } of inputs) requireComparable(type, "equality");
-    if (!order.every((key) => inputs.some((input) => isSame(input, key.expression))))
+    if (!order.every((key) => given.some((input) => isSame(input, key.expression))))
       throw new SqlError("42P10", "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list");
   }
   const operands = [...inputs, ...order.map((key) => key.expression), ...(filter === null ? [] : [filter])];

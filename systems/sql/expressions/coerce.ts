@@ -32,7 +32,7 @@ export function tryCoerce(expression: Expression, type: SqlType, context: Contex
   if (isUntyped(expression) && expression.constant !== undefined)
     return constant(type, expression.constant === null ? null : cast(expression.constant));
   return cast === unchanged
-    ? { ...expression, type, modifier: -1 }
+    ? { ...expression, type, modifier: -1, uncast: expression }
     : converted(expression, { type, modifier: -1 }, cast);
 }
 
@@ -50,7 +50,9 @@ export function coerceAll(expressions: readonly Expression[], types: readonly Sq
 export function fitted(expression: Expression, modifier: number, isExplicit: boolean): Expression {
   if (expression.modifier === modifier) return expression;
   const fit = fitterOf(expression.type, modifier, isExplicit);
-  return fit === null ? { ...expression, modifier } : converted(expression, { type: expression.type, modifier }, fit);
+  return fit === null
+    ? { ...expression, modifier, uncast: expression }
+    : converted(expression, { type: expression.type, modifier }, fit);
 }
 
 /** Converts a value that is to be stored in a column. `what` is "expression" or "default expression". */
@@ -64,7 +66,10 @@ export function assign(
   throw new SqlError(
     "42804",
     `column "${column.name}" is of type ${column.type.displayName} but ${what} is of type ${expression.type.displayName}`,
-    { hint: "You will need to rewrite or cast the expression." },
+    {
+      hint: "You will need to rewrite or cast the expression.",
+      ...(what === "expression" && { routine: "transformAssignedExpr" }),
+    },
   );
 }
 

@@ -57,6 +57,8 @@ export type Expression = {
   readonly failure?: SqlError | undefined;
   readonly column?: { readonly relation: Relation; readonly index: number };
   readonly comparison?: Comparison | undefined;
+  /** Of a cast that keeps the value: its operand, whose label, operands and column it shares. */
+  readonly uncast?: Expression;
   /** Of a parameter without a type: gives it one. */
   readonly resolve?: (type: SqlType) => Expression;
 };
@@ -145,6 +147,8 @@ export function applied(name: string, routine: Routine, operands: Expression[], 
 }
 
 export function isSame(a: Expression, b: Expression): boolean {
+  if (a.uncast || b.uncast)
+    return !!a.uncast && !!b.uncast && a.type === b.type && a.modifier === b.modifier && isSame(a.uncast, b.uncast);
   if (a.label !== b.label || a.operands.length !== b.operands.length) return false;
   if (a.column !== undefined) return a.column.relation === b.column?.relation;
   if (a.type !== b.type || a.modifier !== b.modifier) return false;

@@ -252,7 +252,7 @@ export class Scope {
     return null;
   }
 
-  column(names: readonly string[]): NamedColumn {
+  column(names: readonly string[], position = -1): NamedColumn {
     const found = this.findColumn(names);
     if (found !== null) return found;
     const name = names.at(-1)!;
@@ -271,7 +271,8 @@ export class Scope {
       throw new UnsupportedError(`${name} as a column of a whole row`);
     if (searched.some(({ kind }) => kind === "virtual"))
       throw new UnsupportedError(`the catalogue column ${names.join(".")}`);
-    throw new SqlError("42703", `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`);
+    const shown = names.length > 1 ? names.slice(-2).join(".") : `"${name}"`;
+    throw new SqlError("42703", `column ${shown} does not exist`, { position });
   }
 }
 

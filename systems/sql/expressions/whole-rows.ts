@@ -22,6 +22,8 @@ export function bindArgument(name: string, node: Node, scope: Scope): Expression
   const { columns, position } = relation;
   if (relation.kind === "virtual" || columns.length === 0)
     throw new UnsupportedError(`the whole row of ${relation.name}`);
+  // A table's row has the table's type, which aliases do not change.
+  const keys = (relation.table?.columns ?? columns.map(({ column }) => column)).map(({ name }) => JSON.stringify(name));
   const row = expressionOf({
     type: JSON_ROW,
     label: "row",
@@ -29,9 +31,7 @@ export function bindArgument(name: string, node: Node, scope: Scope): Expression
     evaluate(frame) {
       const values = frame.records[position]?.row;
       if (values === undefined) return null;
-      const members = columns.map(
-        ({ column }, at) => `${JSON.stringify(column.name)}:${jsonTextOf(column.type, values[at]!)}`,
-      );
+      const members = columns.map(({ column }, at) => `${keys[at]}:${jsonTextOf(column.type, values[at]!)}`);
       return `{${joined(members, ",")}}`;
     },
   });

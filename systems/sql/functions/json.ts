@@ -2,7 +2,7 @@
 import { SqlError } from "../errors.ts";
 import { Decimal } from "../types/decimal.ts";
 import { formatJson, isJsonArray, isJsonObject, jsonbOf, kindOfJson } from "../types/json.ts";
-import { membersOf, objectOf, parseJson } from "../types/json-reader.ts";
+import { checkEscapes, membersOf, objectOf, parseJson } from "../types/json-reader.ts";
 import { checkSteps, type Json, type Jsonb, trim } from "../types/type.ts";
 import { define, missing, type Overload } from "./overload.ts";
 
@@ -35,7 +35,10 @@ function selectors(asJson: string, asText: string, operand: string, stepsOf: (op
   // A scalar counts as an array of itself for a bare index.
   const inJsonb = ({ root }: Jsonb, by: never): Json | undefined =>
     stepsOf(by).reduce(childOf, operand === "int4" && isScalar(root) ? [root] : root);
-  const inJson = (text: string, by: never): string | undefined => stepsOf(by).reduce(childTextOf, trim(text));
+  const inJson = (text: string, by: never): string | undefined => {
+    const steps = stepsOf(by);
+    return steps.includes(null) ? undefined : steps.reduce(childTextOf, trim(checkEscapes(text)));
+  };
   return [
     define(asJson, `jsonb ${operand} -> jsonb`, (value, by) => {
       const root = inJsonb(value, by);
@@ -117,6 +120,13 @@ function setPath(target: Jsonb, path: Path, value: Jsonb | null, creates: boolea
   return jsonbOf(changed(root, path, 0, value?.root, creates));
 }
 
+/** A tree of the same kind and length as a json value, whose strings and numbers need not be valid in jsonb. */
+function outlineOf(text: string): Json {
+  const first = trim(text)[0]!;
+  if (first === "[") return membersOf(text).map(() => null);
+  return parseJson({ "{": "{}", '"': '""', t: "true", f: "false", n: "null" }[first] ?? "0");
+}
+
 function arrayLength(root: Json): number {
   if (isJsonArray(root)) return root.length;
   throw new SqlError("22023", `cannot get array length of a ${isScalar(root) ? "scalar" : "non-array"}`);
@@ -140,7 +150,7 @@ export const JSON_OPERATIONS: readonly Overload[] = [
   define("jsonb_set", "jsonb _text jsonb bool -> jsonb", setPath),
   missing("?|", "other other"),
   define("jsonb_typeof", "jsonb -> text", ({ root }: Jsonb) => kindOfJson(root)),
-  define("json_typeof", "json -> text", (text) => kindOfJson(parseJson(text))),
+  define("json_typeof", "json -> text", (text) => kindOfJson(outlineOf(text))),
   define("jsonb_array_length", "jsonb -> int4", ({ root }: Jsonb) => arrayLength(root)),
-  define("json_array_length", "json -> int4", (text) => arrayLength(parseJson(text))),
+  define("json_array_length", "json -> int4", (text) => arrayLength(outlineOf(text))),
 ].flat();

@@ -14,13 +14,29 @@ function checkOperatorRuns(sql: string): void {
     throw new LimitError("the statement has too many operator characters in a row", "54001");
 }
 
+/** The scanner is slow, so plain strings are first ruled out without it. */
+function mayHaveJunk(sql: string): boolean {
+  const junk = /(?<!\w)(0[xob]|\d+(e\d+)?_)/i;
+  return junk.test(sql) && (/\\'|\/\*|\$\w*\$/.test(sql) || junk.test(sql.replace(/'[^']*'|"[^"]*"|--.*/g, " ")));
+}
+
+/** The parser is of a later release, which reads `1_000` and `0x10` as numbers. */
+function checkNumbers(tokens: readonly { readonly text: string; readonly start: number }[]): void {
+  const junk = tokens.find(({ text }) => /^(0[xob]|\$?[\d.][\d.e+-]*_)/i.test(text));
+  if (junk === undefined) return;
+  const message = `trailing junk after numeric literal at or near "${junk.text}"`;
+  throw new SqlError("42601", message, { position: junk.start });
+}
+
 export async function loadParser(): Promise<Parse> {
-  const { hasSqlDetails, loadModule, parseSync } = await import("libpg-query");
+  const { hasSqlDetails, loadModule, parseSync, scanSync } = await import("libpg-query");
   await loadModule();
   return (sql) => {
     checkOperatorRuns(sql);
     try {
-      return parseSync(sql).stmts ?? [];
+      const statements = parseSync(sql).stmts ?? [];
+      if (mayHaveJunk(sql)) checkNumbers(scanSync(sql).tokens);
+      return statements;
     } catch (error) {
       if (error instanceof Error && /^(stack depth limit exceeded|memory exhausted)/.test(error.message))
         throw new LimitError("the statement is nested too deeply", "54001");

@@ -69,7 +69,8 @@ function isCovered(relation: Relation, index: Index, conditions: readonly Expres
   const isImplied = (part: Expression, condition: Expression) => {
     const { comparison } = condition;
     const isCompared =
-      part.label === "IS NOT NULL" && comparison !== undefined && isSame(part.operands[0]!, comparison.left);
+      part.label === "IS NOT NULL" &&
+      [comparison?.left, comparison?.left.uncast].some((left) => left && isSame(part.operands[0]!, left));
     return isCompared || isSame(part, condition);
   };
   return conjunctsOf(predicate).every((part) => conditions.some((condition) => isImplied(part, condition)));

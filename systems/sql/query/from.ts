@@ -201,7 +201,8 @@ function bindUsing(names: readonly string[], left: Namespace, right: Namespace, 
     conditions.push(binary("=", sides[0].expression, sides[1].expression));
     const [{ column }, operand] = [sides[isRight ? 1 : 0], operands[isRight ? 1 : 0]!];
     const isUnchanged = column.type === type && column.modifier === modifier;
-    return { column: isUnchanged ? column : { name, type, modifier }, expression: { ...operand, modifier } };
+    const expression = operand.modifier === modifier ? operand : { ...operand, modifier, uncast: operand };
+    return { column: isUnchanged ? column : { name, type, modifier }, expression };
   });
   const rest = [...left.columns, ...right.columns].filter(({ column }) => !names.includes(column.name));
   return { conditions, columns: [...merged, ...rest] };

@@ -13,12 +13,18 @@ export function checkGrouped(expressions: readonly Expression[], groups: readonl
   const hasKeyGrouped = (relation: Relation) =>
     relation.table?.indexes
       .find(({ constraint }) => constraint === "primary key")
-      ?.columns.every((at) => groups.some(({ column }) => column?.relation === relation && column.index === at));
+      ?.columns.every((at) =>
+        groups.some(({ column, uncast }) => !uncast && column?.relation === relation && column.index === at),
+      );
   const check = (expression: Expression, isInSubquery: boolean): void => {
-    const { label, operands } = expression;
+    const { label, operands, uncast } = expression;
     const isRow = label === "row";
     const { column } = isRow ? operands[0]! : expression;
     if (label.startsWith("aggregate ") || groups.some((group) => isSame(group, expression))) return;
+    if (uncast) {
+      check(uncast, isInSubquery);
+      return;
+    }
     if (!isRow) for (const operand of operands) check(operand, isInSubquery || label.startsWith("subquery "));
     if (column?.relation.scope !== scope || hasKeyGrouped(column.relation)) return;
     const name = `"${column.relation.name}.${isRow ? "*" : column.relation.columns[column.index]!.column.name}"`;

@@ -6,6 +6,7 @@ import type { SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches } from "../execution.ts";
 import { bindCondition } from "../expressions/bind.ts";
+import { readsSet } from "../expressions/calls.ts";
 import { type Expression, type Frame, frameBelow } from "../expressions/expression.ts";
 import type { Query, Scope } from "../expressions/scope.ts";
 import { bindOutputs } from "../expressions/targets.ts";
@@ -62,7 +63,7 @@ async function* expanded(frames: Batches<Frame>, { relation, calls }: NonNullabl
   for await (const batch of frames)
     for (const frame of batch)
       for await (const rows of rowsOfCalls(calls, frame))
-        yield rows.map((row) => withRecord(frame, relation.position, { key: "", row }));
+        yield rows.map((row) => ({ ...frame, ...withRecord(frame, relation.position, { key: "", row }) }));
 }
 
 function checkLockable(node: SelectStmt, scope: Scope): void {
@@ -98,8 +99,8 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   const { sets, aggregates, windows } = scope;
   const isGrouped = groups.length + aggregates.length + having.length > 0;
   const readsAll = isGrouped || windows.length > 0;
-  if (sets !== null && (readsAll || distinctKeys?.some((key) => !list.outputs.includes(key))))
-    throw new UnsupportedError("set-returning functions with aggregates, windows, GROUP BY or DISTINCT ON");
+  if (sets !== null && readsAll)
+    throw new UnsupportedError("set-returning functions with aggregates, windows or GROUP BY");
   const sortKeys = order.map(({ expression }) => expression);
   const keys = [...sortKeys, ...(distinctKeys ?? [])];
   if (isGrouped) checkGrouped([...list.outputs, ...keys, ...having], groups, scope);
@@ -110,6 +111,11 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   const isSorted = order.length > 0 && (readsAll || !source.isOrdered);
   const needsOneRow = extreme !== null && source.isOrdered;
   const hasKeys = isSorted || distinctKeys !== null;
+  // Postgres expands sets after ORDER BY and DISTINCT ON if no key needs them. Where that gives the same rows, they are
+  // expanded first, so that the sort can stop at the limit.
+  const isOrderVisible = distinctKeys !== null || sortKeys.some(({ volatility }) => volatility === "volatile");
+  const expandsLast = sets !== null && order.length > 0 && isOrderVisible && !keys.some((key) => readsSet(key, scope));
+  const sortsAll = locks.length > 0 || distinctKeys !== null || expandsLast;
 
   async function* frames(outer: Frame, expected = Infinity): Batches<Frame> {
     const base = frameBelow(outer);
@@ -121,11 +127,11 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
     if (needsOneRow) stream = sliced(stream, 0, 1);
     if (isGrouped) stream = filtered(grouped(stream, groups, aggregates, base, memory), having);
     if (windows.length > 0) stream = windowed(stream, windows, memory);
-    if (sets !== null) stream = expanded(stream, sets);
+    if (sets !== null && !expandsLast) stream = expanded(stream, sets);
     if (hasKeys) stream = withKeys(stream, keys);
-    if (isSorted)
-      stream = sorted(stream, order, locks.length > 0 || distinctKeys !== null ? Infinity : offset + limit, memory);
+    if (isSorted) stream = sorted(stream, order, sortsAll ? Infinity : offset + limit, memory);
     if (distinctKeys !== null) stream = distinct(stream, distinctKeys, order.length, memory);
+    if (sets !== null && expandsLast) stream = expanded(stream, sets);
     if (locks.length > 0) stream = locked(stream, locks, group, wanted);
     try {
       yield* limits === null ? stream : sliced(stream, offset, limit);

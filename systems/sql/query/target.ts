@@ -1,12 +1,13 @@
 /** The rows that an UPDATE or DELETE applies to. */
 import type { Node, RangeVar } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
+import { SqlError } from "../errors.ts";
 import type { Batches, Execution, Found } from "../execution.ts";
 import { type Frame, frameBelow, frameOf } from "../expressions/expression.ts";
 import type { Scope } from "../expressions/scope.ts";
 import { Memory } from "./batches.ts";
 import { bindFrom, fromTable, withWhere } from "./from.ts";
-import { planGroup, recheck, withRecord } from "./joins.ts";
+import { leavesOf, planGroup, recheck, withRecord } from "./joins.ts";
 
 export type Target = {
   readonly table: Table;
@@ -27,10 +28,16 @@ type Clauses = {
 /** `parent` is the statement's outermost level. */
 export function planTarget(parent: Scope, { relation, from = [], where }: Clauses): Target {
   const scope = parent.child();
-  const group = withWhere(bindFrom(from, scope, fromTable(relation, scope)), where, scope);
+  const joined = bindFrom(from, scope, fromTable(relation, scope));
+  const target = scope.relations[0]!;
+  if (leavesOf(joined).some(({ needs }) => needs.includes(target))) {
+    const hint = `There is an entry for table "${target.name}", but it cannot be referenced from this part of the query.`;
+    throw new SqlError("42P10", `invalid reference to FROM-clause entry for table "${target.name}"`, { hint });
+  }
+  const group = withWhere(joined, where, scope);
   const { open } = planGroup(scope, group, []);
   return {
-    table: scope.relations[0]!.table!,
+    table: target.table!,
     scope,
     matches: (execution) => open(new Memory(execution))(frameBelow(frameOf(execution))),
     recheck: (frame, found) => recheck(group, withRecord(frame, 0, found)),

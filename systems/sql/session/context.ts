@@ -70,7 +70,11 @@ export class Context {
     this.options = options;
     do this.id = host.random.between(1, ID_MAX);
     while (sessions.has(this.id));
-    this.settings = new Settings([...shared.settings, ...(options.settings ?? [])], limits.connectionsMax);
+    this.settings = new Settings(
+      [...shared.settings, ...(options.settings ?? [])],
+      limits.connectionsMax,
+      options.user,
+    );
     this.portals = new Portals(limits);
     this.locker = shared.db.session({ onLockLost });
   }

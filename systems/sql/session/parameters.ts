@@ -109,6 +109,9 @@ export const PARAMETERS: readonly Parameter[] = [
   fixed("integer_datetimes", "on", true),
   fixed("in_hot_standby", "off", true),
   fixed("is_superuser", "on", true),
+  reported("session_authorization", "", () => {
+    throw new UnsupportedError("SET SESSION AUTHORIZATION");
+  }),
   fixed("server_version_num", "150000"),
   fixed("max_identifier_length", "63"),
   fixed("max_connections", ""),

@@ -54,7 +54,7 @@ export class Portals {
     const found = this.#prepared.get(name);
     if (found !== undefined) return found.prepared;
     const what = name === "" ? "unnamed prepared statement" : `prepared statement "${name}"`;
-    throw new SqlError("26000", `${what} does not exist`);
+    throw new SqlError("26000", `${what} does not exist`, name === "" ? {} : { routine: "FetchPreparedStatement" });
   }
 
   deallocate(name: string): void {

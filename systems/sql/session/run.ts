@@ -125,7 +125,7 @@ export class Run {
     if (!isCurrent(prepared.compiled!, statement, tables)) {
       const compiled = compile(statement, tables, prepared.parameterTypes);
       if (shapeOf(compiled.plan.columns) !== shapeOf(prepared.columns))
-        throw new SqlError("0A000", "cached plan must not change result type");
+        throw new SqlError("0A000", "cached plan must not change result type", { routine: "RevalidateCachedQuery" });
       prepared.compiled = compiled;
     }
     return prepared.compiled!.plan;

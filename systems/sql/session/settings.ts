@@ -17,9 +17,10 @@ export class Settings {
   #reported: Values = new Map();
 
   /** Throws SqlError for an invalid assignment. */
-  constructor(assignments: Assignments, connectionsMax: number) {
+  constructor(assignments: Assignments, connectionsMax: number, user = "postgres") {
     const initial = new Map(PARAMETERS.map(({ name, initial }) => [name, initial]));
     initial.set("max_connections", String(connectionsMax));
+    initial.set("session_authorization", user);
     this.#defaults = initial;
     this.state = { current: initial, lasting: initial };
     for (const [name, value] of assignments) this.set(name, value, false);

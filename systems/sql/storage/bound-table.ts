@@ -3,7 +3,7 @@ import type { IndexElem, Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Index, Table } from "../catalog/table.ts";
-import { LimitError, SqlError } from "../errors.ts";
+import { fieldsOfTable, LimitError, SqlError } from "../errors.ts";
 import type { Execution, Row } from "../execution.ts";
 import { bindCondition, bindExpression } from "../expressions/bind.ts";
 import { typed } from "../expressions/coerce.ts";
@@ -85,12 +85,12 @@ export async function checkRow(execution: Execution, { table, checks }: BoundTab
   const column = table.columns.find(({ isNotNull }, at) => isNotNull && row[at] === null)?.name;
   if (column !== undefined) {
     const message = `null value in column "${column}" of relation "${table.name}" violates not-null constraint`;
-    throw new SqlError("23502", message, { detail: failingRow(table, row), table: table.name, column });
+    throw new SqlError("23502", message, { detail: failingRow(table, row), ...fieldsOfTable(table), column });
   }
   for (const { name, condition } of checks) {
     if ((await condition.evaluate(frameOf(execution, row))) !== false) continue;
     const message = `new row for relation "${table.name}" violates check constraint "${name}"`;
-    throw new SqlError("23514", message, { detail: failingRow(table, row), table: table.name, constraint: name });
+    throw new SqlError("23514", message, { detail: failingRow(table, row), ...fieldsOfTable(table), constraint: name });
   }
 }
 

@@ -1,7 +1,7 @@
 /** Locks rows that a statement has read, and detects later changes to them. */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Locked, LockMode, Waiting } from "../../transactions/index.ts";
-import { differIn, type Table } from "../catalog/table.ts";
+import { rewritesKey, type Table } from "../catalog/table.ts";
 import { type ErrorFields, SqlError } from "../errors.ts";
 import type { Execution, Found } from "../execution.ts";
 import { movesPrefix } from "./keys.ts";
@@ -126,5 +126,5 @@ async function acquire(
 
 function keepsKey(table: Table, found: StoredRow, newest: Bytes | null): boolean {
   if (newest === null || rowIdOf(newest) !== rowIdOf(found.stored)) return false;
-  return !differIn(table, table.keyColumns, found.row, decodeRow(table, found.key, newest).row);
+  return !rewritesKey(table, table.keyColumns, found.row, decodeRow(table, found.key, newest).row);
 }

@@ -53,31 +53,48 @@ const ISO_UNITS: readonly string[] = ["year", "month", "week", "day", "hour", "m
 const FIELD =
   /([+-]?)(\d+):([0-5]?\d)(?::([0-5]?\d(?:\.\d+)?))?(?: +|$)|([+-]?\d+(?:\.\d+)?|\.\d+) *(?:([a-z]+)(?: +|$)|$)/gy;
 
-/** Pairs of a number and a unit's spelling, or null for another form. */
-function fieldsOf(text: string): [string, string][] | null {
+type Field = [number: string, spelling: string, isClock?: boolean];
+
+/** Null for another form. */
+function fieldsOf(text: string): Field[] | null {
   const iso = ISO_8601.exec(text);
   if (iso !== null) return ISO_UNITS.map((unit, index) => [iso[index + 1] ?? "0", unit]);
   const matches = [...text.toLowerCase().matchAll(FIELD)];
   if (text === "" || matches.map(([found]) => found).join("").length < text.length) return null;
-  return matches.flatMap(([, sign, hours, minutes, seconds = "0", number, unit = "second"]): [string, string][] => {
+  return matches.flatMap(([, sign, hours, minutes, seconds = "0", number, unit = "second"]): Field[] => {
     if (number !== undefined) return [[number, unit]];
-    return [hours, minutes, seconds].map((amount, index) => [`${sign}${amount}`, ISO_UNITS[4 + index]!]);
+    return [hours, minutes, seconds].map((amount, index) => [`${sign}${amount}`, ISO_UNITS[4 + index]!, true]);
   });
 }
 
 function parseInterval(input: string): Interval {
   if (!/\d|^P/.test(input) || input.length > 256) throw invalidInput("interval", input, "22007");
   const [, text, ago] = /^(?:@ *)?(.*?)( +ago)?$/is.exec(trim(input))!;
-  const fields = fieldsOf(text!)?.map(([number, spelling]) => ({ number, unit: unitOf(spelling) }));
+  const fields = fieldsOf(text!)?.map(([number, spelling, isClock = false]) => ({
+    number,
+    isClock,
+    unit: unitOf(spelling),
+  }));
   const names = new Set(fields?.map(({ unit }) => unit?.name));
   if (fields === undefined || names.has(undefined) || names.size < fields.length) {
     throw new UnsupportedError("this form of interval input");
   }
+  // A time of day, like a fraction of a second, sets the smaller units too.
+  const hasFraction = fields.some(
+    ({ number, unit, isClock }) => isClock || (unit!.name === "second" && Number(number) % 1 !== 0),
+  );
+  const isRepeated = hasFraction && (names.has("millisecond") || names.has("microsecond"));
+  const isAgoMisplaced = ago !== undefined && /^P|(^| )[+-]?[\d.]+$/.test(text!);
+  if (isRepeated || isAgoMisplaced) throw invalidInput("interval", input, "22007");
   const sign = ago === undefined ? 1 : -1;
   let [months, days, us] = [0, 0, 0n];
-  for (const { number, unit } of fields) {
+  let isAfterClock = false;
+  for (const { number, unit, isClock } of fields) {
     const amount = amountOf(number, unit!);
-    [months, days, us] = [months + amount.months, days + amount.days, us + amount.us];
+    // Postgres reads from the right, and a time of day replaces what fractions of days have spilled.
+    const added = isAfterClock && !isClock ? 0n : amount.us;
+    isAfterClock ||= isClock;
+    [months, days, us] = [months + amount.months, days + amount.days, us + added];
     if (Math.abs(unit!.us === undefined ? Number(number) : days) > 0x7fff_ffff || BigInt.asIntN(64, us) !== us) {
       throw new SqlError("22015", `interval field value out of range: "${input}"`);
     }

@@ -25,13 +25,15 @@ class Reader {
   readonly #text: string;
   /** Only check the syntax: the json type accepts any escape and any number. */
   readonly #isChecking: boolean;
+  readonly #checksEscapes: boolean;
   #at = 0;
   /** The digits of the numbers, which an exponent can make far longer than their text. */
   #digits = 0;
 
-  constructor(text: string, isChecking: boolean) {
+  constructor(text: string, isChecking: boolean, checksEscapes = !isChecking) {
     this.#text = text;
     this.#isChecking = isChecking;
+    this.#checksEscapes = checksEscapes;
   }
 
   document(): Json {
@@ -88,7 +90,7 @@ class Reader {
     } catch {
       throw invalid();
     }
-    if (this.#isChecking) return value;
+    if (!this.#checksEscapes) return value;
     if (value.includes("\0")) throw new SqlError("22P05", "unsupported Unicode escape sequence");
     if (/\p{Surrogate}/u.test(value)) throw invalid();
     return value;
@@ -108,6 +110,12 @@ class Reader {
 
 export function parseJson(text: string): Json {
   return new Reader(text, false).document();
+}
+
+/** The json type keeps escapes that are not text, but its operators refuse a document that has one anywhere. */
+export function checkEscapes(text: string): string {
+  if (text.includes("\\u")) new Reader(text, true, true).document();
+  return text;
 }
 
 /** Checks the syntax. Returns the keys and texts of an object's or array's members. */

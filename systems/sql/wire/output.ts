@@ -9,7 +9,7 @@ export type Severity = "FATAL" | "ERROR" | "WARNING" | "NOTICE";
 const BYTES_FIRST = 1_024;
 /** A larger buffer is not kept after its write. */
 const BYTES_KEPT = 1 << 18;
-const FIELDS = { detail: "D", hint: "H", table: "t", column: "c", constraint: "n" } as const;
+const FIELDS = { detail: "D", hint: "H", schema: "s", table: "t", column: "c", constraint: "n", routine: "R" } as const;
 
 export class Output {
   length = 0;

@@ -4,7 +4,7 @@
  */
 import type { ForeignKey, ReferentialAction, RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
-import { differIn, type Table } from "../catalog/table.ts";
+import { differIn, rewritesKey, type Table } from "../catalog/table.ts";
 import type { Execution, Row } from "../execution.ts";
 import type { BoundTable } from "../storage/bound-table.ts";
 import { lockRow } from "../storage/row-locks.ts";
@@ -74,7 +74,9 @@ function removalsOf(key: ForeignKey, changes: readonly Change[], isDeletion: boo
   const { table, columns } = endOf(changes[0]!.table, key.parentColumns);
   return changes.flatMap(({ before, after }) => {
     if (before === null || (after === null) !== isDeletion || columns.some((at) => before[at] === null)) return [];
-    return after === null || differIn(table, columns, before, after.row) ? { before, after: after?.row ?? null } : [];
+    return after === null || rewritesKey(table, columns, before, after.row)
+      ? { before, after: after?.row ?? null }
+      : [];
   });
 }
 

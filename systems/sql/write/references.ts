@@ -3,7 +3,7 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import type { Reader } from "../../transactions/index.ts";
 import type { ForeignKey } from "../catalog/definition.ts";
 import { type Index, positionOf, type Table } from "../catalog/table.ts";
-import { SqlError } from "../errors.ts";
+import { fieldsOfTable, SqlError } from "../errors.ts";
 import type { Execution, Row } from "../execution.ts";
 import { textOf } from "../storage/bound-table.ts";
 import { keyPart } from "../storage/keys.ts";
@@ -98,7 +98,7 @@ export function missingParent({ key, child }: Reference, row: Row): SqlError {
   const table = key.child.name;
   return new SqlError("23503", `insert or update on table "${table}" violates foreign key constraint "${key.name}"`, {
     detail: `${describe(child, row)} is not present in table "${key.parent.name}".`,
-    table,
+    ...fieldsOfTable(key.child),
     constraint: key.name,
   });
 }
@@ -108,7 +108,7 @@ export function stillReferenced({ key, parent }: Reference, row: Row): SqlError 
   const what = `violates foreign key constraint "${key.name}" on table "${table}"`;
   return new SqlError("23503", `update or delete on table "${key.parent.name}" ${what}`, {
     detail: `${describe(parent, row)} is still referenced from table "${table}".`,
-    table,
+    ...fieldsOfTable(key.child),
     constraint: key.name,
   });
 }

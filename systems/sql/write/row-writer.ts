@@ -6,8 +6,8 @@
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { type Locked, TRANSACTION_LIMITS } from "../../transactions/index.ts";
-import { differIn, type Table } from "../catalog/table.ts";
-import { LimitError, SqlError } from "../errors.ts";
+import { rewritesKey, type Table } from "../catalog/table.ts";
+import { fieldsOfTable, LimitError, SqlError } from "../errors.ts";
 import type { Execution, Row } from "../execution.ts";
 import {
   type BoundIndex,
@@ -93,7 +93,7 @@ export class RowWriter {
       await checkRow(this.#execution, this.#bound, row);
       const newest = await this.#lock(
         version,
-        differIn(table, table.keyColumns, version.row, row) ? EXCLUSIVE : NO_KEY,
+        rewritesKey(table, table.keyColumns, version.row, row) ? EXCLUSIVE : NO_KEY,
       );
       if (newest === version) {
         const [before, after] = [this.#place(version.row, version.key), this.#place(row, version.key)];
@@ -227,7 +227,7 @@ export class RowWriter {
     }
     return new SqlError("23505", `duplicate key value violates unique constraint "${bound.index.name}"`, {
       detail: `${describeKey(this.#execution, bound, row)} already exists.`,
-      table: this.#bound.table.name,
+      ...fieldsOfTable(this.#bound.table),
       constraint: bound.index.name,
     });
   }

@@ -26,6 +26,17 @@ await client.query("commit");
 assert.deepEqual(await titles(other), ["FIRST", "second"]);
 
 await assert.rejects(client.query("select 'é' frm notes"), { code: "42601", position: "16" });
+await assert.rejects(client.query("select 'é', titel from notes"), { code: "42703", position: "13" });
+await assert.rejects(client.query(insert, [null, null, null]), { code: "23502", schema: "public", table: "notes" });
+// Postgres.js 3 and JDBC prepare a statement again only after an error with one of these routines.
+await client.query("alter table notes add column extra int");
+await assert.rejects(client.query(insert, ["third", null, null]), { code: "0A000", routine: "RevalidateCachedQuery" });
+await client.query("deallocate all");
+await assert.rejects(client.query(insert, ["third", null, null]), { code: "26000", routine: "FetchPreparedStatement" });
+await assert.rejects(client.query("update notes set extra = title"), {
+  code: "42804",
+  routine: "transformAssignedExpr",
+});
 const binary = await client.query({ text: "select id from notes where title = $1", values: ["FIRST"], binary: true });
 assert.deepEqual(binary.rows, [{ id: 1 }]);
 assert.equal((await client.query("delete from notes")).rowCount, 2);

@@ -7,7 +7,7 @@ export type Outcome = {
   /** Name, type OID and type modifier. */
   readonly columns?: readonly string[];
   readonly rows?: readonly (readonly (string | null)[])[];
-  /** The SQLSTATE, and the constraint, table and column that the error names. */
+  /** The SQLSTATE, and the constraint, schema, table and column that the error names. */
   readonly error?: string;
   /** Shown, but not compared. */
   readonly message?: string;
@@ -36,7 +36,7 @@ export async function connect(url: string): Promise<Connection> {
         return { tag, columns, rows: isOrdered ? rows : lines.sort().map((line) => JSON.parse(line)) };
       } catch (error) {
         if (!(error instanceof DatabaseError)) throw error;
-        const fields = [error.code, error.constraint, error.table, error.column];
+        const fields = [error.code, error.constraint, error.schema, error.table, error.column];
         return { error: fields.filter((field) => field !== undefined).join(" "), message: error.message };
       }
     },
