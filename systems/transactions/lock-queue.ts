@@ -27,6 +27,7 @@ function obstructs(holder: Claim, claim: Claim): boolean {
 }
 
 export class LockQueue {
+  // Invariant: the modes of different sessions do not conflict.
   readonly holders: Claim[] = [];
   /** First come, first served, except that a session which holds the key already goes first. */
   waiters: Claim[] = [];
@@ -37,7 +38,7 @@ export class LockQueue {
 
   /** Whether a claim that is not in the queue need not join it. */
   admits(claim: Claim): boolean {
-    if (this.#isObstructed(claim)) return false;
+    if (this.isObstructed(claim)) return false;
     return !this.waiters.some(({ mode }) => conflicts(mode, claim.mode)) || this.#mayOvertake(claim);
   }
 
@@ -56,13 +57,13 @@ export class LockQueue {
   advance(grant: (claim: Claim) => void): void {
     if (this.waiters.length === 0) return;
     // Claims without a mode go first, since a series of writers would otherwise starve them.
-    const looking = this.waiters.filter((claim) => claim.mode === null && !this.#isObstructed(claim));
+    const looking = this.waiters.filter((claim) => claim.mode === null && !this.isObstructed(claim));
     const staying: Claim[] = [];
     let strongest: LockMode | null = null;
     for (const claim of this.waiters) {
       const { mode } = claim;
       const isNext = !conflicts(strongest, mode) || this.#mayOvertake(claim);
-      if (mode === null ? looking.includes(claim) : isNext && !this.#isObstructed(claim)) grant(claim);
+      if (mode === null ? looking.includes(claim) : isNext && !this.isObstructed(claim)) grant(claim);
       else {
         staying.push(claim);
         if (mode !== null && (strongest === null || RANKS[mode] > RANKS[strongest])) strongest = mode;
@@ -79,7 +80,7 @@ export class LockQueue {
     return { blockers: ahead.filter(({ mode }) => conflicts(mode, claim.mode)), isQueued: true };
   }
 
-  #isObstructed(claim: Claim): boolean {
+  isObstructed(claim: Claim): boolean {
     for (const holder of this.holders) if (obstructs(holder, claim)) return true;
     return false;
   }

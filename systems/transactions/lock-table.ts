@@ -7,6 +7,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, covers, type Span } from "../ranges/keys.ts";
+import { stopBroken } from "./invariants.ts";
 import type { HeldLock, LockerState } from "./lock-messages.ts";
 import { type Claim, conflicts, LockQueue } from "./lock-queue.ts";
 import type { Write } from "./protocol.ts";
@@ -186,7 +187,10 @@ export class LockTable {
   #grant(claim: Claim, now: Timestamp): void {
     claim.since = now;
     if (claim.mode === null) return;
-    this.#queueOf(claim.key).holders.push(claim);
+    const queue = this.#queueOf(claim.key);
+    if (queue.isObstructed(claim))
+      stopBroken(this.#host, `${claim.session} and another session would hold conflicting locks`);
+    queue.holders.push(claim);
     this.#locksOf(claim).set(claim.number, claim);
     this.#count += 1;
     this.#observe(() => ({ kind: "granted", session: claim.session, number: claim.number }));

@@ -20,6 +20,7 @@ export type Intent = Version & { readonly owner: Owner };
 
 export type TransactionRecord = {
   readonly owner: Owner;
+  // Invariant: only a pending record changes, and its `timestamp` and `expires` never decrease.
   readonly status: Status;
   /** That of the commit; while pending, the lowest that the commit may have. */
   readonly timestamp: Timestamp;
@@ -33,8 +34,11 @@ export type TransactionRecord = {
 
 /** Records share the key space with users' keys, and need no escaping because a row can hold both. */
 export type Row = {
+  // Invariant: timestamps descend. A new one is above the range's threshold, which stays `retentionUs` behind the clock.
   readonly history: History | null;
+  // Invariant: it is above all versions, and no other write enters the row until it is resolved.
   readonly intent: Intent | null;
+  // Invariant: it is created before its owner's `expires`, and removed only after that and once it has ended.
   readonly record: TransactionRecord | null;
 };
 

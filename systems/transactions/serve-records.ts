@@ -11,6 +11,7 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, spanOf } from "../ranges/keys.ts";
 import type { Call } from "../ranges/service.ts";
 import { statusOf } from "./commands.ts";
+import { writeChecked } from "./invariants.ts";
 import { admit, demandNearExpiry, type Leaseholder, observeServed } from "./leaseholder.ts";
 import { type Contender, type Owner, type RequestOf, type Response, recordKeyOf } from "./protocol.ts";
 import type { TransactionRecord } from "./rows.ts";
@@ -81,7 +82,8 @@ function changePending(
   demandNearExpiry(holder, owner.expires);
   const { tenure } = holder;
   const key = recordKeyOf(owner);
-  return tenure.write(
+  return writeChecked(
+    holder,
     [key, ...keys].map(spanOf),
     (rows, now) => {
       const stored = rows.get(key)?.record ?? null;

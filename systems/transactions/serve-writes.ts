@@ -4,6 +4,7 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { covers, spanOf } from "../ranges/keys.ts";
 import type { Call, ReadRows } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
+import { writeChecked } from "./invariants.ts";
 import { admit, BLOCKERS_MAX, demandNearExpiry, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
 import { sessionOf } from "./lock-table.ts";
 import type { Blocker, GuardedWrite, RequestOf, Response, Write } from "./protocol.ts";
@@ -18,7 +19,8 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
   const { owner } = request;
   demandNearExpiry(holder, owner.expires);
   const held = heldItems(holder, request.writes, ({ key }) => key);
-  return holder.tenure.write(
+  return writeChecked(
+    holder,
     held.map(({ key }) => spanOf(key)),
     (rows) => {
       let { timestamp } = request;
@@ -60,14 +62,14 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
     holder.locks.noteWrites(txn, writes);
     return { command: { kind: "one-phase", txn, timestamp: decided, writes: writes.map(unguarded) } };
   };
-  return holder.tenure.write([...heldWrites.map(({ key }) => spanOf(key)), ...heldReads], build, call);
+  return writeChecked(holder, [...heldWrites.map(({ key }) => spanOf(key)), ...heldReads], build, call);
 }
 
 export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">): Promise<Response> {
   const { txn, timestamp } = request;
   const held = heldItems(holder, request.keys, (key) => key);
   admit(holder, timestamp ?? 0);
-  return holder.tenure.write(held.map(spanOf), (rows) => {
+  return writeChecked(holder, held.map(spanOf), (rows) => {
     const keys = held.filter((key) => rows.get(key)?.intent?.owner.id === txn);
     if (keys.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp: 0 } };
     return { command: { kind: "resolve", txn, timestamp, keys } };

@@ -140,6 +140,10 @@ export class Stage {
       spawn: (_: string, task: () => Promise<void>) => void task().catch(this.#fail),
       observe,
       mark: () => {},
+      always: (condition: boolean, _: string, details?: () => unknown) => {
+        if (!condition) this.#fail(new Error(JSON.stringify(details?.())));
+      },
+      exit: () => {},
     } as unknown as Host;
     return { host, clock: new HybridClock(host, OFFSET_US) };
   }

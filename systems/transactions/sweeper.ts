@@ -6,6 +6,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
 import type { Command } from "./commands.ts";
+import { writeChecked } from "./invariants.ts";
 import type { Leaseholder } from "./leaseholder.ts";
 import { type Blocker, type Footprint, type Owner, recordKeyOf } from "./protocol.ts";
 import { bestEffort, obstaclesOf, push } from "./recovery.ts";
@@ -112,7 +113,7 @@ export class Sweeper {
 
   /** What the search found stays true: a record that has ended never changes, and garbage stays garbage. */
   async #write(command: Command & { readonly keys: readonly Bytes[] }): Promise<void> {
-    if (command.keys.length > 0) await this.#holder.tenure.write(command.keys.map(spanOf), () => ({ command }));
+    if (command.keys.length > 0) await writeChecked(this.#holder, command.keys.map(spanOf), () => ({ command }));
   }
 
   #start(name: string, work: () => Promise<unknown>): void {
