@@ -40,5 +40,6 @@ test("a function with an unknown name is a write only where none has the name of
   const of = (operations: string[], declared?: string[]) => writesOf(historyOf(operations).events, declared);
   expect(of(["fail bump 1", "ok getAll null"])).toEqual({ invoked: 1, hasSucceeded: false, functions: ["bump"] });
   expect(of(["fail POST/a 1", "ok balance null"]).hasSucceeded).toBe(false);
+  expect(of(["fail kv/put 1", "ok kv/range null"]).hasSucceeded).toBe(false);
   expect(of(["fail put 1", "ok bump 1"], ["put", "bump"]).hasSucceeded).toBe(true);
 });

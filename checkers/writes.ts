@@ -81,13 +81,18 @@ function eventsOf({ id, f, input, output, isPending }: Operation): HistoryEvent[
 function recognizer(calls: readonly Call[]): IsWrite {
   const verbs = new Map<string, string>();
   const verbOf = (f: string): string => {
-    // The first word of "pushBack", "get-all" or "POST /orders".
-    if (!verbs.has(f)) verbs.set(f, /^([A-Z]+\b|[A-Za-z][a-z]*)?/.exec(f)![0].toLowerCase());
+    if (!verbs.has(f)) verbs.set(f, firstWord(f));
     return verbs.get(f)!;
   };
   const isRead: IsWrite = ({ f, value }) => READS.test(verbOf(f)) || (f === "txn" && isReadOnly(value));
   const isNamed: IsWrite = (call) => WRITES.test(verbOf(call.f)) && !isRead(call);
   return calls.some(isNamed) ? isNamed : (call) => !isRead(call);
+}
+
+/** Of "pushBack", "get-all" or "POST /orders", and after the service in "kv/put". */
+function firstWord(f: string): string {
+  const words = f.split(/[/.]/, 2).map((part) => /^([A-Z]+\b|[A-Za-z][a-z]*)?/.exec(part)![0].toLowerCase());
+  return words.find((word) => WRITES.test(word) || READS.test(word)) ?? "";
 }
 
 function isReadOnly(transaction: PlainJson): boolean {
