@@ -13,6 +13,8 @@ const HOST_NETWORK = "SEEDBED_LIVE_HOST_NETWORK";
 const SCRATCH = "SEEDBED_LIVE_SCRATCH";
 const STARTED = "SEEDBED_LIVE_STARTED_MS";
 
+const PROXY = /^(https?|all|grpc)_proxy$/i;
+
 const NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const AS_USER = ["--user", "--map-root-user"];
 /** The shell stays as process 1, and collects orphans. */
@@ -52,7 +54,8 @@ export async function runIsolated(command: readonly string[], signal: AbortSigna
   try {
     const child = spawn(findProgram("setpriv"), ["--pdeathsig", "KILL", ...unshare, ...INIT, ...command], {
       env: {
-        ...process.env,
+        // No proxy can be reached from there, and both nodes and clients would try.
+        ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !PROXY.test(name))),
         [HOST_NETWORK]: networkOf("self"),
         [SCRATCH]: scratch,
         [STARTED]: `${Math.round(performance.timeOrigin)}`,
@@ -80,6 +83,6 @@ function permittedFlags(): readonly string[] {
     refusal = error?.message ?? stderr.trim().split("\n")[0]!;
   }
   throw new CannotRun(
-    `no permission to create network namespaces (${refusal}). Run as root, in a privileged container, or where unprivileged user namespaces are allowed.`,
+    `no permission to create network namespaces (${refusal}). Run as root, in a privileged container, or where unprivileged user namespaces are allowed. On Ubuntu, allow them with: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`,
   );
 }

@@ -132,10 +132,12 @@ export class NodeProcess {
     const { command, env } = await this.#command();
     const program = findProgram(command[0]!);
     this.#note("boot", { incarnation: this.#boot });
+    // etcd takes every flag from such a variable, and refuses one that it also gets as a flag.
+    const inherited = Object.entries(process.env).filter(([name]) => !/^ETCD_(?!UNSUPPORTED_ARCH$)/.test(name));
     const log = fs.openSync(logFile, "a");
     const child = spawn(findProgram("nsenter"), [enter(holder), "--", program, ...command.slice(1)], {
       cwd: directory,
-      env: { ...process.env, ...env },
+      env: { ...Object.fromEntries(inherited), ...env },
       stdio: ["ignore", log, log],
       detached: true,
     });

@@ -24,5 +24,19 @@ export function makeScratch(): string {
 }
 
 export function removeScratch(folder: string): void {
-  fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  const remove = (): void => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  try {
+    remove();
+  } catch {
+    // A node, which is root in its namespace, can leave folders that their owner may not change.
+    makeWritable(folder);
+    remove();
+  }
+}
+
+/** Follows no link. */
+function makeWritable(folder: string): void {
+  if (fs.lstatSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+  fs.chmodSync(folder, 0o700);
+  for (const name of fs.readdirSync(folder)) makeWritable(path.join(folder, name));
 }

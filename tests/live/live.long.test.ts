@@ -159,12 +159,19 @@ describe.runIf(canIsolate())("a live run", () => {
   test.runIf(IS_ROOT && canIsolate(NOBODY))("works for an ordinary user", async () => {
     // The built package is in a private temporary directory.
     fs.chmodSync(path.resolve(inject("compiledMain")!, "../../../.."), 0o755);
-    const bench = new Bench();
+    // Its nodes run under another id, show their environment, and leave a read-only folder.
+    const script = 'echo "id $(id -u) [$HTTP_PROXY$ETCD_NAME]"; mkdir -p kept/a; chmod 500 kept; exec "$@"';
+    const words = ["unshare", "--user", "--map-user=1000", "--map-group=1000", "sh", "-c", script, "sh"];
+    const bench = new Bench(`start: (node, c) => [...${JSON.stringify(words)}, ...base.start(node, c)]`);
     const plan = bench.plan(
       { kind: "partition", shape: "isolate", hosts: ["n2"], ...TIME },
       { kind: "kill", hosts: ["n3"], ...TIME },
     );
-    const { code, stdout, stderr } = await bench.run(`${RUN} ${plan}`, { prefix: NOBODY });
+    const { code, stdout, stderr } = await bench.run(`${RUN} ${plan}`, {
+      prefix: NOBODY,
+      env: { HTTP_PROXY: "http://127.0.0.1:1", ETCD_NAME: "mine" },
+    });
+    expect(bench.read("out/logs/n1.log"), stderr).toContain("id 1000 []");
     expect([code, stdout], stderr).toEqual([0, expect.stringContaining("2 injected, 2 with an effect")]);
     expect(fs.statSync(bench.file("out/result.json")).uid).toBe(65534);
     expectNothingLeft(bench);
@@ -201,5 +208,8 @@ test.runIf(process.platform === "linux")("a missing tool or permission gives one
   const script = "#!/bin/sh\necho 'unshare failed: Operation not permitted' >&2; exit 1\n";
   fs.writeFileSync(path.join(env.PATH, "unshare"), script, { mode: 0o755 });
   const refused = await bench.run(RUN, { env });
-  expect([refused.code, refused.stderr]).toEqual([69, expect.stringMatching(/^seedbed: no permission.*root.*\n$/)]);
+  expect([refused.code, refused.stderr]).toEqual([
+    69,
+    expect.stringMatching(/^seedbed: no permission.*root.*apparmor.*\n$/),
+  ]);
 });
