@@ -54,8 +54,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
-  nodeLayerOf("etcd", "runtime/histogram/*.ts"),
   nodeLayerOf("kit"),
+  nodeLayerOf("etcd", "systems/kit/node", "runtime/histogram/*.ts"),
   nodeLayerOf("membership", "systems/kit/node"),
   nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
   nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),

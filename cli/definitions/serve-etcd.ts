@@ -10,7 +10,10 @@ export const SERVE_ETCD: Command = command({
   name: "etcd",
   summary: "run a member of the etcd store, with etcd's gRPC API",
   flags: { ...(flags as Record<keyof typeof ETCD_FLAGS, TextFlag>), ...TLS_FLAGS },
-  run: async (args) => (await import("../serve/etcd.ts")).serveEtcdCommand(args),
+  run: async (args) => {
+    const { serveWithEnvironment } = await import("../serve/etcd-environment.ts");
+    return serveWithEnvironment(args, (await import("../serve/etcd.ts")).serveEtcdCommand);
+  },
 });
 
 export const BACKUP: Command = command({

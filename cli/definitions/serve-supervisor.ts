@@ -1,6 +1,7 @@
 /** `seedbed serve supervisor` */
 import { type Command, command } from "./command.ts";
 import { list, text, toggle } from "./flags.ts";
+import { ALLOW_HOST } from "./serve-flags.ts";
 
 export const SERVE_SUPERVISOR: Command = command({
   name: "supervisor",
@@ -12,6 +13,7 @@ export const SERVE_SUPERVISOR: Command = command({
     "member-flag": list("a flag for every member: name=value"),
     "client-port": text("the first of the size + 1 ports on which members serve clients (default 2479)"),
     "listen-http": text("[host:]port of /status and /health (default 127.0.0.1:7580)"),
+    ...ALLOW_HOST,
     "reseed-timeout": text("found a new cluster once the majority has been lost for this long (default 10s)"),
     "replace-timeout": text("replace a member that runs but does not answer for this long (default 60s)"),
     "keep-members": toggle("leave the members running after SIGTERM or SIGINT"),

@@ -1,15 +1,16 @@
-/** Reads the flags that the servers with an HTTP interface share. Every function throws UsageError. */
+/** Reads the flags that the servers with an HTTP interface share. Every function throws UsageError or StartError. */
 import { parseDuration } from "../../runtime/duration.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Address } from "../../sim/host.ts";
 import type { ServerOptions } from "../../systems/kit/node/server.ts";
+import { allowedHostsOf } from "../../systems/kit/node/web-pages.ts";
 import { addressText, readAddress } from "../../systems/kit/single-port.ts";
 import { type HttpSystem, SERVER_PORTS } from "./ports.ts";
 import { readTls, type TlsArguments } from "./tls.ts";
 
 export type NodeArguments = TlsArguments & {
   readonly [flag in "dataDir" | "listenHttp" | "listenPeer" | "advertisePeer" | "clusterName"]: string | undefined;
-};
+} & { readonly allowHost?: readonly string[] };
 
 const LOOPBACK = "127.0.0.1";
 const EVERY_ADDRESS = "0.0.0.0";
@@ -23,7 +24,8 @@ export function serverOptions(system: HttpSystem, args: NodeArguments): ServerOp
     throw new UsageError(`--listen-peer ${addressText(peer)} needs --advertise-peer, the address for the other nodes.`);
   const cluster = clusterOf(args.clusterName);
   const name = addressText(advertisePeer === undefined ? peer : destinationOf("advertise-peer", advertisePeer));
-  return { directory, http, tls: readTls(args), peer, name, cluster };
+  const allowedHosts = allowedHostsOf("--allow-host", args.allowHost ?? []);
+  return { directory, http, tls: readTls(args), allowedHosts, peer, name, cluster };
 }
 
 export function clusterOf(name = "seedbed"): string {

@@ -3,6 +3,7 @@ import { parseDuration } from "../../runtime/duration.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { requirePackages } from "../../runtime/packages.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
+import { allowedHostsOf } from "../../systems/kit/node/web-pages.ts";
 import { etcdProgram, seedbedProgram } from "../../systems/supervisor/node/programs.ts";
 import { serveSupervisor } from "../../systems/supervisor/node/serve.ts";
 import { addressOf } from "./node-arguments.ts";
@@ -10,6 +11,7 @@ import { addressOf } from "./node-arguments.ts";
 type Text = "dataDir" | "size" | "etcd" | "clientPort" | "listenHttp" | "reseedTimeout" | "replaceTimeout";
 type SupervisorArguments = { readonly [flag in Text]: string | undefined } & {
   readonly memberFlag: readonly string[];
+  readonly allowHost: readonly string[];
   readonly keepMembers: boolean;
 };
 
@@ -22,6 +24,7 @@ export async function serveSupervisorCommand(args: SupervisorArguments): Promise
   const size = integer("size", args.size ?? "3", SIZE_MAX);
   const port = integer("client-port", args.clientPort ?? "2479", PORT_MAX - size);
   const http = addressOf("listen-http", args.listenHttp ?? "7580");
+  const allowedHosts = allowedHostsOf("--allow-host", args.allowHost);
   const timing = {
     reseedTimeoutUs: timeoutUs("reseed-timeout", args.reseedTimeout ?? "10s"),
     replaceTimeoutUs: timeoutUs("replace-timeout", args.replaceTimeout ?? "60s"),
@@ -29,7 +32,7 @@ export async function serveSupervisorCommand(args: SupervisorArguments): Promise
   if (etcd === undefined) requirePackages("serve supervisor", ["@grpc/grpc-js"]);
   const serve = [process.execPath, ...ownProgram("../main", import.meta.url), "serve", "etcd"];
   const program = etcd === undefined ? seedbedProgram(serve, memberFlag) : await etcdProgram(etcd, memberFlag);
-  await serveSupervisor({ directory, http, program, size, port, timing, keepsMembers });
+  await serveSupervisor({ directory, http, allowedHosts, program, size, port, timing, keepsMembers });
   return 0;
 }
 

@@ -7,12 +7,13 @@ import * as net from "node:net";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Etcd3 } from "etcd3";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { sealChecksum } from "../../systems/kit/checksum.ts";
 import { make } from "../../systems/etcd/messages.ts";
 import { WATCH_PATH } from "../../systems/etcd/node/paths.ts";
 import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
 import { grpcFrame, replyOf } from "../../cli/targets/etcd/grpc-client.ts";
+import { statusOf } from "../http-status.ts";
 import { CALM, clientOf, etcdctl, serversOf } from "./served.ts";
 import { type Flags, lastingPort, listOf, type Member, until } from "./servers.ts";
 
@@ -91,6 +92,9 @@ test("etcd3 and the Lock and Election services work at a follower, also when the
   const ended = replyOf(watch);
   await other.kill();
   await until("it is unhealthy", async () => (await fetch(`${follower.url}/health`)).status === 503);
+  const probes = ["health?serializable=true", "livez", "readyz", "readyz?exclude=linearizable_read", "livez/other"];
+  const statuses = probes.map((page) => statusOf(`${follower.url}/${page}`));
+  expect(await Promise.all(statuses)).toEqual([200, 200, 503, 200, 404]);
   await once(watch, "response");
   watch.end();
   expect(await ended).toMatchObject({ code: 14, message: "etcdserver: no leader" });
@@ -201,8 +205,10 @@ test("TLS admits only clients with a certificate from the trusted authority", as
   for (const [name, by] of [["ca"], ["server", "ca"], ["client", "ca"], ["foreign"]]) issue(name!, by);
   const member = await servers.add();
   const url = member.url.replace("http", "https");
-  const tls = { "cert-file": file("server.crt"), "key-file": file("server.key"), "trusted-ca-file": file("ca.crt") };
+  const tls = { "cert-file": file("server.crt"), "key-file": file("server.key") };
+  vi.stubEnv("ETCD_TRUSTED_CA_FILE", file("ca.crt"));
   member.start({ ...tls, "listen-client-urls": url, "advertise-client-urls": url });
+  vi.unstubAllEnvs();
   await until("it is ready", () => member.log.includes("ready to serve"));
 
   const own = ["--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key")];
@@ -237,6 +243,9 @@ test("a full store raises an alarm, history is compacted, and a snapshot starts 
   await client.call("kv/put", { key: "k", value: "x".repeat(60_000), lease: ID });
   await expect(client.call("kv/put", { key: "more", value: "x".repeat(60_000) })).rejects.toThrow("space exceeded");
   expect((await fetch(`${member.url}/health`)).status).toBe(503);
+  for (const page of ["health?exclude=NOSPACE&serializable=true", "health?exclude=NOSPACE", "livez", "readyz"])
+    await until(`${page} passes`, async () => (await statusOf(`${member.url}/${page}`)) === 200);
+  expect(await statusOf(`${member.url}/metrics`, { host: "page.test" })).toBe(403);
   await until("history is compacted", () => member.log.includes('"revision":3'));
   await expect(client.call("kv/range", { key: "k", revision: 2 })).rejects.toThrow("has been compacted");
 

@@ -1,7 +1,8 @@
 /** The events API, on real etcd. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { statusOf } from "../http-status.ts";
 import { SOON } from "../serve/servers.fixture.ts";
-import { idsOf } from "./clients.ts";
+import { Functions, idsOf } from "./clients.ts";
 import { useEtcd } from "./instances.ts";
 
 const setUp = useEtcd();
@@ -11,11 +12,13 @@ test("a synchronous function's response is relayed, and a failed call is not rep
   const { client, gateway, functions } = await setUp({ maxBodyBytes: 100, functionTimeoutMs: 2_000 });
   await client.subscribe("s", "f", { type: "sync", path: "/:id/*rest" });
   const headers = { "content-type": "text/x-own", "set-cookie": ["a=1", "b=2"], "gateway-deliveries": "9" };
-  functions.handlers["f"] = (response) => response.writeHead(418, headers).end("tea");
+  const hop = { connection: "keep-alive, X-Hop", "x-hop": "1" };
+  functions.handlers["f"] = (response) => response.writeHead(418, { ...headers, ...hop }).end("tea");
   const answer = await client.emit("/s/a%20b/c/d?q", "1", { "ce-trace": "x", authorization: "secret" });
   expect(answer).toMatchObject({ status: 418, text: "tea", deliveries: "1" });
   expect([answer.headers.get("content-type"), answer.headers.getSetCookie()]).toEqual(["text/x-own", ["a=1", "b=2"]]);
   expect(functions.calls[0].headers).toMatchObject({ "ce-trace": "x", "gateway-params": "id=a%20b&rest=c%2Fd" });
+  expect([answer.headers.get("x-hop"), answer.headers.get("vary")]).toEqual([null, "origin"]);
   expect(functions.calls[0].headers.authorization).toBeUndefined();
   const failures = [
     [502, (response) => response.destroy()],
@@ -128,5 +131,29 @@ test("a web page needs a CORS rule", async () => {
   expect((await client.emit("/s/x", "2", { origin })).headers.get("access-control-allow-origin")).toBe(origin);
   expect((await client.emit("/s/x", "3", { origin: "https://example.org" })).status).toBe(403);
   expect((await client.emit("/s", "4", { origin })).status).toBe(403);
+  const large = await client.emit("/s/x", "5", { origin }, "x".repeat(2 ** 20 + 1));
+  expect([large.status, large.headers.get("access-control-allow-origin")]).toEqual([413, origin]);
   expect([preflight.status, gateway.status().events.accepted]).toEqual([204, 1]);
+});
+
+test("a page's image needs a CORS rule too, and neither port serves an unknown name", async () => {
+  const { client, gateway, functions } = await setUp({ allowedHosts: ["api.test"] });
+  await client.create("spaces/s/eventtypes", { name: "http.request" });
+  await client.subscribe("s", "f", { type: "sync", eventType: "http.request", method: "GET" });
+  const [events, config] = [`${gateway.eventsUrl}/s`, `${gateway.configUrl}/v1/cache`];
+  const image = { "sec-fetch-site": "cross-site", referer: "https://page.test/a" };
+  for (const url of [events, config])
+    expect([await statusOf(url, image), await statusOf(url, { host: "page.test" })]).toEqual([403, 403]);
+  expect(functions.calls).toEqual([]);
+  await client.create("spaces/s/cors", { method: "GET", path: "/", allowedOrigins: ["https://page.test"] });
+  expect([await statusOf(events, image), await statusOf(events, { ...image, referer: "" })]).toEqual([200, 403]);
+  for (const url of [events, config]) expect(await statusOf(url, { host: "api.test:80" })).toBe(200);
+});
+
+test("etcd is reached directly, whatever proxy the environment names", async () => {
+  const proxy = await Functions.start();
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (const [name, value] of Object.entries({ grpc_proxy: proxy.url, no_grpc_proxy: "none.test" }))
+    vi.stubEnv(name, value);
+  expect((await setUp()).gateway.status().state).toBe("serving");
 });

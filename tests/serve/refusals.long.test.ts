@@ -7,6 +7,7 @@ import * as net from "node:net";
 import * as path from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
+import { statusOf } from "../http-status.ts";
 import { Node, runServe, stablePort, temporaryFolder } from "./servers.fixture.ts";
 
 /** Every name, modification time and content below a folder. */
@@ -64,14 +65,16 @@ test("a server loads neither the simulator nor tsx", async () => {
 
 test("malformed, oversized and slow requests are refused, while others are served", async () => {
   const [node] = await Node.plan("membership", 1);
-  await node.start();
+  await node.start(["--allow-host=api.test"]);
+  const named = (host: string) => statusOf(`http://127.0.0.1:${node.httpPort}/keys`, { host });
+  expect([await named("page.test"), await named("API.test:80")]).toEqual([403, 200]);
   const raw = (request: string) => {
     const socket = net.connect(node.httpPort, "127.0.0.1");
     socket.write(request);
     return text(socket);
   };
   const post = (body: string, headers = `content-length: ${Buffer.byteLength(body)}`) =>
-    raw(`POST /keys/k HTTP/1.1\r\nhost: x\r\nconnection: close\r\n${headers}\r\n\r\n${body}`);
+    raw(`POST /keys/k HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n${headers}\r\n\r\n${body}`);
   const slow = [raw(""), raw("GET /hea"), post("{", "content-length: 100")];
   const udp = createSocket("udp4");
   udp.send("not a message", node.peerPort, "127.0.0.1", () => udp.close());

@@ -26,6 +26,11 @@ test("flags reach the settings", () => {
   expect([peerAddress, retention, stallMsMax]).toEqual(["::1", { durationUs: 7_200_000_000 }, 90_000]);
 });
 
+test("etcd's values for a default are accepted", () => {
+  const given = { "quota-backend-bytes": "0", "snapshot-count": "0", "auto-compaction-mode": "revision" };
+  expect(configOf({ ...given, "log-level": "debug" })).toEqual(configOf({}));
+});
+
 test.each<[EtcdFlags, string]>([
   [{ "initial-cluster": "default=http://localhost:1," }, 'expected name=URL, found ""'],
   [{ "initial-cluster": "default=localhost:2380" }, "expected a URL such as"],
@@ -40,7 +45,8 @@ test.each<[EtcdFlags, string]>([
   [{ "listen-client-urls": "https://localhost:1" }, "needs --cert-file"],
   [{ "election-timeout": "400" }, "at least 5 times"],
   [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 268435456"],
-  [{ "auto-compaction-mode": "revision" }, "needs --auto-compaction-retention"],
+  [{ "log-level": "loud" }, "expected one of debug, info"],
+  [{ "host-whitelist": "a:1" }, "expected a host name without a port"],
   [{ "grpc-keepalive-timeout": "5 s" }, "expected a duration"],
 ])("refuses %j", (flags, message) => {
   expect(() => configOf(flags)).toThrow(message);

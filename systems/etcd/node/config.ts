@@ -1,5 +1,7 @@
 /** Checks the flags of a member, and fills in the defaults. */
 import { StartError } from "../../../runtime/real/errors.ts";
+import type { LogLevel } from "../../../runtime/real/log.ts";
+import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";
 import type { NamedPeer } from "../open/founding.ts";
 import type { MemberOptions } from "../open/member.ts";
 import { DEFAULT_TUNING, productionSettings } from "../open/settings.ts";
@@ -18,6 +20,9 @@ export type EtcdConfig = {
   readonly clientUrls: readonly MemberUrl[];
   readonly metricsUrls: readonly MemberUrl[];
   readonly tls: ClientTls | null;
+  readonly hostNames: HostNames;
+  /** Those that are printed. */
+  readonly logLevels: readonly LogLevel[];
   readonly backupFile: string | null;
   readonly retention: Retention | null;
   readonly stallMsMax: number;
@@ -27,6 +32,11 @@ type Flag = keyof EtcdFlags;
 
 const MIB = 1_048_576;
 const UNITS_MS: { readonly [unit: string]: number } = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+/** An error ends the member, so it is printed at every level. */
+const LOG_LEVELS: { readonly [level: string]: readonly LogLevel[] } = {
+  ...{ debug: ["info", "warn", "error"], info: ["info", "warn", "error"], warn: ["warn", "error"] },
+  ...{ error: ["error"], panic: ["error"], fatal: ["error"] },
+};
 const DURATION_MS_MAX = 2 ** 31 - 1;
 
 /** Throws StartError with the code "options". */
@@ -49,6 +59,14 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
   const { initialCluster, listen } = peersOf(flags, name);
   const token = flags["initial-cluster-token"] ?? "etcd-cluster";
   const own = { name, peerPort: listen.port, clientURLs, settings: settingsOf(flags) };
+  const { "log-level": level = "info", "host-whitelist": whitelist } = flags;
+  if (!Object.hasOwn(LOG_LEVELS, level))
+    refuse("log-level", `expected one of ${Object.keys(LOG_LEVELS).join(", ")}, found ${quoted(level)}.`);
+  const hostNames = {
+    allowed: allowedHostsOf("--host-whitelist", whitelist === undefined ? [] : [whitelist || "*"]),
+    own: [...clientUrls, ...metricsUrls, ...clientURLs.map(parsed)].map(({ host }) => host),
+    flag: "--host-whitelist",
+  };
   return {
     directory: flags["data-dir"] ?? `${name}.etcd`,
     member: { ...own, initialCluster, isJoining: state === "existing", token },
@@ -56,6 +74,8 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
     clientUrls,
     metricsUrls,
     tls,
+    hostNames,
+    logLevels: LOG_LEVELS[level]!,
     backupFile,
     retention: retentionOf(flags),
     stallMsMax: durationMs("grpc-keepalive-timeout", flags["grpc-keepalive-timeout"] ?? "20s"),
@@ -131,6 +151,9 @@ function parsed(url: string): MemberUrl {
 function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   const count = (flag: Flag, otherwise: number, min: number, max: number): number =>
     flags[flag] === undefined ? otherwise : integer(flag, flags[flag], min, max);
+  // As in etcd.
+  const orDefault: typeof count = (flag, otherwise, min, max) =>
+    flags[flag] === "0" ? otherwise : count(flag, otherwise, min, max);
   const heartbeatUs = 1_000 * count("heartbeat-interval", DEFAULT_TUNING.heartbeatUs / 1_000, 1, 10_000);
   const electionTimeoutUs = 1_000 * count("election-timeout", DEFAULT_TUNING.electionTimeoutUs / 1_000, 5, 50_000);
   if (electionTimeoutUs < 5 * heartbeatUs)
@@ -138,8 +161,8 @@ function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   return productionSettings({
     heartbeatUs,
     electionTimeoutUs,
-    snapshotCount: count("snapshot-count", DEFAULT_TUNING.snapshotCount, 1, 1_000_000),
-    quotaBytes: count("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 256 * MIB),
+    snapshotCount: orDefault("snapshot-count", DEFAULT_TUNING.snapshotCount, 1, 1_000_000),
+    quotaBytes: orDefault("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 256 * MIB),
     requestBytesMax: count("max-request-bytes", DEFAULT_TUNING.requestBytesMax, 1_024, 10 * MIB),
     operationsMax: count("max-txn-ops", DEFAULT_TUNING.operationsMax, 1, 10_000),
   });
@@ -150,8 +173,7 @@ function retentionOf(flags: EtcdFlags): Retention | null {
   const flag = "auto-compaction-retention";
   if (mode !== undefined && mode !== "periodic" && mode !== "revision")
     refuse("auto-compaction-mode", `expected periodic or revision, found ${quoted(mode)}.`);
-  if (mode !== undefined && kept === undefined) refuse("auto-compaction-mode", `it needs --${flag}.`);
-  if (kept === undefined || kept === "0") return null;
+  if (kept === undefined || /^0(ms|s|m|h)?$/.test(kept)) return null;
   if (mode === "revision") return { revisions: integer(flag, kept, 1, Number.MAX_SAFE_INTEGER) };
   // As in etcd, a bare number counts hours.
   return { durationUs: 1_000 * durationMs(flag, /^\d+$/.test(kept) ? `${kept}h` : kept) };

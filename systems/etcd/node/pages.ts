@@ -1,50 +1,55 @@
-/** The HTTP pages of a member: /health, /metrics, /version and /voters. */
-import { createServer, type Server } from "node:http";
+/** The HTTP pages of a member: /health, /livez, /readyz, /metrics, /version and /voters. */
+import { createServer, type IncomingMessage, type Server } from "node:http";
+import { HttpError } from "../../kit/node/routes.ts";
+import { refuseWebPages } from "../../kit/node/web-pages.ts";
 import type { RunningMember } from "../open/member.ts";
+import type { EtcdConfig } from "./config.ts";
+import { isHealthy, probe } from "./health.ts";
 import type { Metrics } from "./metrics.ts";
 
 type Page = { readonly status: number; readonly type: string; readonly body: string };
 
-/** As in etcd. */
-const HEALTH_MS_MAX = 1_000;
-
 /** It is given connections, and does not listen. Each serves one request. */
-export function pageServer(member: RunningMember, metrics: Metrics, quotaBytes: number): Server {
-  const pageAt = async (path: string): Promise<Page> => {
+export function pageServer(member: RunningMember, metrics: Metrics, config: EtcdConfig): Server {
+  const pageAt = async (path: string, query: URLSearchParams): Promise<Page> => {
     if (path === "/health")
-      return (await isHealthy(member)) ? json(200, { health: "true" }) : json(503, { health: "false" });
+      return (await isHealthy(member, query)) ? json(200, { health: "true" }) : json(503, { health: "false" });
+    const probed = await probe(member, path, query);
+    if (probed !== null) return { ...probed, type: "text/plain" };
     if (path === "/voters") {
       const { voters, outgoing } = member.node.configuration;
       // During a joint change, no single list decides.
       return json(200, { voters: outgoing.length === 0 ? voters.map(String) : null, position: member.node.lastEntry });
     }
     if (path !== "/metrics" && path !== "/version")
-      return { status: 404, type: "text/plain", body: "This server has /health, /metrics, /version and gRPC.\n" };
+      return {
+        status: 404,
+        type: "text/plain",
+        body: "This server has /health, /livez, /readyz, /metrics, /version and gRPC.\n",
+      };
     const { version, dbSize } = await member.gateway.handle("maintenance/status", {});
     if (path === "/version") return json(200, { etcdserver: version, etcdcluster: version.replace(/\d+$/, "0") });
     return {
       status: 200,
       type: "text/plain; version=0.0.4; charset=utf-8",
-      body: metrics.text(member, dbSize, quotaBytes),
+      body: metrics.text(member, dbSize, config.member.settings.quotaBytes),
     };
   };
-  return createServer(async ({ method, url = "" }, response) => {
-    const isRead = method === "GET" || method === "HEAD";
-    const refusal = { status: 405, type: "text/plain", body: "This server has no JSON gateway. Use gRPC.\n" };
-    const { status, type, body } = isRead ? await pageAt(url.split("?")[0]!) : refusal;
+  const pageFor = (request: IncomingMessage): Page | Promise<Page> => {
+    try {
+      refuseWebPages(request, config.hostNames);
+    } catch (error) {
+      if (!(error instanceof HttpError)) throw error;
+      return { status: error.status, type: "text/plain", body: `${error.message}\n` };
+    }
+    if (request.method !== "GET" && request.method !== "HEAD")
+      return { status: 405, type: "text/plain", body: "This server has no JSON gateway. Use gRPC.\n" };
+    const [, path = "", query] = /^([^?]*)(.*)$/s.exec(request.url!)!;
+    return pageAt(path, new URLSearchParams(query));
+  };
+  return createServer(async (request, response) => {
+    const { status, type, body } = await pageFor(request);
     response.writeHead(status, { "content-type": type, connection: "close", allow: "GET, HEAD" }).end(body);
-  });
-}
-
-/** No alarm is raised, and a quorum confirms a read. */
-function isHealthy({ node, server }: RunningMember): boolean | Promise<boolean> {
-  if (node.leader === 0 || server.store.alarms.raised.length > 0) return false;
-  return new Promise((resolve) => {
-    setTimeout(resolve, HEALTH_MS_MAX, false).unref();
-    server.replica.confirm().then(
-      () => resolve(true),
-      () => resolve(false),
-    );
   });
 }
 

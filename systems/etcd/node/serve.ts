@@ -1,6 +1,7 @@
 /** Runs a member of an open cluster as this process, with etcd's gRPC API in front. See docs/serve-etcd.md. */
 import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
+import { logLine } from "../../../runtime/real/log.ts";
 import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
 import type { Disk, Host } from "../../../sim/host.ts";
 import { EtcdError } from "../errors.ts";
@@ -51,6 +52,7 @@ export async function serveEtcd(
       // The cluster refuses a disk that has lost its data, and no id serves two disks.
       isClusterFirst: true,
       verify: (disk) => verify(disk, config),
+      onLog: (record) => void (config.logLevels.includes(record.level) && process.stderr.write(logLine(record))),
       ...overrides,
     });
   } catch (error) {
@@ -120,7 +122,7 @@ function serveClients(host: Host, member: RunningMember, { grpc, config, listene
   const services = new Services(member, metrics, onBug);
   services.registerAt(server);
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
-  const pages = pageServer(member, metrics, settings.quotaBytes);
+  const pages = pageServer(member, metrics, config);
   listeners.open({ grpc: injector.injectConnection, http: (socket) => pages.emit("connection", socket) });
 
   host.spawn("leader", async () => {

@@ -1,22 +1,27 @@
 /** Requests from web pages. Without a rule they are refused, so that no page can send events to its visitor's machine. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { HttpError } from "../../kit/node/routes.ts";
+import { pageOrigin } from "../../kit/node/web-pages.ts";
 import type { SpaceRoutes } from "./routing.ts";
 
-/** Sets the response's CORS headers, or throws HttpError. Returns true for a preflight request, which is no event. */
-export function allowOrigin(
+/** Throws HttpError for a request from a page that no rule allows. */
+export function requireAllowedOrigin(request: IncomingMessage, space: SpaceRoutes, segments: readonly string[]): void {
+  if (pageOrigin(request) !== undefined && ruleFor(request, space, segments) === undefined)
+    throw new HttpError(403, "origin: no CORS rule allows it for this method and path.");
+}
+
+/** Sets the CORS headers that a rule allows. Returns true for an allowed preflight request, which is no event. */
+export function setCorsHeaders(
   request: IncomingMessage,
   response: ServerResponse,
   space: SpaceRoutes,
   segments: readonly string[],
 ): boolean {
   const { origin } = request.headers;
-  if (origin === undefined) return false;
-  const planned = request.method === "OPTIONS" ? request.headers["access-control-request-method"] : undefined;
-  const rule = space.corsRule(planned ?? request.method!, segments);
-  if (rule === undefined || !rule.allowedOrigins.some((allowed) => allowed === "*" || allowed === origin))
-    throw new HttpError(403, "origin: no CORS rule allows it for this method and path.");
-  response.setHeader("access-control-allow-origin", origin).setHeader("vary", "origin");
+  const rule = origin === undefined ? undefined : ruleFor(request, space, segments);
+  if (origin === undefined || rule === undefined) return false;
+  const planned = plannedMethod(request);
+  response.setHeader("access-control-allow-origin", origin);
   response.setHeader("access-control-expose-headers", "gateway-deliveries");
   if (rule.allowCredentials) response.setHeader("access-control-allow-credentials", "true");
   if (planned === undefined) return false;
@@ -27,4 +32,18 @@ export function allowOrigin(
     .setHeader("access-control-allow-methods", planned)
     .setHeader("access-control-allow-headers", allowed.join(", "));
   return true;
+}
+
+function ruleFor(
+  request: IncomingMessage,
+  space: SpaceRoutes,
+  segments: readonly string[],
+): ReturnType<SpaceRoutes["corsRule"]> {
+  const origin = pageOrigin(request);
+  const rule = space.corsRule(plannedMethod(request) ?? request.method!, segments);
+  return rule?.allowedOrigins.some((allowed) => allowed === "*" || allowed === origin) === true ? rule : undefined;
+}
+
+function plannedMethod({ method, headers }: IncomingMessage): string | undefined {
+  return method === "OPTIONS" && headers.origin !== undefined ? headers["access-control-request-method"] : undefined;
 }

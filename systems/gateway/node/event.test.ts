@@ -1,4 +1,4 @@
-import { CloudEvent } from "cloudevents";
+import { CloudEvent, HTTP } from "cloudevents";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { HttpError } from "../../kit/node/routes.ts";
@@ -44,8 +44,20 @@ test.each([
   expect(() => structured({ [name]: value })).toThrow(`body.${name}: `);
 });
 
+test("headers are unquoted and percent-decoded, and passed on as they came", () => {
+  const event = binary({ type: '"a\\"b"', id: "%E2%82%ac 5%", time: "2026-01-01T00%3A00%3A00Z", source: "/a%20b" });
+  expect(event).toMatchObject({ type: 'a"b', id: "€ 5%", source: "/a%20b", headers: { "ce-id": "%E2%82%ac 5%" } });
+  expect(() => binary({ type: "http%2Erequest" })).toThrow("ce-type: reserved");
+  expect(() => binary({ own: "%C0%A0" })).toThrow("ce-own: not percent-encoded UTF-8");
+  expect(() => binary({ datacontenttype: "text/plain" })).toThrow("ce-datacontenttype: ");
+  const { headers } = HTTP.binary(new CloudEvent({ ...VALID, datacontenttype: "text/plain", data: "x" }));
+  expect(format.read(headers, BYTES)!.id).toBe("1");
+});
+
 test("a malformed structured event is refused", () => {
   expect(() => structured({ id: 1 })).toThrow("body.id: ");
+  for (const own of [1e20, 2 ** 31, 0.5]) expect(() => structured({ own })).toThrow("body.own: ");
+  expect(structured({ own: -(2 ** 31) })).not.toBeNull();
   expect(() => structured({ own: {} })).toThrow("body.own: ");
   expect(() => structured({ data_base64: "#" })).toThrow("body.data_base64: ");
   expect(() => structured({ data_base64: "AA==", data: 1 })).toThrow("body.data_base64: ");

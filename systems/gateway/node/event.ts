@@ -61,7 +61,9 @@ export class EventFormat {
     for (const header in received) {
       if (!header.startsWith("ce-")) continue;
       const name = header.slice(3);
-      if (STANDARD.has(name)) attributes[name] = received[header];
+      const value = attributeOf(header, `${received[header]}`);
+      if (name === "datacontenttype") refuse(header, "not allowed; use content-type");
+      if (STANDARD.has(name)) attributes[name] = value;
       else if (!ATTRIBUTE_NAME.test(name) || name === "data") refuse(header, "not a valid name of an attribute");
       headers[header] = received[header];
       isEvent = true;
@@ -82,8 +84,8 @@ export class EventFormat {
         if (!isBase64(value)) refuse("body.data_base64", "expected base64");
         if ((fields["data"] ?? null) !== null) refuse("body.data_base64", "not allowed together with data");
       } else if (!ATTRIBUTE_NAME.test(name)) refuse(`body.${name.slice(0, 64)}`, "not a valid name of an attribute");
-      else if (typeof value !== "string" && typeof value !== "boolean" && !Number.isInteger(value))
-        refuse(`body.${name.slice(0, 64)}`, "expected a string, an integer or a boolean");
+      else if (typeof value !== "string" && typeof value !== "boolean" && !isInteger32(value))
+        refuse(`body.${name.slice(0, 64)}`, "expected a string, a 32-bit integer or a boolean");
     }
     return this.#checked(attributes, "body.", { "content-type": STRUCTURED }, body);
   }
@@ -124,6 +126,25 @@ function objectOf(body: Buffer): Attributes {
   if (typeof value !== "object" || value === null || Array.isArray(value))
     refuse("body", "expected a JSON object in UTF-8");
   return value as Attributes;
+}
+
+/** Unquotes and percent-decodes a header, as the HTTP binding demands (3.1.3.2). */
+function attributeOf(header: string, text: string): string {
+  const unquoted = /^"(?:[^"\\]|\\.)*"$/s.test(text) ? text.slice(1, -1).replace(/\\(.)/gs, "$1") : text;
+  let value: string;
+  try {
+    // Some SDKs encode nothing, so a "%" without digits is accepted.
+    value = unquoted.replace(/(%[\da-f]{2})+/gi, (bytes) => decodeURIComponent(bytes));
+  } catch {
+    refuse(header, "not percent-encoded UTF-8");
+  }
+  // For the same reason, the escapes in a URI may be its own.
+  const isUri = header === "ce-source" || header === "ce-dataschema";
+  return isUri && /[^\w.~:/?#@!$&'()*+,;=%-]|%(?![\da-f]{2})/i.test(value) ? unquoted : value;
+}
+
+function isInteger32(value: unknown): boolean {
+  return typeof value === "number" && (value | 0) === value;
 }
 
 function isBase64(value: unknown): boolean {

@@ -3,9 +3,10 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "../../../runtime/real/errors.ts";
 import { readBytes } from "../../kit/node/http.ts";
 import { HttpError } from "../../kit/node/routes.ts";
+import { type HostNames, requireKnownHost } from "../../kit/node/web-pages.ts";
 import type { Cache } from "./cache.ts";
 import { type Answer, type Calls, type Failure, isSuccess } from "./calls.ts";
-import { allowOrigin } from "./cors.ts";
+import { requireAllowedOrigin, setCorsHeaders } from "./cors.ts";
 import { type Dispatcher, headersOf, type Sent } from "./dispatcher.ts";
 import type { EventFormat } from "./event.ts";
 import type { Log, Settings } from "./options.ts";
@@ -19,6 +20,7 @@ export type Parts = {
   readonly dispatcher: Dispatcher;
   readonly format: EventFormat;
   readonly settings: Settings;
+  readonly names: HostNames;
   readonly log: Log;
 };
 
@@ -43,9 +45,17 @@ export class EventsApi {
   /** Never rejects. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#openRequests++;
+    // Also without `Origin`: a cache must not give that response to a page.
+    response.setHeader("vary", "origin");
     try {
+      requireKnownHost(request, this.#parts.names);
+      const destination = destinationOf(request.url!);
+      // First, and from a stale cache too, so that a page can read a refusal.
+      const space = this.#parts.cache.space(destination.space);
+      if (space !== undefined && setCorsHeaders(request, response, space, destination.segments))
+        return this.#end(response, 204);
       if (this.#openRequests > OPEN_REQUESTS_MAX) throw new HttpError(429, "Too many requests are open.");
-      await this.#serve(request, response, await readBytes(request, this.#parts.settings.maxBodyBytes));
+      await this.#serve(request, response, destination, await readBytes(request, this.#parts.settings.maxBodyBytes));
     } catch (error) {
       if (!response.hasHeader("gateway-deliveries")) this.counts.refused++;
       if (error instanceof HttpError) this.#fail(response, error.status, error.message);
@@ -58,11 +68,18 @@ export class EventsApi {
     }
   }
 
-  async #serve(request: IncomingMessage, response: ServerResponse, body: Buffer): Promise<void> {
+  async #serve(
+    request: IncomingMessage,
+    response: ServerResponse,
+    destination: Destination,
+    body: Buffer,
+  ): Promise<void> {
     const { format, dispatcher } = this.#parts;
-    const { space: name, path, query, segments } = destinationOf(request.url!);
+    const { space: name, path, query, segments } = destination;
     let space = this.#currentSpace(name);
-    if (allowOrigin(request, response, space, segments)) return this.#end(response, 204);
+    requireAllowedOrigin(request, space, segments);
+    // The rule may have been created while the body arrived.
+    if (setCorsHeaders(request, response, space, segments)) return this.#end(response, 204);
     // A function whose URL is a gateway's could pass an event around forever.
     if (request.headers["gateway-space"] !== undefined)
       throw new HttpError(400, "gateway-space: a gateway's own calls are not accepted as events.");
@@ -111,8 +128,9 @@ export class EventsApi {
       this.#fail(response, outcome.status, `The function failed: ${outcome.error}.`);
       return;
     }
+    const ofConnection = `${outcome.headers["connection"] ?? ""}`.toLowerCase().split(/\s*,\s*/);
     for (const name in outcome.headers)
-      if (!NOT_RELAYED.test(name)) response.appendHeader(name, outcome.headers[name]!);
+      if (!NOT_RELAYED.test(name) && !ofConnection.includes(name)) response.appendHeader(name, outcome.headers[name]!);
     this.#end(response, outcome.status, outcome.body);
   }
 

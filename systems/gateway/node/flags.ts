@@ -4,6 +4,7 @@ export const GATEWAY_FLAGS = {
   prefix: "the keys in etcd that hold the configuration (default /gateway/)",
   "listen-events": "[host:]port of the events API (default 127.0.0.1:4000)",
   "listen-config": "[host:]port of the configuration API (default 127.0.0.1:4001)",
+  "allow-host": "further names by which HTTP clients call this server, with commas, or * for any",
   "max-stale": "stop delivering after this time without etcd (default 10s)",
   "etcd-timeout": "give up a request to etcd after this time (default 2s)",
   "function-timeout": "give up a call of a function after this time (default 10s)",

@@ -31,14 +31,16 @@ export async function openGateway(packages: Packages, settings: Settings): Promi
   const calls = new Calls(settings);
   const format = new EventFormat(packages.CloudEvent);
   const dispatcher = new Dispatcher(cache, calls, format, settings);
-  const api = new EventsApi({ cache, calls, dispatcher, format, settings, log });
+  const own = [settings.events.host, settings.config.host];
+  const names = { allowed: settings.allowedHosts, own, flag: "--allow-host, or the option allowedHosts" };
+  const api = new EventsApi({ cache, calls, dispatcher, format, settings, names, log });
 
   // A request may wait for an authorizer and then for a subscriber.
   const handlerMs = 2 * settings.functionTimeoutMs;
   const events = await openServer(settings.events, settings.tls, handlerMs, (request, response) =>
     api.handle(request, response),
   );
-  const config = await listenHttp(settings.config, settings.tls).catch(async (error: unknown) => {
+  const config = await listenHttp(settings.config, settings.tls, names).catch(async (error: unknown) => {
     await events.close(0);
     throw error;
   });

@@ -2,6 +2,7 @@
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type LogRecord, logLine } from "../../../runtime/real/log.ts";
 import type { Address } from "../../../sim/host.ts";
+import { allowedHostsOf } from "../../kit/node/web-pages.ts";
 
 export type GatewayOptions = {
   /** The client URLs of etcd's members, over `http:`. Default: `["http://127.0.0.1:2379"]`. */
@@ -14,6 +15,8 @@ export type GatewayOptions = {
   readonly config?: Address;
   /** PEM texts, to serve both APIs over HTTPS. With `ca`, clients need a certificate from that authority. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string | null } | null;
+  /** Further names that clients may give in `Host`, or "*" for any. On loopback, other names are refused. */
+  readonly allowedHosts?: readonly string[];
   /** No function is called from a cache that etcd has not confirmed for this long. Default: 10,000. */
   readonly maxStaleMs?: number;
   /** For one request to etcd; the next one goes to another member. Default: 2,000. */
@@ -45,6 +48,7 @@ const DEFAULTS: Settings = {
   events: { host: "127.0.0.1", port: 4000 },
   config: { host: "127.0.0.1", port: 4001 },
   tls: null,
+  allowedHosts: [],
   maxStaleMs: 10_000,
   etcdTimeoutMs: 2_000,
   functionTimeoutMs: 10_000,
@@ -91,5 +95,8 @@ export function settingsOf(options: GatewayOptions, nameOf: (option: string) => 
     if (typeof host !== "string" || host === "" || !Number.isInteger(port) || port < 0 || port > 65_535)
       refuse(option, "a host and a port", settings[option]);
   }
-  return settings;
+  const { allowedHosts } = settings;
+  if (!Array.isArray(allowedHosts) || allowedHosts.some((name) => typeof name !== "string"))
+    refuse("allowedHosts", "a list of names", allowedHosts);
+  return { ...settings, allowedHosts: allowedHostsOf(nameOf("allowedHosts"), allowedHosts) };
 }

@@ -23,6 +23,7 @@ const READERS: { readonly [flag in keyof GatewayFlags]-?: readonly [keyof Settin
   prefix: ["prefix", TEXT],
   "listen-events": ["events", ADDRESS],
   "listen-config": ["config", ADDRESS],
+  "allow-host": ["allowedHosts", LIST],
   "max-stale": ["maxStaleMs", DURATION],
   "etcd-timeout": ["etcdTimeoutMs", DURATION],
   "function-timeout": ["functionTimeoutMs", DURATION],

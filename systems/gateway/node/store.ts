@@ -143,8 +143,13 @@ export class Store {
     this.#client ??= new this.#Client({
       hosts: etcd[this.#turn++ % etcd.length]!,
       faultHandling: { global: ONCE, host: () => ONCE },
-      // With gRPC's shared pool, a new client would inherit the dead connection and its back-off.
-      grpcOptions: { "grpc.use_local_subchannel_pool": 1, "grpc.max_receive_message_length": RESPONSE_BYTES_MAX },
+      grpcOptions: {
+        // With gRPC's shared pool, a new client would inherit the dead connection and its back-off.
+        "grpc.use_local_subchannel_pool": 1,
+        "grpc.max_receive_message_length": RESPONSE_BYTES_MAX,
+        // gRPC would obey `https_proxy`, even for loopback.
+        "grpc.enable_http_proxy": 0,
+      },
     });
     return this.#client;
   }

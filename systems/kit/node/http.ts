@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { portError } from "../../../runtime/real/bind.ts";
 import type { Address } from "../../../sim/host.ts";
 import { dispatch, HttpError, type Route } from "./routes.ts";
+import { type HostNames, refuseWebPages } from "./web-pages.ts";
 
 /** PEM texts. With `ca`, clients need a certificate from that authority. */
 export type HttpTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
@@ -29,15 +30,14 @@ const STEP_MS = 5_000;
 const SILENCE_MS = 10_000;
 
 /** Rejects with StartError if the address cannot be bound. */
-export async function listenHttp(address: Address, tls: HttpTls | null): Promise<HttpListener> {
+export async function listenHttp(address: Address, tls: HttpTls | null, names: HostNames): Promise<HttpListener> {
   let served: { readonly routes: readonly Route[]; readonly onError: (error: unknown) => void } | null = null;
   let isClosing = false;
   const { url, close } = await openServer(address, tls, STEP_MS, async (request, response) => {
     let status = 200;
     let text: string;
     try {
-      // Otherwise any web page could write to a server on its visitor's machine.
-      if (request.headers.origin !== undefined) throw new HttpError(403, "Requests from web pages are refused.");
+      refuseWebPages(request, names);
       const body = await readBody(request);
       if (served === null) throw new HttpError(503, "The server is starting.");
       text = JSON.stringify(await inTime(dispatch(served.routes, request.method!, request.url!, body)));

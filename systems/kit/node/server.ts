@@ -9,6 +9,8 @@ export type ServerOptions = {
   readonly directory: string;
   readonly http: Address;
   readonly tls: HttpTls | null;
+  /** Further names by which clients may call the HTTP port. */
+  readonly allowedHosts: readonly string[];
   readonly peer: Address;
   /** The address at which the other nodes reach `peer`. It is the node's name. */
   readonly name: string;
@@ -39,7 +41,12 @@ const DRAIN_MS = 8_000;
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runServer(system: System, options: ServerOptions): Promise<void> {
   const { directory, name, peer } = options;
-  const listener = await listenHttp(options.http, options.tls);
+  const own = [options.http.host, name.replace(/:\d+$/, "")];
+  const listener = await listenHttp(options.http, options.tls, {
+    allowed: options.allowedHosts,
+    own,
+    flag: "--allow-host",
+  });
   const program = async (real: Host): Promise<void> => {
     const cluster = `${system.name}/${options.cluster}`;
     const host = system.hasOwnPort === true ? real : onSinglePort(real, { port: peer.port, name, cluster });

@@ -48,7 +48,9 @@ export class Processes {
   /** `word` is among the arguments. Output goes to `logFile`. Rejects if the program cannot be started. */
   async start(word: string, [program = "", ...words]: readonly string[], logFile: string): Promise<void> {
     // etcd refuses a variable that a flag repeats.
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("ETCD_")));
+    const env = Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => !/^ETCD_(?!UNSUPPORTED_ARCH$)/.test(name)),
+    );
     const log = fs.openSync(logFile, "a", 0o600);
     try {
       // In a session of its own, it gets no signal from the supervisor's terminal.

@@ -19,6 +19,8 @@ import { type Layout, readTaskFile, TASK_FILE, writeTaskFile } from "./task-file
 export type SupervisorConfig = {
   readonly directory: string;
   readonly http: Address;
+  /** Further names by which clients may call `http`. */
+  readonly allowedHosts: readonly string[];
   readonly program: MemberProgram;
   readonly size: number;
   /** The first of the ports for clients. */
@@ -35,7 +37,8 @@ export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
   const { directory, program, size, port } = config;
   if (!fs.existsSync("/proc/self/cmdline")) throw new StartError("options", "The supervisor needs Linux's /proc.");
   const layout = { kind: program.kind, size, port };
-  const listener = await listenHttp(config.http, null);
+  const names = { allowed: config.allowedHosts, own: [config.http.host], flag: "--allow-host" };
+  const listener = await listenHttp(config.http, null, names);
   try {
     // At a later start its own members may hold them.
     if (!fs.existsSync(join(directory, "seedbed.json")))
