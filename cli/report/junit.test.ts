@@ -131,3 +131,9 @@ test("JUnit names repros relative to the working folder", () => {
   expect(count(xml, /^results\/failures\/kv-3\/repro\.json</gm)).toBe(2);
   expect(xml).not.toContain(process.cwd());
 });
+
+test("a campaign whose runs held without a successful write is an error", () => {
+  const xml = formatJunit({ ...reportOf([line("kv", "1", "held")], { kv: 0 }), vacuous: ["no write succeeded"] });
+  expect(numbers(/<testsuites [^>]*>/.exec(xml)![0])).toEqual({ tests: 2, failures: 0, errors: 1 });
+  expect(xml).toContain('<error message="unknown">no write succeeded</error>');
+});

@@ -1,7 +1,8 @@
 /**
  * JUnit XML: a suite for each scenario; a case for each run that failed (a failure) or is unknown (an error), one
- * for all that held, one for all that were not run. The numbers of suites are those of their cases, as CI servers add
- * them up; how many runs stand behind them is a property. junit.xsd says what may be in it.
+ * for all that held, one for all that were not run. A last suite has the reasons why the runs together are unknown.
+ * The numbers of suites are those of their cases, as CI servers add them up; how many runs stand behind them is a
+ * property. junit.xsd says what may be in it.
  */
 import * as path from "node:path";
 import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
@@ -12,14 +13,26 @@ type Counts = { readonly tests: number; readonly failures: number; readonly erro
 
 export function formatJunit(report: CampaignReport): string {
   const suites = report.scenarios.map((scenario) => ({ scenario, counts: countsOf(scenario) }));
-  const sum = (pick: (counts: Counts) => number): number => suites.reduce((all, { counts }) => all + pick(counts), 0);
+  const vacuous = vacuousSuite(report.vacuous ?? []);
+  const sum = (pick: (counts: Counts) => number): number =>
+    [...suites, vacuous].reduce((all, { counts }) => all + pick(counts), 0);
   // Jenkins has no place for what was skipped in all: junit.xsd.
   const all = `tests="${sum(({ tests }) => tests)}" failures="${sum(({ failures }) => failures)}" errors="${sum(({ errors }) => errors)}"`;
   return (
     '<?xml version="1.0" encoding="UTF-8"?>\n' +
     `<testsuites name="seedbed" ${all} time="${seconds(report.totals.wallMs)}">\n` +
-    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}</testsuites>\n`
+    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}${vacuous.text}</testsuites>\n`
   );
+}
+
+function vacuousSuite(reasons: readonly string[]): { counts: Counts; text: string } {
+  const counts = { tests: reasons.length, failures: 0, errors: reasons.length, skipped: 0 };
+  const cases = reasons.map(
+    (reason) =>
+      `    <testcase classname="campaign" name="${escapeAttribute(reason)}" time="0.000"><error message="unknown">${escapeText(reason)}</error></testcase>\n`,
+  );
+  const text = `  <testsuite name="campaign" ${attributes(counts)} time="0.000">\n${cases.join("")}  </testsuite>\n`;
+  return { counts, text: reasons.length === 0 ? "" : text };
 }
 
 function countsOf({ held, failures, unknownRuns, notRun }: ScenarioReport): Counts {

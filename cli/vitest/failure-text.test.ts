@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withinOneScreen } from "./failure-text.ts";
+import { failureText, withinOneScreen } from "./failure-text.ts";
 
 const HEAD = ["linearizable fails: stale", "Needs the kill on n1.", "Steps that led to it:"];
 const steps = (count) =>
@@ -13,4 +13,10 @@ test("a long explanation keeps its beginning and its last whole steps, and says 
 test("a short one stays whole", () => {
   const text = [...HEAD, ...steps(5)].join("\n");
   expect(withinOneScreen(text, "a.json")).toBe(text);
+});
+
+test("a campaign whose runs held and tested nothing gives that reason", async () => {
+  const scenarios = [{ runs: 1, corpusRuns: 0, notRun: 0, failed: 0, failures: [], unknowns: [] }];
+  const document = { determinism: { differed: 0 }, scenarios, vacuous: ["no write succeeded"] };
+  expect(await failureText(document, {})).toBe("unknown: no write succeeded");
 });

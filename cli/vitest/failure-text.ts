@@ -8,6 +8,7 @@ import { shellPath } from "../../runtime/shell.ts";
 export type CampaignDocument = {
   readonly base: string | null;
   readonly determinism: { readonly differed: number };
+  readonly vacuous?: readonly string[];
   readonly scenarios: readonly {
     readonly runs: number;
     readonly corpusRuns: number;
@@ -34,6 +35,7 @@ export async function failureText(document: CampaignDocument, context: ToolConte
     return "two executions of one seed differ: the system depends on something outside the simulation (docs/determinism.md)";
   const [unknown] = unknowns;
   if (unknown !== undefined) return `seed ${JSON.stringify(unknown.seed)} is unknown: ${unknown.reason}`;
+  if (document.vacuous !== undefined) return `unknown: ${document.vacuous.join("\n")}`;
   return `${notRun} explicitly requested runs did not start within the time limit`;
 }
 

@@ -46,7 +46,7 @@ const selected = async (): Promise<string> => (await page.locator(".details sect
 test("opens with the verdict and the operations that prove it, and a click on one selects its answer", async () => {
   expect(await page.title()).toBe("lesson-stale-read 13: failed");
   expect(await page.locator(".broken").textContent()).toContain("linearizable");
-  await page.getByRole("button", { name: 'process 0 write "v53"' }).click();
+  await page.getByRole("button", { name: 'client c1 write "v53"' }).click();
   expect(await selected()).toMatch(/^client\.ok on c1\s*event (\d+), 1104\.741 ms/);
   expect(page.url()).toContain(`#event=${/event (\d+)/.exec(await selected())![1]}`);
 });

@@ -97,11 +97,11 @@ function Property(props: Props & { readonly property: PageProperty }): JSX.Eleme
       {property.proof.length > 0 && !hasSteps(model) && (
         <ol>
           {property.proof.map((place) => {
-            const { process, text, callUs, returnUs } = model.page.operations[place]!;
+            const { process, host, text, callUs, returnUs } = model.page.operations[place]!;
             return (
               <li key={place}>
                 <button type="button" class="link" onClick={() => onSelect(recordOf(model, place))}>
-                  process {process} {text}
+                  {host < 0 ? `process ${process}` : `client ${model.page.hosts[host]}`} {text}
                 </button>{" "}
                 <small>
                   {milliseconds(callUs)} to {returnUs === null ? "the end" : milliseconds(returnUs)}
