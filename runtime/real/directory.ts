@@ -7,7 +7,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Boot } from "../../sim/host.ts";
 import { codeOf, messageOf, StartError } from "./errors.ts";
-import { isLockName, lock, requireUnlocked } from "./lock.ts";
+import { isLockName, type Lock, lock, requireUnlocked, type StaleLock } from "./lock.ts";
 
 /** What a program keeps in its directory. A directory of another name or of a higher version is refused. */
 export type DataFormat = { readonly name: string; readonly version: number };
@@ -19,9 +19,10 @@ export type DirectoryOptions = {
   readonly isClusterFirst: boolean;
   readonly incarnation: number | undefined;
   readonly verify: ((root: string) => Promise<void>) | undefined;
+  readonly onLockLost?: (error: StartError) => void;
 };
 
-export type DataDirectory = { readonly root: string; readonly boot: Boot; release(): void };
+export type DataDirectory = Lock & { readonly root: string; readonly boot: Boot };
 
 type Identity = {
   readonly layout: number;
@@ -39,7 +40,7 @@ const DATA = "data";
 /** Locks the directory and counts this boot, durably. Every refusal comes before the first change. */
 export async function openDirectory(options: DirectoryOptions): Promise<DataDirectory> {
   const given = resolve(options.directory);
-  let stale: readonly string[] = [];
+  let stale: readonly StaleLock[] = [];
   try {
     if (namesIn(given).length > 0) stale = await requireUnlocked(fs.realpathSync(given));
     nextBoot(given, options);
@@ -51,7 +52,8 @@ export async function openDirectory(options: DirectoryOptions): Promise<DataDire
   try {
     fs.mkdirSync(given, { recursive: true, mode: 0o700 });
     const directory = fs.realpathSync(given);
-    release = lock(directory, stale);
+    const taken = lock(directory, stale, options.onLockLost);
+    release = taken.release;
     // Another process may have used the directory between the first look and the lock.
     const boot = nextBoot(directory, options);
     if (!fs.existsSync(join(directory, IDENTITY))) syncParents(directory);
@@ -61,7 +63,7 @@ export async function openDirectory(options: DirectoryOptions): Promise<DataDire
     const root = join(directory, DATA);
     fs.mkdirSync(root, { recursive: true, mode: 0o700 });
     syncDirectory(directory);
-    return { root, boot, release };
+    return { root, boot, ...taken };
   } catch (error) {
     release();
     throw toStartError(given, error);

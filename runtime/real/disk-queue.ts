@@ -40,20 +40,27 @@ function toDiskError(error: unknown): DiskError {
 export class DiskQueue {
   readonly #life: Life;
   readonly #onFull: () => void;
+  readonly #checkLock: () => void;
   #waiting: Job[] = [];
   #head = 0;
   #state: "idle" | "syncing" | "yielding" = "idle";
   #inlineLeft = INLINE_MAX;
   #onIdle: (() => void) | null = null;
 
-  constructor(life: Life, onFull: () => void) {
+  /** `checkLock` throws if the directory may no longer be changed. */
+  constructor(life: Life, onFull: () => void, checkLock: () => void) {
     this.#life = life;
     this.#onFull = onFull;
+    this.#checkLock = checkLock;
   }
 
   change<T>(work: () => T): Promise<T> {
+    const checked = (): T => {
+      this.#checkLock();
+      return work();
+    };
     const mustWait = this.#state !== "idle" || this.#inlineLeft === 0;
-    return mustWait ? this.#enqueue(work, false) : this.#inline(work);
+    return mustWait ? this.#enqueue(checked, false) : this.#inline(checked);
   }
 
   read<T>(work: () => T): Promise<T> {
@@ -61,8 +68,12 @@ export class DiskQueue {
     return mustWait ? this.#enqueue(work, false) : this.#inline(work);
   }
 
+  /** The lock is also checked afterwards: only a later holder is sure to read what was synced. */
   sync(work: (done: Done) => void): Promise<void> {
-    return this.#enqueue(work, true);
+    return this.#enqueue((done) => {
+      this.#checkLock();
+      work((error) => done(error || this.#lockError()));
+    }, true);
   }
 
   /** After the end of the boot: calls back once no sync is in flight. */
@@ -71,13 +82,22 @@ export class DiskQueue {
     else callback();
   }
 
+  #lockError(): unknown {
+    try {
+      this.#checkLock();
+      return null;
+    } catch (error) {
+      return error;
+    }
+  }
+
   #inline<T>(work: () => T): Promise<T> {
     if (!this.#life.isAlive) return never();
     this.#inlineLeft -= 1;
     try {
       return Promise.resolve(work());
     } catch (error) {
-      return Promise.reject(this.#failure(error));
+      return this.#life.isAlive ? Promise.reject(this.#failure(error)) : never();
     }
   }
 
@@ -115,7 +135,7 @@ export class DiskQueue {
       if (isSync) this.#state = "syncing";
       else resolve(result as never);
     } catch (error) {
-      reject(this.#failure(error));
+      if (this.#life.isAlive) reject(this.#failure(error));
     }
   }
 

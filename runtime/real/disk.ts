@@ -20,10 +20,11 @@ type RealDiskOptions = {
   readonly isOrdered?: boolean | undefined;
   readonly access?: number;
   readonly warn?: (message: string) => void;
+  readonly checkLock?: () => void;
 };
 
 export function realDisk(life: Life, root: string, options: RealDiskOptions = {}): RealDisk {
-  const { isOrdered = true, access = O_RDWR, warn } = options;
+  const { isOrdered = true, access = O_RDWR, warn, checkLock = () => {} } = options;
   let warnedMs = -Infinity;
   // Programs wait for space, which otherwise looks like a hang.
   const onFull = (): void => {
@@ -31,12 +32,12 @@ export function realDisk(life: Life, root: string, options: RealDiskOptions = {}
     warnedMs = performance.now();
     warn?.(`The disk of ${root} is full.`);
   };
-  const queue = new DiskQueue(life, onFull);
+  const queue = new DiskQueue(life, onFull, checkLock);
   const queues = new Set([queue]);
   /** The queue for one open file or one sync of a directory, and the function that gives it up. */
   const lend = (): readonly [DiskQueue, () => void] => {
     if (isOrdered) return [queue, () => {}];
-    const own = new DiskQueue(life, onFull);
+    const own = new DiskQueue(life, onFull, checkLock);
     queues.add(own);
     return [own, () => void queues.delete(own)];
   };

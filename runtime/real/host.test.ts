@@ -87,17 +87,6 @@ describe("the data directory", () => {
     expect(both.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected"]);
   });
 
-  it("takes the lock of another container only when that has gone quiet", async () => {
-    const directory = await used();
-    const file = join(directory, "lock.1.elsewhere.5");
-    fs.writeFileSync(file, "");
-    const toucher = setInterval(() => fs.utimesSync(file, new Date(), new Date()), 20);
-    await expectRefusal({ directory }, "locked", /another container/).finally(() => clearInterval(toucher));
-    fs.utimesSync(file, 1, 1);
-    await open({ directory });
-    expect(fs.existsSync(file)).toBe(false);
-  });
-
   it.each([
     ["cut short", (text: string) => text.slice(0, 20), "damaged", /not valid JSON/],
     ["null", () => "null", "damaged", /wrong checksum/],

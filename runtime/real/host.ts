@@ -64,6 +64,11 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   const warn = (message: string): void => log("warn", message);
   const net = new RealNet({ life, name, own, names, warn });
   let directory: DataDirectory | null = null;
+  // A library's calls must settle, so there each change of the disk fails with EIO instead.
+  const onLockLost = ({ message }: Error): void => {
+    if (isEmbedded) log("error", message);
+    else if (directory !== null) life.end({ kind: "exited", reason: message });
+  };
   try {
     for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
     const { incarnation } = options;
@@ -76,13 +81,16 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
         isClusterFirst,
         incarnation,
         verify,
+        onLockLost,
       });
   } catch (error) {
     net.close();
     throw error;
   }
   const { disk, close: closeDisk } =
-    directory === null ? noDisk() : realDisk(life, directory.root, { isOrdered: options.isDiskOrdered, warn });
+    directory === null
+      ? noDisk()
+      : realDisk(life, directory.root, { isOrdered: options.isDiskOrdered, warn, checkLock: directory.check });
   const releaseLock = (): void => directory?.release();
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {

@@ -24,7 +24,10 @@ export async function serve(main: string, cwd: string, words: readonly string[])
   let log = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => (log += text));
   const closed = once(child, "close");
-  const stop = (signal: NodeJS.Signals) => (child.kill(signal), closed);
+  const stop = (signal: NodeJS.Signals) => {
+    child.kill(signal);
+    return closed;
+  };
   const ready = { supervisor: "started", etcd: "started" }[words[0]] ?? "serving";
   await until("the server has started", () => child.exitCode !== null || log.includes(`"message":"${ready}"`));
   if (child.exitCode !== null) throw new Error(log);

@@ -5,7 +5,7 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { syncDirectory } from "../../../runtime/real/directory.ts";
 import { codeOf, messageOf, StartError } from "../../../runtime/real/errors.ts";
-import { lock, requireUnlocked } from "../../../runtime/real/lock.ts";
+import { type Lock, lock, requireUnlocked } from "../../../runtime/real/lock.ts";
 import type { TopologyStore } from "../driver.ts";
 
 const FORMAT = 1;
@@ -20,9 +20,9 @@ export function fileStore(directory: string): TopologyStore {
     read: () => guarded(file, async () => readStored(file)),
     swap: (version, bytes) =>
       guarded(file, () =>
-        whileLocked(path.dirname(file), () => {
+        whileLocked(path.dirname(file), (held) => {
           if ((readStored(file)?.version ?? 0) !== version) return false;
-          replaceFile(file, Buffer.concat([Buffer.from(headerOf(version + 1, bytes)), bytes]));
+          replaceFile(file, Buffer.concat([Buffer.from(headerOf(version + 1, bytes)), bytes]), held);
           return true;
         }),
       ),
@@ -36,8 +36,8 @@ export function fileStore(directory: string): TopologyStore {
 export function routingFile(file: string, directory: string): (routing: { readonly version: number }) => Promise<void> {
   return (routing) =>
     guarded(file, () =>
-      whileLocked(path.resolve(directory), () => {
-        if (versionIn(file) <= routing.version) replaceFile(file, `${JSON.stringify(routing, null, 2)}\n`);
+      whileLocked(path.resolve(directory), (held) => {
+        if (versionIn(file) <= routing.version) replaceFile(file, `${JSON.stringify(routing, null, 2)}\n`, held);
       }),
     );
 }
@@ -78,34 +78,37 @@ function readStored(file: string): Stored {
   return { version, bytes };
 }
 
-function replaceFile(file: string, content: string | Uint8Array): void {
+function replaceFile(file: string, content: string | Uint8Array, held: Lock): void {
   const temporary = `${file}.tmp`;
+  held.check();
   try {
     fs.writeFileSync(temporary, content, { flush: true });
+    held.check();
     fs.renameSync(temporary, file);
   } finally {
     fs.rmSync(temporary, { force: true });
   }
   syncDirectory(path.dirname(file));
+  held.check();
 }
 
-async function whileLocked<T>(directory: string, work: () => T): Promise<T> {
+async function whileLocked<T>(directory: string, work: (held: Lock) => T): Promise<T> {
   const created = fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (let made = directory; created !== undefined && made.length >= created.length; made = path.dirname(made))
     syncDirectory(path.dirname(made));
   const real = fs.realpathSync(directory);
   for (const endMs = performance.now() + LOCK_WAIT_MS; ; await sleep(Math.random() * 50)) {
-    let release: () => void;
+    let held: Lock;
     try {
-      release = lock(real, await requireUnlocked(real));
+      held = lock(real, await requireUnlocked(real));
     } catch (error) {
       if (codeOf(error) === "locked" && performance.now() < endMs) continue;
       throw error;
     }
     try {
-      return work();
+      return work(held);
     } finally {
-      release();
+      held.release();
     }
   }
 }

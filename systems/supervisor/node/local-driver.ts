@@ -77,6 +77,7 @@ export class LocalDriver implements Driver {
   launch(task: Task, start: Start): Promise<void> {
     const launch = async (): Promise<void> => {
       if (this.#isClosed || task.number <= this.#file.highest) return;
+      await this.#requireLock();
       if (start.kind === "reseed" && (await this.#remainsOf(start.from)).position === null)
         return await this.#record(task);
       const { client, control, peer } = addressesOf(this.#file, task);
@@ -149,6 +150,7 @@ export class LocalDriver implements Driver {
     this.#isClosed = true;
     return this.#inTurn("stop the members", false, async () => {
       if (keepsMembers) return true;
+      await this.#requireLock();
       this.#expected.clear();
       const killed = await Promise.all(this.#file.tasks.map((task) => this.#processes.kill(this.#wordOf(task))));
       return !killed.includes(false);
@@ -203,7 +205,13 @@ export class LocalDriver implements Driver {
     return this.#file.tasks.find(({ number }) => number === task.number);
   }
 
+  /** Members are changed without the host, whose disk alone notices that the lock of the directory was lost. */
+  #requireLock(): Promise<void> {
+    return orExit(this.#host, () => this.#host.disk.syncDir("/"));
+  }
+
   async #fence(task: Task): Promise<boolean> {
+    await this.#requireLock();
     if (this.#begun(task) === undefined) await this.#record(task);
     this.#expected.delete(task.number);
     return await this.#processes.kill(this.#wordOf(task));
