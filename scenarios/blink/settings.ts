@@ -6,12 +6,16 @@ type Drawn = { readonly kind: "choice"; readonly of: readonly number[]; readonly
 
 type Options = Required<BlinkOptions>;
 
-export type BlinkSpec = { readonly [Name in keyof Options]: Drawn } & {
+type OptionsSpec = {
+  readonly [Name in keyof Options]: Omit<Drawn, "of"> & { readonly of: readonly Options[Name][] };
+};
+
+export type BlinkSpec = OptionsSpec & {
   readonly keys: Extract<Setting, { readonly kind: "integer" }>;
   readonly valueBytesMax: Drawn;
 };
 
-const OPTIONS: { readonly [Name in keyof Options]: Drawn } = {
+const OPTIONS: OptionsSpec = {
   cacheBytes: { kind: "choice", of: [512, 4_096, 4_096, 65_536], about: "memory for pages and deltas" },
   pageBytes: { kind: "choice", of: [48, 96, 200, 600], about: "size at which a page splits" },
   deltasMax: { kind: "choice", of: [1, 2, 4, 8], about: "deltas at which a page is consolidated" },
@@ -19,6 +23,7 @@ const OPTIONS: { readonly [Name in keyof Options]: Drawn } = {
   bufferBytes: { kind: "choice", of: [256, 1_024, 8_192], about: "size of a write to the log" },
   spacePercent: { kind: "choice", of: [130, 200, 400], about: "size of the log, relative to the base pages" },
   flushEveryMs: { kind: "choice", of: [0, 20, 500], about: "delay of the automatic flush" },
+  writeThrough: { kind: "choice", of: [false, false, false, true], about: "each write waits for its file write" },
   yieldPerMillion: { kind: "choice", of: [0, 30_000, 100_000, 300_000], about: "share of page accesses that sleep" },
 };
 

@@ -6,7 +6,8 @@ import { FilesMonitor, type QuietRecord } from "./files-monitor.ts";
 
 const MOMENT = { timeUs: 0, host: "n1", incarnation: 1, isQuarantined: false };
 const file = (name: string, durableBytes = 100): FileSize => ({ path: `/db/${name}`, bytes: 100, durableBytes });
-const FILES = [file("MANIFEST"), file("000001.table"), file("000002.log")];
+const RECEIPTS = [file("000001.receipt"), file("000002.receipt")];
+const FILES = [file("MANIFEST"), file("000001.table"), file("000002.log"), ...RECEIPTS];
 const levelsWith = (level: number) =>
   [0, 1, 2, 3].map((each) => (each === level ? { tables: 1, bytes: 100 } : { tables: 0, bytes: 0 }));
 const STATISTICS = {
@@ -33,6 +34,7 @@ test.each([
   ["tables in use", [...FILES, file("000003.table")], {}, {}],
   ["2 logs", [...FILES, file("000003.new")], { sizeOnDisk: 300 }, {}],
   ["files besides", [...FILES, file("MANIFEST.tmp")], {}, {}],
+  ["1 receipts", FILES.slice(0, -1), {}, {}],
   ["bytes on the disk", FILES, { sizeOnDisk: 201 }, {}],
   ["open files", FILES, { openFiles: 3 }, {}],
   ["open tables", FILES, { openFiles: 3 }, { openTables: 2 }],

@@ -76,13 +76,15 @@ export class FilesMonitor implements Monitor<Records> {
     const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
     const tables = files.filter(({ path }) => path.endsWith(".table"));
     const logs = files.filter(({ path }) => /\.(log|new)$/.test(path));
+    const receipts = files.filter(({ path }) => path.endsWith(".receipt")).length;
     const tableBytes = sum(tables.map(({ bytes }) => bytes));
     const rules: Rule[] = [
       ["tables in use", sum(levels.map((level) => level.tables)), tables.length, tables.length],
       ["bytes of tables in use", sum(levels.map((level) => level.bytes)), tableBytes, tableBytes],
       ["bytes on the disk besides its logs", sizeOnDisk - sum(logs.map(({ bytes }) => bytes)), tableBytes, tableBytes],
       ["logs", logs.length, 0, 1],
-      ["files besides tables and logs", files.length - tables.length - logs.length, 1, 1],
+      ["files besides tables and logs", files.length - tables.length - logs.length - receipts, 1, 1],
+      ["receipts", receipts, logs.length + Math.min(1, tables.length), logs.length + 1],
       ["open files", openFiles, openTables + logs.length, openTables + logs.length],
       ["open tables", openTables, 0, Math.min(tables.length, tuning.openTables)],
       ["bytes of indexes", indexBytes, openTables, openTables === 0 ? 0 : tuning.indexBytes],

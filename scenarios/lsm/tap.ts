@@ -114,7 +114,7 @@ export class DiskTap {
   }
 
   #numbered(path: string): NumberedFile | undefined {
-    return path.startsWith(`${this.#directory}/`)
+    return path.startsWith(`${this.#directory}/`) && !path.endsWith(".receipt")
       ? numberedFiles([path.slice(this.#directory.length + 1)])[0]
       : undefined;
   }

@@ -157,6 +157,7 @@ export class Cleaner {
     try {
       await log.sync();
       context.reached("checkpoint");
+      log.assert(address <= log.durable, "a snapshot refers only to durable records");
       await replaceFile(context, SNAPSHOT, bytes);
       this.snapshotBytes = bytes.length;
       await log.deleteBefore(oldest);

@@ -1,11 +1,12 @@
 /** What all parts of an open database share. */
 import type { Host } from "../../sim/host.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
+import type { InvariantHost } from "../storage/invariant.ts";
 import type { Settings } from "./options.ts";
 import { Slab } from "./slab.ts";
 
 /** The parts of a `Host` that the database uses. */
-export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes">;
+export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes"> & InvariantHost;
 
 /** The same function as `crc32OfRange`. */
 export type Crc32 = (bytes: Uint8Array, start: number, end: number, before: number) => number;

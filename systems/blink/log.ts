@@ -3,6 +3,7 @@
  * sequence, and a segment is named by its first address. Appending is synchronous; the bytes are written behind it.
  */
 import type { File } from "../../sim/host.ts";
+import { assertInvariant } from "../storage/invariant.ts";
 import type { Context } from "./context.ts";
 import { corruption, readRange, storageErrorOf } from "./files.ts";
 import { finish, isIntact, newRecord, SEAL } from "./record.ts";
@@ -27,12 +28,14 @@ export function segmentName(start: number): string {
 export class Log {
   /** The address of the next record. */
   end: number;
+  /** Invariant: durable <= #written <= end. No snapshot is ahead of it, and only segments below it are deleted. */
   durable = 0;
   /** The error that has stopped all writing. */
   failure: unknown = null;
   readonly #context: Context;
   readonly #watermark: Watermark;
   readonly #segments: Segment[];
+  /** Invariant: they hold exactly the addresses from `#written` up to `end`, in order. */
   readonly #chunks: Chunk[] = [];
   /** The last chunk, while it takes more records. */
   #open: Chunk | null = null;
@@ -69,6 +72,15 @@ export class Log {
 
   check(): void {
     if (this.failure !== null) throw this.failure;
+  }
+
+  /** Stops all writing unless the claim holds. */
+  assert(holds: boolean, claim: string): void {
+    try {
+      assertInvariant(this.#context.host, holds, claim);
+    } catch (error) {
+      throw this.fail(error);
+    }
   }
 
   /** Called before each atomic group. */
@@ -131,6 +143,7 @@ export class Log {
 
   /** Deletes the segments that end at or before a durable address. */
   async deleteBefore(address: number): Promise<void> {
+    this.assert(address <= this.durable, "only segments below the durable address are deleted");
     while (this.#segments.length > 1 && this.#segments[1]!.start <= address) {
       const { start, file } = this.#segments.shift()!;
       await file!.close();
@@ -168,6 +181,7 @@ export class Log {
     const chunk = this.#chunks[0]!;
     if (chunk === this.#open) this.#open = null;
     const { segment, start, buffer, length } = chunk;
+    this.assert(start === this.#written && start + length <= this.end, "the log is written in order, without a gap");
     try {
       if (segment.file === null) {
         segment.file = await context.host.disk.open(context.pathOf(segmentName(segment.start)), { create: true });
@@ -189,6 +203,10 @@ export class Log {
     const goal = this.end;
     try {
       await this.writeUpTo(goal);
+      this.assert(
+        this.durable < goal && goal <= this.#written,
+        "the watermark advances, to an address that is written",
+      );
       const files = [...this.#unsynced];
       const hasNewNames = this.#hasNewNames;
       this.#unsynced.clear();

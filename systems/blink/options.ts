@@ -16,6 +16,8 @@ export type BlinkOptions = {
   readonly spacePercent?: number;
   /** A write without `sync` is flushed after this time; 0 turns that off. Default: 500. */
   readonly flushEveryMs?: number;
+  /** A write resolves only when the operating system has it, so it survives the end of the process. Default: false. */
+  readonly writeThrough?: boolean;
   /** For tests: the probability that a page access or a step of a split or merge sleeps briefly. Default: 0. */
   readonly yieldPerMillion?: number;
 };
@@ -46,7 +48,9 @@ export const LIMITS: Limits = {
   subscribers: 1024,
 };
 
-const RANGES: { readonly [Name in keyof Settings]: readonly [initial: number, min: number, max: number] } = {
+type Integers = Omit<Settings, "writeThrough">;
+
+const RANGES: { readonly [Name in keyof Integers]: readonly [initial: number, min: number, max: number] } = {
   cacheBytes: [32 * MIB, 256, 2047 * MIB],
   pageBytes: [4 * KIB, 32, MIB],
   deltasMax: [16, 1, 1000],
@@ -64,12 +68,14 @@ export function checkInteger(name: string, value: number, min: number, max: numb
 
 export function settingsOf(options: BlinkOptions): Settings {
   if (typeof options !== "object" || options === null) throw invalid("The options must be an object.");
+  const known = [...Object.keys(RANGES), "writeThrough"];
   for (const name of Object.keys(options))
-    if (!Object.hasOwn(RANGES, name))
-      throw invalid(`Unknown option ${name}. Known: ${Object.keys(RANGES).join(", ")}.`);
+    if (!known.includes(name)) throw invalid(`Unknown option ${name}. Known: ${known.join(", ")}.`);
+  const { writeThrough = false } = options;
+  if (typeof writeThrough !== "boolean") throw invalid(`writeThrough must be a boolean, not ${String(writeThrough)}.`);
   const entries = Object.entries(RANGES).map(([name, [initial, min, max]]) => [
     name,
-    checkInteger(name, options[name as keyof Settings] ?? initial, min, max),
+    checkInteger(name, options[name as keyof Integers] ?? initial, min, max),
   ]);
-  return Object.fromEntries(entries) as Settings;
+  return { ...(Object.fromEntries(entries) as Integers), writeThrough };
 }

@@ -122,6 +122,22 @@ export class Page {
     return index >= 0 ? index : ~index;
   }
 
+  /** Whether the keys ascend within the page's range, and an index page begins with `low`. */
+  hasOrderedKeys(): boolean {
+    const { bytes, count } = this;
+    if (count === 0) return this.level === 0;
+    let [start, end] = [LOW_AT, this.#highAt];
+    for (let i = 0; i < count; i++) {
+      const at = this.offset(i) + 2;
+      const keyEnd = at + getU16(bytes, at - 2);
+      const order = compareRanges(bytes, start, end, bytes, at, keyEnd);
+      if (i > 0 ? order >= 0 : order > 0 || (order < 0 && this.level > 0)) return false;
+      start = at;
+      end = keyEnd;
+    }
+    return this.right === 0 || compareRanges(bytes, start, end, bytes, this.#highAt, this.#offsetsAt) < 0;
+  }
+
   /** Entries that share one new buffer. */
   copyEntries(from: number, to: number): Entry[] {
     const entries: Entry[] = [];

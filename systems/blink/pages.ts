@@ -18,10 +18,12 @@ import type { Table } from "./table.ts";
 export class Pages {
   readonly context: Context;
   readonly log: Log;
+  /** Invariant: a chain ends in a base, whose keys ascend within its range. A free page gets only a base. */
   readonly table: Table;
   /** The number of commits since the database was opened. */
   changes = 0;
   readonly #cache: Cache;
+  /** Invariant: these pages have no record. */
   readonly #free: number[] = [];
   readonly #steps: Channel<StepRecord>;
 
@@ -55,6 +57,7 @@ export class Pages {
   /** An id for a page that is committed in the same step. Whoever still holds it from earlier finds another page. */
   allocate(): number {
     const id = this.#free.pop();
+    this.log.assert(id === undefined || this.table.head[id] === 0, "a page that is allocated is free");
     if (id !== undefined) this.context.reached("page-reused");
     else this.table.extend(this.table.size + 1);
     return id ?? this.table.size - 1;
@@ -112,6 +115,7 @@ export class Pages {
   commit(step: Step, records: readonly Uint8Array[], shouldCache: boolean = true): void {
     const { log, table } = this;
     const keepsRanges = step === "consolidate";
+    for (const record of records) this.#check(record);
     log.beginGroup();
     this.changes++;
     for (let i = 0; i < records.length; i++) {
@@ -128,6 +132,18 @@ export class Pages {
       if (kind === FREE) this.#free.push(id);
     }
     if (this.#steps.hasSubscribers) this.#steps.publish({ step, end: log.end, changes: records.map(describeRecord) });
+  }
+
+  /** Runs before any record of its group is appended. */
+  #check(record: Uint8Array): void {
+    const { log, table, context } = this;
+    const id = pageOf(record);
+    const kind = kindOf(record);
+    if (kind === FREE || isDelta(record))
+      log.assert(table.head[id]! > 0, "only a page that exists is changed or freed");
+    // Its keys come from the disk, so this may also be damage that the checksums have missed.
+    else if (kind === BASE && !new Page(id, 0, record).hasOrderedKeys())
+      throw log.fail(corruption(`Page ${id} in ${context.directory} has keys out of order or outside its range.`));
   }
 
   /** Views of the page's records in the cache, from the newest back to a whole page or to the first that is missing. */

@@ -3,7 +3,7 @@ import { makeDirectory } from "../storage/make-directory.ts";
 import type { OpenRecord } from "../../checkers/blink/record.ts";
 import type { File } from "../../sim/host.ts";
 import type { Context } from "./context.ts";
-import { corruption, readRange, replaceFile } from "./files.ts";
+import { corruption, readRange, replaceFile, withFile } from "./files.ts";
 import { FIRST_ADDRESS, Log, segmentName } from "./log.ts";
 import { endsGroup, HEADER_BYTES, isIntact, kindOf, lengthAt, SEAL } from "./record.ts";
 import { encodeSnapshot, readSnapshot, SNAPSHOT, type Snapshot, snapshotBytes } from "./snapshot.ts";
@@ -89,6 +89,13 @@ async function prepare(context: Context): Promise<number[]> {
     return starts;
   }
   if (starts.length > 0) throw corruption(`${context.pathOf(SNAPSHOT)} is missing.`);
+  if (names.includes(WATERMARK)) {
+    // A creation that was interrupted has not advanced it.
+    const { address } = await withFile(disk.open(context.pathOf(WATERMARK)), (file) =>
+      new Watermark(context, file).read(),
+    );
+    if (address > FIRST_ADDRESS) throw corruption(`${context.pathOf(SNAPSHOT)} and the log are missing.`);
+  }
   await makeDirectory(disk, context.directory);
   await createWatermark(context, FIRST_ADDRESS);
   await replaceFile(context, SNAPSHOT, encodeSnapshot(context, { table: new Table(), address: FIRST_ADDRESS }));

@@ -58,6 +58,7 @@ export class TreeHandle implements Tree {
     const swap = async (): Promise<SwapResult> => {
       const result = await engine.swap(update, old);
       if (isSync) await engine.pages.log.sync();
+      else if (engine.context.settings.writeThrough) await engine.pages.log.writeUpTo(engine.pages.log.end);
       return result;
     };
     return await this.#gate.pass(swap, CALL_BYTES + update.delta.length + (old?.length ?? 0));
@@ -79,7 +80,9 @@ export class TreeHandle implements Tree {
     this.#gate.enter(held);
     try {
       await this.#engine.write(updates);
-      if (isSync) await this.#engine.pages.log.sync();
+      const { log, context } = this.#engine.pages;
+      if (isSync) await log.sync();
+      else if (context.settings.writeThrough) await log.writeUpTo(log.end);
     } finally {
       this.#gate.leave(held);
     }

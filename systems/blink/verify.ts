@@ -35,7 +35,7 @@ async function verifyTree(pages: Pages, tree: number, seen: Uint8Array): Promise
       if (page.tree !== tree || page.level !== level) throw damage(pages, id, "is in the wrong tree or level");
       if (compareKeys(page.low, left?.high ?? NO_BYTES) !== 0)
         throw damage(pages, id, "does not begin where its left sibling ends");
-      if (!hasOrderedKeys(page)) throw damage(pages, id, "has keys out of order or outside its range");
+      if (!page.hasOrderedKeys()) throw damage(pages, id, "has keys out of order or outside its range");
       if (left === undefined || !pages.isUnlinked(left.id)) {
         const pointer = pointers[used++];
         if (pointer?.id !== id || compareKeys(pointer.key, page.low) !== 0)
@@ -51,12 +51,4 @@ async function verifyTree(pages: Pages, tree: number, seen: Uint8Array): Promise
     pointers = below;
   }
   return pointers;
-}
-
-function hasOrderedKeys(page: Page): boolean {
-  if (page.count === 0) return page.level === 0;
-  for (let i = 1; i < page.count; i++) if (compareKeys(page.key(i - 1), page.key(i)) >= 0) return false;
-  const first = compareKeys(page.low, page.key(0));
-  if (page.level === 0 ? first > 0 : first !== 0) return false;
-  return page.right === 0 || compareKeys(page.key(page.count - 1), page.high) < 0;
 }

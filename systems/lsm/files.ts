@@ -1,6 +1,7 @@
 /** The files of a database: their names, reading them, and the errors that they cause. */
 import { DiskError, type File, type Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
+import type { InvariantHost } from "../storage/invariant.ts";
 import { StorageError } from "../storage/store.ts";
 import type { Settings } from "./options.ts";
 
@@ -8,7 +9,7 @@ import type { Settings } from "./options.ts";
 export type Checksum = (bytes: Uint8Array, start: number, end: number, before: number) => number;
 
 /** The part of a Host that the LSM tree uses. */
-export type LsmHost = Pick<Host, "disk" | "timers" | "channel" | "mark" | "sometimes">;
+export type LsmHost = Pick<Host, "disk" | "timers" | "channel" | "mark" | "sometimes"> & InvariantHost;
 
 /** What all parts of one open database share. */
 export type Context = {
@@ -23,7 +24,7 @@ export const MANIFEST = "MANIFEST";
 const READ_ATTEMPTS_MAX = 3;
 
 /** A log is called "new" until its first sync, so the header of a "log" is known to be durable. */
-export type FileKind = "table" | "log" | "new";
+export type FileKind = "table" | "log" | "new" | "receipt";
 export type NumberedFile = { readonly number: number; readonly kind: FileKind };
 
 export function pathOf(directory: string, name: string): string {
@@ -34,10 +35,10 @@ export function numberedPath(directory: string, number: number, kind: FileKind):
   return pathOf(directory, `${String(number).padStart(6, "0")}.${kind}`);
 }
 
-/** The tables and logs among these names, by ascending number. */
+/** The tables, logs and receipts among these names, by ascending number. */
 export function numberedFiles(names: readonly string[]): NumberedFile[] {
   const files = names.flatMap((name) => {
-    const match = /^(\d{6}|[1-9]\d{6,14})\.(table|log|new)$/.exec(name);
+    const match = /^(\d{6}|[1-9]\d{6,14})\.(table|log|new|receipt)$/.exec(name);
     return match === null ? [] : [{ number: Number(match[1]), kind: match[2] as FileKind }];
   });
   return files.sort((a, b) => a.number - b.number);

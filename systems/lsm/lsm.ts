@@ -39,7 +39,7 @@ export async function openLsm(
 }
 
 function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<Destination>): Lsm {
-  const logs = new Logs(tree.context);
+  const logs = new Logs(tree.context, tree.manifest.logNumber);
   const background = new Background(tree, logs);
   const writer = new Writer(tree, logs, background);
   const encoder = new BatchEncoder(tree.families);

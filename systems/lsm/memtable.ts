@@ -19,11 +19,13 @@ export const NO_NODE = 0;
 export class Memtable {
   readonly logNumber: number;
   readonly rangeDeletes: RangeDeletes = new RangeDeletes();
+  /** It holds the changes after this one, up to `lastSequence`. */
+  readonly baseSequence: number;
+  /** Invariant: while no group is being committed, it is the last sequence number in the log `logNumber`. */
   lastSequence: number;
   /** The cursors and snapshots that may read it after it is flushed. */
   readers = 0;
   readonly #settings: Settings;
-  readonly #baseSequence: number;
   readonly #changes = new Growing(0);
   #nodes: Int32Array = new Int32Array(NEXT + HEIGHT_MAX);
   #nodesEnd = NEXT + HEIGHT_MAX;
@@ -39,12 +41,12 @@ export class Memtable {
     }
     this.#settings = settings;
     this.logNumber = logNumber;
-    this.#baseSequence = lastSequence;
+    this.baseSequence = lastSequence;
     this.lastSequence = lastSequence;
   }
 
   get isEmpty(): boolean {
-    return this.lastSequence === this.#baseSequence;
+    return this.lastSequence === this.baseSequence;
   }
 
   get isFull(): boolean {
@@ -109,13 +111,13 @@ export class Memtable {
   }
 
   sequenceOf(node: number): number {
-    return this.#baseSequence + this.#nodes[node + SEQUENCE]!;
+    return this.baseSequence + this.#nodes[node + SEQUENCE]!;
   }
 
   #insert(at: number): void {
     const { bytes } = this.#changes;
     const keyEnd = keyEndOf(bytes, at);
-    const count = this.lastSequence - this.#baseSequence;
+    const count = this.lastSequence - this.baseSequence;
     const height = heightOf(count);
     this.#height = Math.max(this.#height, height);
     const previous = this.before(bytes, at + CHANGE_HEADER, keyEnd);

@@ -12,6 +12,7 @@ import {
   pathOf,
   readWhole,
 } from "./files.ts";
+import { checkReceipts, createReceipt } from "./log/receipts.ts";
 import { replayLogs } from "./log/replay.ts";
 import { decodeManifest, type Manifest, writeManifest } from "./manifest.ts";
 import { DEFAULT_FAMILY, FAMILIES_MAX, LEVELS } from "./options.ts";
@@ -46,23 +47,36 @@ export async function recover(context: Context): Promise<Tree> {
   const families = [...new Set([DEFAULT_FAMILY, ...stored.families, ...Object.keys(settings.families)])];
   if (families.length > FAMILIES_MAX) throw invalid(`A database may have at most ${FAMILIES_MAX} families.`);
 
+  const receipts = files.filter(({ kind }) => kind === "receipt");
+  const logs = files.filter(({ kind, number }) => (kind === "log" || kind === "new") && number >= stored.logNumber);
+  checkReceipts(directory, receipts, logs, stored.logNumber);
+
   const tree = new Tree(context, { ...stored, families }, Math.max(stored.logNumber, (files.at(-1)?.number ?? 0) + 1));
-  const logs = files.filter(({ kind, number }) => kind !== "table" && number >= stored.logNumber);
   const { memtable } = tree;
   await replayLogs(context, logs, memtable);
 
   // Nothing was changed up to here. The previous process may have ended before it synced the manifest's name.
   await host.disk.syncDir(directory);
   if (names.includes(`${MANIFEST}.tmp`)) await host.disk.unlink(`${path}.tmp`);
-  const obsolete = files.filter((file) => !logs.includes(file) && !(file.kind === "table" && live.has(file.number)));
+  const obsolete = files.filter((file) =>
+    file.kind === "table" ? !live.has(file.number) : file.kind !== "receipt" && !logs.includes(file),
+  );
   host.sometimes(obsolete.length > 0, "lsm: recovery removes an obsolete file");
   for (const { number, kind } of obsolete) await host.disk.unlink(numberedPath(directory, number, kind));
-  if (logs.length > 0) {
+  if (stored === EMPTY) await writeManifest(host, directory, tree.manifest);
+  else if (logs.length > 0 || families.length > stored.families.length) {
     // A log is never continued: after a failed sync, its data may be readable although it will never be durable.
-    host.mark("lsm.logs-replayed");
+    // A new family raises `logNumber` too, so that the receipt below excludes a manifest without its name.
+    if (logs.length > 0) host.mark("lsm.logs-replayed");
     tree.freeze();
     await flush(tree, memtable);
-    for (const { number, kind } of logs) await host.disk.unlink(numberedPath(directory, number, kind));
-  } else if (families.length > stored.families.length) await writeManifest(host, directory, tree.manifest);
+  }
+  const lastObsolete = tree.manifest.logNumber - 1;
+  if (lastObsolete > 0 && !receipts.some(({ number }) => number === lastObsolete)) {
+    await createReceipt(context, lastObsolete);
+    await host.disk.syncDir(directory);
+  }
+  for (const { number, kind } of [...logs, ...receipts])
+    if (number !== lastObsolete) await host.disk.unlink(numberedPath(directory, number, kind));
   return tree;
 }

@@ -1,4 +1,5 @@
 /** The state of an open database, and the one way in which its tables change: `install`. */
+import { assertInvariant } from "../storage/invariant.ts";
 import { compareKeys, Pool } from "./bytes.ts";
 import { Families } from "./families.ts";
 import { type Context, closedError, numberedPath, publicError } from "./files.ts";
@@ -31,8 +32,12 @@ export class Tree {
   /** For results, and for searches that do not wait. */
   readonly pool: Pool = new Pool();
   readonly blockReader: BlockReader = new BlockReader();
+  /** Invariant: each memtable continues the sequence numbers of the next older one, and the oldest those of `manifest`. */
   view: View;
-  /** The latest durable one. It describes `view.version`. */
+  /**
+   * The latest durable one. It describes `view.version`.
+   * Invariant: its tables exist, and hold no change after `flushedSequence`. Below level 0, those of a level are disjoint.
+   */
   manifest: Manifest;
   /** The error that stopped all writes. */
   failure: unknown = null;
@@ -136,6 +141,7 @@ export class Tree {
         levels: levels.map((level) => level.map(({ info }) => info)),
         rangeDeletes,
       };
+      this.#assertFollows(edit, manifest);
       // The next install must not start before the failure is recorded.
       await writeManifest(host, directory, manifest).catch((error: unknown) => {
         this.fail(error);
@@ -158,6 +164,27 @@ export class Tree {
     await this.files.closeAll();
   }
 
+  #assertFollows({ removed, flushed }: Edit, { levels, flushedSequence }: Manifest): void {
+    const assert = (holds: boolean, claim: string): void => assertInvariant(this.context.host, holds, claim);
+    const present = new Set(this.view.version.levels.flat());
+    assert(
+      removed.every((table) => present.has(table)),
+      "a compaction replaces only tables of the current version",
+    );
+    assert(
+      flushed === undefined ||
+        (flushed === this.view.memtables.at(-1) && flushed.baseSequence === this.manifest.flushedSequence),
+      "memtables are flushed in order, without a gap",
+    );
+    assert(
+      levels.every((level) => level.every(({ sequenceMax }) => sequenceMax <= flushedSequence)),
+      "no table holds a change that recovery would apply again",
+    );
+    const isDisjoint = (level: Manifest["levels"][number]): boolean =>
+      level.every(({ firstKey }, i) => i === 0 || compareKeys(level[i - 1]!.lastKey, firstKey) < 0);
+    assert(levels.slice(1).every(isDisjoint), "the tables of a level below level 0 are disjoint");
+  }
+
   #newVersion(levels: Levels, rangeDeletes: RangeDeletes): Version {
     for (const table of levels.flat()) if (table.versions === 0) this.tableBytes += table.info.bytes;
     return new Version(levels, rangeDeletes, (table) => this.#remove(table));
@@ -168,6 +195,8 @@ export class Tree {
     const { host, directory } = this.context;
     this.start(async () => {
       await this.files.close(table);
+      const isListed = this.manifest.levels.some((level) => level.includes(table.info));
+      assertInvariant(host, !isListed, "a table of the manifest is not removed");
       await host.disk.unlink(numberedPath(directory, table.info.number, "table"));
       this.tableBytes -= table.info.bytes;
     });

@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { open as openBlink } from "../../systems/blink/node/index.ts";
 import { open as openLsm } from "../../systems/lsm/node/index.ts";
+import { BlinkLevel, LsmLevel } from "../../systems/storage/level/index.ts";
 import { ENGINES, filesIn, freshDirectory, SMALL } from "./engines.fixture.ts";
 
 const text = (bytes) => (bytes === undefined ? undefined : Buffer.from(bytes).toString("latin1"));
@@ -158,4 +159,23 @@ describe.each(ENGINES)("%s", (name) => {
     }
     expect(reported).toBeGreaterThan(0);
   });
+});
+
+test.each([LsmLevel, BlinkLevel])("$name keeps each awaited write if its process ends at once", async (Level) => {
+  const db = new Level(freshDirectory());
+  const steps = [
+    [() => db.batch(["a", "b", "c"].map((key) => ({ type: "put", key, value: "" }))), "abc"],
+    [() => db.put("d", ""), "abcd"],
+    [() => db.del("a"), "bcd"],
+    [() => db.clear({ lt: "c" }), "cd"],
+  ];
+  for (const [write, keys] of steps) {
+    await write();
+    const left = freshDirectory();
+    fs.cpSync(db.location, left, { recursive: true, filter: (file) => !file.includes("/lock.") });
+    const next = new Level(left);
+    expect((await next.keys().all()).join("")).toBe(keys);
+    await next.close();
+  }
+  await db.close();
 });

@@ -4,6 +4,7 @@ import { concatenate } from "../../kit/bytes.ts";
 import { type Context, closeQuietly, type FileKind, numberedPath } from "../files.ts";
 import { Mutex } from "../waiting.ts";
 import { encodeSlot, LOG_HEADER, SLOT_BYTES } from "./header.ts";
+import { createReceipt } from "./receipts.ts";
 
 type Log = {
   readonly number: number;
@@ -20,9 +21,13 @@ export class Logs {
   readonly #logs: Log[] = [];
   /** Keeps a log from being removed while it is synced. */
   readonly #mutex = new Mutex();
+  /** The one receipt that has no log; 0 for none. */
+  #lastObsolete: number;
 
-  constructor(context: Context) {
+  /** `logNumber` is that of the manifest after recovery. */
+  constructor(context: Context, logNumber: number) {
     this.#context = context;
+    this.#lastObsolete = logNumber - 1;
   }
 
   get bytes(): number {
@@ -40,6 +45,8 @@ export class Logs {
     this.#logs.push({ number, file, kind: "new", bytes: LOG_HEADER, hasUnsyncedFrames: false, nextSlot: 0 });
     const slot = encodeSlot({ syncedSequence: 0, isParanoid: settings.paranoid });
     await file.write(0, concatenate([slot, slot]));
+    await host.disk.syncDir(directory);
+    await createReceipt(this.#context, number);
   }
 
   append(frames: Uint8Array): Promise<void> {
@@ -83,6 +90,8 @@ export class Logs {
         const log = this.#logs.shift()!;
         await closeQuietly(log.file);
         await host.disk.unlink(numberedPath(directory, log.number, log.kind));
+        if (this.#lastObsolete > 0) await host.disk.unlink(numberedPath(directory, this.#lastObsolete, "receipt"));
+        this.#lastObsolete = log.number;
       }
     });
   }

@@ -1,5 +1,6 @@
 /** The write path: batches wait in a queue, go to the log in groups, and then become visible in the memtable. */
 import { invalid } from "../../storage/arguments.ts";
+import { assertInvariant } from "../../storage/invariant.ts";
 import type { CommitRecord } from "../../../checkers/storage/record.ts";
 import type { Channel } from "../../../sim/host.ts";
 import { concatenate } from "../../kit/bytes.ts";
@@ -118,6 +119,8 @@ export class Writer {
       await this.#logs.sync(sequence);
     }
     for (const frame of frames) memtable.apply(frame);
+    const isInStep = tree.memtable === memtable && memtable.lastSequence === sequence;
+    assertInvariant(host, isInStep, "the memtable that takes writes ends where its log does");
     if (group.some(({ sequel }) => sequel === "freeze") && !memtable.isEmpty) await this.#freeze();
   }
 

@@ -1,5 +1,6 @@
 /** Encodes one table. It collects bytes in `output`, from where the caller takes them to the file. */
 import { getU32, setU32 } from "../../kit/bytes.ts";
+import { assertInvariant } from "../../storage/invariant.ts";
 import { Growing, NO_BYTES } from "../bytes.ts";
 import { type Context, FORMAT_VERSION } from "../files.ts";
 import { appendEntryHead } from "./block.ts";
@@ -18,7 +19,9 @@ export class TableBuilder {
   #blockStart = 0;
   #blockKeys = 0;
   #firstKey = NO_BYTES;
+  /** Invariant: keys ascend, and the sequence numbers of one key descend. */
   readonly #lastKey = new Growing();
+  #lastSequence = 0;
   readonly #records = new Growing();
   readonly #separators = new Growing();
   readonly #hashes = new Growing();
@@ -35,12 +38,17 @@ export class TableBuilder {
     return this.#taken + this.#output.length;
   }
 
-  /** Keys must ascend, and the entries of a key must come newest first. */
   add(key: Growing, sequence: number, kind: number, value: Uint8Array, valueStart: number, valueEnd: number): void {
     const last = this.#lastKey;
     const limit = Math.min(key.length, last.length);
     let shared = 0;
     while (shared < limit && key.bytes[shared] === last.bytes[shared]) shared += 1;
+    const isInOrder =
+      shared < key.length
+        ? shared === last.length || key.bytes[shared]! > last.bytes[shared]!
+        : shared === last.length && sequence < this.#lastSequence;
+    assertInvariant(this.#context.host, isInOrder, "the entries of a table are in order");
+    this.#lastSequence = sequence;
     if (shared < key.length) {
       if (last.length === 0) this.#firstKey = key.bytes.slice(0, key.length);
       const length = this.#output.length - this.#blockStart;

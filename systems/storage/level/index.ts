@@ -28,6 +28,8 @@ export class LsmLevel<K = string, V = string> extends StoreLevel<Lsm, K, V> {
 export class BlinkLevel<K = string, V = string> extends StoreLevel<Blink, K, V> {
   constructor(location: string, options?: LevelOptions<K, V, BlinkOptions>) {
     const { engine, ...rest } = options ?? {};
-    super(location, { open: (directory) => openBlink(directory, engine), snapshot: null }, rest);
+    // In Level, a write without `sync` survives the end of the process.
+    const settings = { ...engine, writeThrough: engine?.writeThrough ?? true };
+    super(location, { open: (directory) => openBlink(directory, settings), snapshot: null }, rest);
   }
 }

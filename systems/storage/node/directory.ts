@@ -53,6 +53,8 @@ export async function openStore<S>(
   if (wasCreated && has("data") && !has("seedbed.json")) throw damaged("seedbed.json is missing");
   // The engines await every operation that another depends on, so a write need not wait for the sync of another file.
   const opened = await openDirectory(directory, format, false);
+  // After a broken invariant no call of the store would ever settle, so it becomes an unhandled rejection.
+  void opened.ended.then(({ kind, error }) => (kind === "violated" ? Promise.reject(error) : undefined));
   try {
     if (wasCreated && (await opened.host.disk.list("/")).length === 0) throw damaged("the files in data are gone");
     const store = await open(opened).catch((error: unknown) => {
