@@ -55,6 +55,7 @@ export class StorageMonitor implements Monitor<StorageRecords> {
       if (this.#isDamaged || (record.code === "IO_ERROR" && record.isFromDisk)) return null;
       return { property: "errors-have-a-cause", message: `${record.code} on a sound disk: ${record.message}` };
     }
+    if (record.type === "tampered") this.damage("media");
     if (record.type === "replaced") {
       this.model = new CommitModel(this.#options);
       this.isBlind = false;

@@ -26,6 +26,8 @@ export type Segment = {
 
 /** What the caller of an engine saw. Published on the channel "storage-call". `id` joins the records of one call. */
 export type CallRecord =
+  /** A file of the closed store is deleted, or replaced by an older one. */
+  | { readonly type: "tampered" }
   | { readonly type: "submit"; readonly id: number; readonly changes: readonly Change[] }
   /** `previous` is the value that the call says its first change replaced. */
   | { readonly type: "written"; readonly id: number; readonly isSynced: boolean; readonly previous?: string | null }

@@ -2,6 +2,7 @@
 import { ExtrasMonitor } from "../../checkers/blink/extras.ts";
 import { StructureMonitor } from "../../checkers/blink/structure.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
+import { SNAPSHOT } from "../../systems/blink/snapshot.ts";
 import type { EngineUnderTest } from "../storage/engine.ts";
 import { drawAction, openDriver, SPACES } from "./driver.ts";
 import { type BlinkSpec, optionsOf, SETTINGS } from "./settings.ts";
@@ -19,6 +20,7 @@ export const BLINK: EngineUnderTest<BlinkSpec> = {
   hasSnapshots: false,
   open: (host, directory, settings) => openDriver(host, directory, optionsOf(settings)),
   drawAction,
+  rootFile: SNAPSHOT,
   // The watermark distinguishes damage from an unfinished write.
   isLog: () => false,
   // Removed keys take up space until their page is consolidated. space.ts has the tighter bound.

@@ -1,4 +1,5 @@
 /** The LSM tree as an engine under test. */
+import { MANIFEST } from "../../systems/lsm/files.ts";
 import type { EngineUnderTest } from "../storage/engine.ts";
 import { drawAction } from "./actions.ts";
 import { openDriver } from "./driver.ts";
@@ -22,6 +23,7 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
   hasSnapshots: true,
   open: openDriver,
   drawAction,
+  rootFile: MANIFEST,
   isLog: (path) => /\.(log|new)$/.test(path),
   // Small entries have up to 10 bytes of overhead, and small tables and blocks repeat their keys.
   bytesMax: (liveBytes) => 500 + 8 * liveBytes,

@@ -61,7 +61,7 @@ export const LSM_SPECIFICATION: Specification<LsmSpec> = {
           if (record.step !== null) pass(record.step);
         },
         "storage-call": ({ type }) => {
-          isDamaged ||= type === "replaced";
+          isDamaged ||= type === "replaced" || type === "tampered";
         },
         // Recover allows for each of them not to have happened.
         "host.down": () => {

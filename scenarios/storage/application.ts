@@ -10,13 +10,14 @@ import { StorageError } from "../../systems/storage/store.ts";
 import { perform, REOPEN } from "./actions.ts";
 import { Calls } from "./calls.ts";
 import type { Action, Driver, EngineUnderTest } from "./engine.ts";
+import { Tamperer } from "./tamper.ts";
 
 type Message =
   | { readonly type: "burst"; readonly id: number; readonly actions: readonly Action[] }
   | { readonly type: "done"; readonly id: number; readonly outcome: Outcome };
 
 /** What the operator of the machine remembers across boots. */
-type Operator = { generation: number; failedBoots: number };
+type Operator = { generation: number; failedBoots: number; firstFailureUs: number; readonly tamperer: Tamperer };
 
 const PORT = 7;
 const codec: Codec<Message> = jsonCodec();
@@ -24,6 +25,11 @@ const LINGER_US = 20_000;
 const TIMEOUT_US = 400_000;
 /** After this many boots that met EIO without a synced write in between, the operator takes the disk for damaged. */
 const FAILED_BOOTS_MAX = 40;
+/**
+ * Or after such boots have gone on for longer than a chaos phase. If only a client's request meets the damage, as in an
+ * index page that opening does not read, each boot lasts until that client's timeout.
+ */
+const FAILING_US_MAX = 4_000_000;
 
 export function directoryOf(generation: number): string {
   return `/store-${generation}`;
@@ -55,7 +61,9 @@ class Application<S extends SettingsSpec> {
 
   async open(): Promise<boolean> {
     return await this.#attempt(async () => {
-      const driver = await this.#engine.open(this.#host, directoryOf(this.#operator.generation), this.#settings);
+      const directory = directoryOf(this.#operator.generation);
+      await this.#operator.tamperer.beforeOpening(this.#calls, directory);
+      const driver = await this.#engine.open(this.#host, directory, this.#settings);
       this.#calls.publish({ type: "recovered", contents: await this.#calls.contents(driver, this.#engine.spaces) });
       this.#driver = driver;
     });
@@ -109,8 +117,10 @@ class Application<S extends SettingsSpec> {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     const operator = this.#operator;
-    if (diskCode === "EIO") operator.failedBoots++;
-    const isLost = diskCode === "EIO" ? operator.failedBoots >= FAILED_BOOTS_MAX : diskCode !== "ENOSPC";
+    const nowUs = this.#host.clock.wallUs();
+    if (diskCode === "EIO" && operator.failedBoots++ === 0) operator.firstFailureUs = nowUs;
+    const hasLasted = operator.failedBoots >= FAILED_BOOTS_MAX || nowUs - operator.firstFailureUs >= FAILING_US_MAX;
+    const isLost = diskCode === "EIO" ? hasLasted : diskCode !== "ENOSPC";
     this.#host.timers.after(LINGER_US, () => {
       if (isLost) {
         operator.failedBoots = 0;
@@ -121,8 +131,13 @@ class Application<S extends SettingsSpec> {
   }
 }
 
-export function application<S extends SettingsSpec>(engine: EngineUnderTest<S>, settings: Settings<S>): Program {
-  const operator: Operator = { generation: 1, failedBoots: 0 };
+export function application<S extends SettingsSpec>(
+  engine: EngineUnderTest<S>,
+  settings: Settings<S>,
+  tampersPerMillion: number,
+): Program {
+  const tamperer = new Tamperer(engine.rootFile, tampersPerMillion);
+  const operator: Operator = { generation: 1, failedBoots: 0, firstFailureUs: 0, tamperer };
   return async (host) => {
     const running = new Application(host, engine, settings, operator);
     const socket = host.net.open<Message>({

@@ -39,6 +39,8 @@ export type EngineUnderTest<S extends SettingsSpec> = {
   open(host: Host, directory: string, settings: Settings<S>): Promise<Driver>;
   /** Draws one of the engine's own actions. */
   drawAction(draw: Draw): Action;
+  /** The file that lists the others, and is replaced as a whole. */
+  readonly rootFile: string;
   /** Whether damage at the end of this file cannot be told from an unfinished write. */
   isLog(path: string): boolean;
   /** The most that the files of a quiet store may take up, with this many bytes of present keys and values. */

@@ -41,6 +41,15 @@ const WORKLOAD_SETTINGS = {
   syncsPerMillion: { kind: "choice", of: [20_000, 200_000, 700_000], about: "share of writes that ask for a sync" },
 } as const;
 
+/** For the scenarios with media damage, after which an error is allowed too. */
+const TAMPER_SETTINGS = {
+  tampersPerMillion: {
+    kind: "choice",
+    of: [0, 0, 250_000],
+    about: "share of openings before which a file is deleted or an older one put back",
+  },
+} as const;
+
 type Context = ScenarioContext<typeof WORKLOAD_SETTINGS>;
 
 const DISK_POINTS = [
@@ -77,8 +86,11 @@ export function engineScenario<S extends SettingsSpec>(
   const episodes = engine.episodes ?? (() => ({ recovery: { disk: DISK_POINTS, mark: engine.marks } }));
   return scenario<typeof WORKLOAD_SETTINGS>({
     ...listing,
-    settings: { ...WORKLOAD_SETTINGS, ...engine.settings },
-    node: (_name, context) => application(engine, own(context).settings),
+    settings: { ...WORKLOAD_SETTINGS, ...(kinds.includes("disk-rot") ? TAMPER_SETTINGS : {}), ...engine.settings },
+    node: (_name, context) => {
+      const { settings } = own(context);
+      return application(engine, settings, Number(settings["tampersPerMillion"] ?? 0));
+    },
     client: (host, { nodes }) => applicationClient(host, nodes[0]!),
     operations: (random, { settings, clients }) =>
       drawBursts(new Draw(random, { ...engine, ...settings }), {

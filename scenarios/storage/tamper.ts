@@ -1,0 +1,53 @@
+/** A careless operator: before a store is opened, one of its files is deleted, or an older root file is put back. */
+import { DiskError, type Host } from "../../sim/host.ts";
+import type { Calls } from "./calls.ts";
+
+export class Tamperer {
+  readonly #rootFile: string;
+  readonly #perMillion: number;
+  /** A store need not notice two such accidents that hide each other. */
+  readonly #tampered: Set<string> = new Set();
+
+  constructor(rootFile: string, perMillion: number) {
+    this.#rootFile = rootFile;
+    this.#perMillion = perMillion;
+  }
+
+  async beforeOpening(calls: Calls, directory: string): Promise<void> {
+    if (this.#perMillion === 0 || this.#tampered.has(directory)) return;
+    const { host } = calls;
+    const [root, copy] = [`${directory}/${this.#rootFile}`, `${directory}.copy`];
+    try {
+      const names = await host.disk.list(directory);
+      if (!names.includes(this.#rootFile)) return;
+      const hasCopy = (await host.disk.list("/")).includes(copy.slice(1));
+      if (!host.random.chance(this.#perMillion)) return hasCopy ? undefined : await copyFile(host, root, copy);
+      this.#tampered.add(directory);
+      calls.publish({ type: "tampered" });
+      const newestLog = names.findLast((name) => /\.(log|new)$/.test(name));
+      if (hasCopy && host.random.chance(400_000)) {
+        await host.disk.rename(copy, root);
+        host.reachable("an older root file is put back");
+      } else {
+        const name = newestLog !== undefined && host.random.chance(500_000) ? newestLog : host.random.pick(names);
+        await host.disk.unlink(`${directory}/${name}`);
+        host.reachable("a file of a store is deleted");
+      }
+      await host.disk.syncDir(directory);
+    } catch (error) {
+      // The opening meets the same faults.
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
+}
+
+/** A copy that a fault has cut short is just another kind of damage. */
+async function copyFile({ disk }: Host, from: string, to: string): Promise<void> {
+  const source = await disk.open(from);
+  const bytes = await source.read({ offset: 0, length: await source.size() });
+  await source.close();
+  const target = await disk.open(to, { create: true });
+  await target.writeAndSync(0, bytes);
+  await target.close();
+  await disk.syncDir("/");
+}
