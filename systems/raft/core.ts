@@ -345,6 +345,15 @@ export class RaftCore {
       }
       this.#becomeFollower(message.term, isFromLeader(message) ? message.from : 0);
     }
+    // The sender is in the term before the one that it asks for. Without CheckQuorum, a leader whose followers have all
+    // been replaced has no other way to learn of it, and would refuse the new members forever.
+    if (
+      message.kind === "pre-vote" &&
+      this.#role === "leader" &&
+      !this.#options.hasCheckQuorum &&
+      message.term - 1 > this.#term
+    )
+      this.#becomeFollower(message.term - 1, 0);
     this.#dispatch(message);
   }
 

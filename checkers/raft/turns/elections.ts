@@ -69,6 +69,17 @@ export class ElectionRules {
       due.vote = 0;
       this.#follow(turn, 0);
     }
+    // A pre-vote shows that its sender has reached the term before, which deposes a leader that would never resign.
+    if (
+      message.kind === "pre-vote" &&
+      due.role === "leader" &&
+      !turn.options.hasCheckQuorum &&
+      message.term - 1 > due.term
+    ) {
+      due.term = message.term - 1;
+      due.vote = 0;
+      this.#follow(turn, 0);
+    }
     if (message.kind === "vote" || message.kind === "pre-vote") this.#answerCandidate(turn, message);
     else if (message.kind === "pre-vote-reply") {
       if (due.role === "pre-candidate" && message.isGranted && message.term === due.term + 1)
