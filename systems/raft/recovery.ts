@@ -5,6 +5,7 @@
  * dropped only where nothing can have been acknowledged (see wal-format.ts); a log and an extent file that are damaged
  * both at once are no single crash's work, since only one of them is written at a time: that is in doubt, and refused.
  */
+import { concatenate } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { type DiskHost, readBlocks, readFile } from "../kit/files.ts";
 import { Chunks } from "./chunks.ts";
@@ -31,6 +32,19 @@ export type RecoveredState = {
   readonly lastBatch: number;
 };
 
+/** A segment, and where the log ended before it: all entries of older segments are at or below that index. */
+export type Segment = { readonly number: number; readonly lastIndexBefore: number };
+
+/** The files that hold a recovered state, for a boot that continues them. */
+export type RecoveredLog = RecoveredState & {
+  /** Those that are needed, oldest first; at least one. */
+  readonly segments: readonly Segment[];
+  /** The intact batches of the last of them. */
+  readonly tail: Uint8Array;
+  /** The extent covers that whole file, so it is known to be synced. */
+  readonly isTailSynced: boolean;
+};
+
 export const EXTENT_NAME = "extent" as const;
 const SEGMENT_DIGITS = 10;
 
@@ -44,6 +58,7 @@ export function segmentOf(name: string): number | null {
 
 type Scan = {
   readonly segment: number;
+  readonly bytes: Uint8Array;
   readonly batches: readonly Batch[];
   /** Where the intact batches end. */
   readonly end: number;
@@ -51,13 +66,23 @@ type Scan = {
 };
 
 /** Reads everything. Throws UntrustedDiskError, or DiskError when the disk does not answer. */
-export async function recover(host: DiskHost, directory: string, names: readonly string[]): Promise<RecoveredState> {
+export async function recover(host: DiskHost, directory: string, names: readonly string[]): Promise<RecoveredLog> {
   const snapshot = await readLatestSnapshot(host, directory, names);
   const extentFile = await readFile(host, `${directory}/${EXTENT_NAME}`);
   const { extent, isIntact } = decodeExtentFile(extentFile ?? new Uint8Array(0));
   if (extent === null) throw new UntrustedDiskError("The extent file is lost or damaged in both slots.");
   const scans = await readSegments({ host, directory, names, snapshot, extent, isExtentIntact: isIntact });
-  return replay(scans, snapshot, highestSegment(names));
+  const state = replay(scans, snapshot, highestSegment(names));
+  // `readSegments` returns at least one segment, and none without a batch.
+  const segments = scans.map(({ segment, batches }) => ({
+    number: segment,
+    lastIndexBefore: batches[0]!.lastIndexBefore,
+  }));
+  const { segment, bytes, end } = scans.at(-1)!;
+  const isTailSynced = extent.segment === segment && extent.bytes === end && bytes.length === end;
+  // An interrupted write can leave a whole batch without its padding.
+  const tail = end <= bytes.length ? bytes.subarray(0, end) : concatenate([bytes, new Uint8Array(end - bytes.length)]);
+  return { ...state, segments, tail, isTailSynced };
 }
 
 export function highestSegment(names: readonly string[]): number {
@@ -132,7 +157,7 @@ function scanSegment(segment: number, bytes: Uint8Array): Scan {
   }
   const isDamaged = end < bytes.length;
   if (isDamaged) refuseIfSynced(segment, bytes, end);
-  return { segment, batches, end, isDamaged };
+  return { segment, bytes, batches, end, isDamaged };
 }
 
 /** A batch is written only after the one before it was synced: one intact batch behind the damage proves that. */

@@ -145,6 +145,31 @@ test("whatever was acknowledged is there after a crash at any operation, by a ki
   }
 }, 30_000);
 
+test("a restart after a kill at any operation rewrites one segment at most, and the log goes on from there", async () => {
+  const [seed, steps] = [6, 30];
+  const total = await countOperations(seed, steps);
+  for (let at = 1; at <= total; at += 1) {
+    const crashed = await workUntil(seed, steps, at);
+    if (crashed === null) continue;
+    const { disk } = crashed;
+    const renamed: string[] = [];
+    const rename = disk.rename.bind(disk);
+    disk.rename = (from, to) => {
+      renamed.push(to);
+      return rename(from, to);
+    };
+    const { storage, hardState, snapshot, entries } = await open(disk);
+    expect(renamed.join()).toMatch(/^(\/raft\/wal-\d+,)?\/raft\/extent$/);
+    const added = entryOf((snapshot?.index ?? 0) + entries.length + 1, hardState.term, 10);
+    await storage.save({ ...hardState, sequence: 1, entries: [added], lastIndex: added.index, lastTerm: added.term });
+    await storage.confirm();
+    disk.losePower("lost");
+    renamed.length = 0;
+    expect((await open(disk)).entries, `at ${at}`).toEqual([...entries, added]);
+    expect(renamed).toEqual(["/raft/extent"]);
+  }
+}, 30_000);
+
 test("a crash during recovery, at any of its operations, loses nothing either", async () => {
   const steps = 12;
   const seed = 4;

@@ -25,7 +25,16 @@ import {
 } from "../kit/files.ts";
 import type { HardState, UnsavedState } from "./core.ts";
 import type { Entry, NodeId, Snapshot } from "./message.ts";
-import { EXTENT_NAME, type RecoveredState, recover, segmentName, segmentOf, UntrustedDiskError } from "./recovery.ts";
+import {
+  EXTENT_NAME,
+  type RecoveredLog,
+  type RecoveredState,
+  recover,
+  type Segment,
+  segmentName,
+  segmentOf,
+  UntrustedDiskError,
+} from "./recovery.ts";
 import { complete, type Donation, salvage } from "./salvage.ts";
 import { encodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
 import {
@@ -77,7 +86,7 @@ const FIRST: RecoveredState = {
 };
 
 /**
- * Reads the disk, writes again what it will rely on, and syncs it: what was read may have been dirty pages of an
+ * Reads the disk, and writes again what is not known to be synced: what was read may have been dirty pages of an
  * incarnation whose sync failed. Throws UntrustedDiskError when the node must not take part, DiskError when the disk
  * fails.
  */
@@ -94,7 +103,9 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
   if (owner !== nodeId && init.isNamedByDisk !== true)
     throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
   const recovered = isEmpty ? firstState(init.first) : await recoverOrRepair(init, owner, names ?? []);
-  const storage = await Storage.begin(init, recovered, names ?? []);
+  const storage = await (isLog(recovered)
+    ? Storage.resume(init, recovered, names ?? [])
+    : Storage.begin(init, recovered, names ?? []));
   if (isEmpty) {
     await host.disk.syncDir("/");
     await replaceFile(host, { folder: directory, name: IDENTITY_NAME }, encodeIdentity(nodeId));
@@ -110,6 +121,11 @@ export async function verifyStorage(host: DiskHost, directory: string, nodeId: N
   const owner = ownerOf(identity);
   if (owner !== nodeId) throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
   return await recover(host, directory, await host.disk.list(directory));
+}
+
+/** False for a new or a repaired state, which no files hold yet. */
+function isLog(state: RecoveredState): state is RecoveredLog {
+  return "segments" in state;
 }
 
 function firstState(snapshot: Snapshot | undefined): RecoveredState {
@@ -185,9 +201,6 @@ function ownerOf(bytes: Uint8Array): NodeId {
   }
 }
 
-/** A segment, and where the log ended before it: all entries of older segments are at or below that index. */
-type Segment = { readonly number: number; readonly lastIndexBefore: number };
-
 export class Storage {
   readonly #init: StorageInit;
   /** Oldest first; the last one is being written. */
@@ -206,7 +219,7 @@ export class Storage {
 
   private constructor(init: StorageInit, state: StorageState) {
     this.#init = init;
-    this.#segments = [{ number: state.segment, lastIndexBefore: 0 }];
+    this.#segments = [...state.segments];
     this.#file = state.file;
     this.#extentFile = state.extentFile;
     this.#offset = state.offset;
@@ -218,19 +231,48 @@ export class Storage {
   /** Writes a snapshot and a first segment that hold everything, then forgets the files before. */
   static async begin(init: StorageInit, recovered: RecoveredState, oldNames: readonly string[]): Promise<Storage> {
     const { host, directory } = init;
-    const { snapshot, entries } = recovered;
+    const { snapshot } = recovered;
     if (snapshot !== null) await writeSnapshot(init, snapshot);
     const segment = recovered.lastSegment + 1;
-    const base = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
-    const batchNumber = recovered.lastBatch + 1;
     const offset = await writeCheckpoint(init, recovered);
     await replaceFile(host, { folder: directory, name: EXTENT_NAME }, encodeExtentFile({ segment, bytes: offset }));
     for (const name of oldNames)
-      if (isObsolete(name, segment, base.index)) await removeFile(host.disk, `${directory}/${name}`);
-    const file = await host.disk.open(`${directory}/${segmentName(segment)}`);
+      if (isObsolete(name, segment, snapshot?.index ?? 0)) await removeFile(host.disk, `${directory}/${name}`);
+    const segments = [{ number: segment, lastIndexBefore: 0 }];
+    return Storage.#open(init, recovered, { segments, offset, batchNumber: recovered.lastBatch + 1 });
+  }
+
+  /**
+   * Continues the files of an earlier boot, which needs room for one segment at most. Only the last one can be in doubt:
+   * a snapshot is synced before it gets its name, and a segment before the next begins.
+   */
+  static async resume(init: StorageInit, recovered: RecoveredLog, names: readonly string[]): Promise<Storage> {
+    const { host, directory } = init;
+    const { snapshot, segments, tail, isTailSynced, lastBatch } = recovered;
+    const segment = segments.at(-1)!.number;
+    // The names that were read become durable before the files that they replace are removed.
+    await host.disk.syncDir(directory);
+    for (const name of names) {
+      const isTorn = (segmentOf(name) ?? 0) > segment;
+      if (isTorn || isObsolete(name, segments[0]!.number, snapshot?.index ?? 0))
+        await removeFile(host.disk, `${directory}/${name}`);
+    }
+    if (!isTailSynced) await replaceFile(host, { folder: directory, name: segmentName(segment) }, tail);
+    const offset = tail.length;
+    await replaceFile(host, { folder: directory, name: EXTENT_NAME }, encodeExtentFile({ segment, bytes: offset }));
+    return Storage.#open(init, recovered, { segments, offset, batchNumber: lastBatch });
+  }
+
+  static async #open(
+    init: StorageInit,
+    { snapshot, entries }: RecoveredState,
+    log: Pick<StorageState, "segments" | "offset" | "batchNumber">,
+  ): Promise<Storage> {
+    const { host, directory } = init;
+    const file = await host.disk.open(`${directory}/${segmentName(log.segments.at(-1)!.number)}`);
     const extentFile = await host.disk.open(`${directory}/${EXTENT_NAME}`);
-    const lastIndex = base.index + entries.length;
-    return new Storage(init, { segment, file, extentFile, offset, batchNumber, lastIndex, base });
+    const base = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
+    return new Storage(init, { ...log, file, extentFile, lastIndex: base.index + entries.length, base });
   }
 
   /** Makes a batch durable; everything saved before it is confirmed by that. Rejects with DiskError. */
@@ -309,7 +351,7 @@ export class Storage {
 }
 
 type StorageState = {
-  readonly segment: number;
+  readonly segments: readonly Segment[];
   readonly file: File;
   readonly extentFile: File;
   readonly offset: number;

@@ -76,7 +76,6 @@ export function startSoleNode(host: Host, services: readonly AnyService[]): Prom
       snapshotThresholdEntries: Number.MAX_SAFE_INTEGER,
       snapshotKeepEntries: 0,
       hasGrowingSnapshotThreshold: true,
-      segmentBytes: 4_194_304,
     },
   };
   return bootNode(host, options, new SoleClock(host));

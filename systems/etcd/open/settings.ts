@@ -56,7 +56,7 @@ export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSett
       snapshotThresholdEntries: snapshotCount,
       snapshotThresholdBytes: Math.max(64 * MIB, limits.quotaBytes),
       snapshotKeepEntries: Math.min(5_000, snapshotCount),
-      segmentBytes: 16 * MIB,
+      segmentBytes: MIB,
       chunkBytes: MIB,
       transport: "connections",
     },
