@@ -12,6 +12,7 @@ import type { RaftNode } from "../raft/node.ts";
 import { COMMAND, type Step, type Write } from "./command.ts";
 import type { NodeContext } from "./context.ts";
 import { ignoreExpected } from "./errors.ts";
+import { breakInvariant } from "./invariants.ts";
 import type { Outcome } from "./machine.ts";
 import { Office, type OfficeInit } from "./office.ts";
 import type { RangeState } from "./state.ts";
@@ -28,7 +29,7 @@ export class Leaseholder {
   /** By log index. */
   readonly #proposals: Map<number, (outcome: Outcome) => void> = new Map();
   readonly #jobs: Set<string> = new Set();
-  /** The sequence of the lease that was taken in this term. */
+  /** The sequence of the lease that was taken in this term. Invariant: every write is proposed within that lease. */
   #sequence: number | null = null;
   #office: Office | null = null;
   /** A step that has ended the tenure is not applied yet. */
@@ -128,9 +129,22 @@ export class Leaseholder {
   #propose(action: Write | Step, timestamp: Timestamp): Promise<Outcome> | null {
     if (!this.isCurrent) return null;
     const { lease, descriptor } = this.state;
+    if (action.kind === "write" && !this.#isLeased(timestamp)) {
+      breakInvariant(
+        this.context.host,
+        `Range ${descriptor.id}: a write at ${timestamp} is outside this node's lease.`,
+      );
+      return null;
+    }
     const command = { lease: lease.sequence, generation: descriptor.generation, timestamp, action };
     const index = this.raft.propose(encode(COMMAND, command));
     return index === 0 ? null : new Promise((resolve) => this.#proposals.set(index, resolve));
+  }
+
+  #isLeased(timestamp: Timestamp): boolean {
+    const { lease, floor } = this.state;
+    const isOwn = lease.sequence === this.#sequence && lease.member === this.raft.id;
+    return isOwn && floor <= timestamp && timestamp <= lease.expiration;
   }
 
   #terms(now: Timestamp): { readonly expiration: Timestamp; readonly horizon: Timestamp } {

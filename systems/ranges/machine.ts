@@ -8,6 +8,7 @@ import type { Entry } from "../raft/message.ts";
 import type { StateMachine } from "../raft/state-machine.ts";
 import { COMMAND, type Command, type Step, type Write } from "./command.ts";
 import type { NodeContext } from "./context.ts";
+import { breakInvariant, flawOfStep } from "./invariants.ts";
 import { serviceSpan } from "./keys.ts";
 import { ServiceRows } from "./sorted-rows.ts";
 import type { RangeState } from "./state.ts";
@@ -31,6 +32,7 @@ export class RangeMachine implements StateMachine {
     const state = this.state!;
     const command = decode(COMMAND, entry.data);
     const { action, lease, generation, timestamp } = command;
+    if (entry.index <= state.index) return this.#break(`entry ${entry.index} is applied after ${state.index}`) ?? 0;
     state.index = entry.index;
     this.#context.clock.update(timestamp);
     let outcome: Outcome = null;
@@ -78,7 +80,10 @@ export class RangeMachine implements StateMachine {
 
   #step(state: RangeState, { timestamp }: Command, action: Step): Outcome {
     const { host, codec } = this.#context;
+    const before = { ...state };
     const step = applyStep(state, action, timestamp, codec);
+    const flaw = flawOfStep(before, state);
+    if (flaw !== null) return this.#break(`after the step "${action.kind}" at index ${state.index}, ${flaw}`);
     if (step === null) {
       host.mark("ranges.step-refused");
       return null;
@@ -86,6 +91,11 @@ export class RangeMachine implements StateMachine {
     const { index, descriptor, lease, floor } = state;
     host.observe("ranges.step", (): RangeStepRecord => ({ ...step, host: host.name, index, descriptor, lease, floor }));
     return { response: null };
+  }
+
+  #break(flaw: string): null {
+    breakInvariant(this.#context.host, `Range ${this.state!.descriptor.id}: ${flaw}.`);
+    return null;
   }
 
   #reportState({ descriptor, index }: RangeState): void {

@@ -9,7 +9,8 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { orExit, readFile, replaceFile } from "../kit/files.ts";
 import { makeFolders } from "../kit/folders.ts";
 import { FLAG, listOf, type Shape, struct, UINT } from "../kit/shape.ts";
-import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
+import { DESCRIPTOR, type Descriptor, memberOf, NODE_NAME } from "./descriptor.ts";
+import { breakInvariant } from "./invariants.ts";
 import { seal, unseal, VersionError, versioned } from "./version.ts";
 
 /** A replica on this node. `joined` is a descriptor that lists the member. */
@@ -44,7 +45,7 @@ const CONTENT: Shape<Content> = versioned(
 
 export class Registry {
   readonly store: number;
-  /** By range. */
+  /** By range. Invariant: each is a member on this store, and above its range's tombstone. */
   readonly holdings: Map<number, Holding>;
   /** By range, the highest member that was destroyed here. */
   readonly tombstones: Map<number, number>;
@@ -93,6 +94,11 @@ export class Registry {
 
   /** Resolves once all changes so far are durable. A disk error ends the boot. */
   save(): Promise<void> {
+    const flaw = this.#flaw();
+    if (flaw !== null) {
+      breakInvariant(this.#host, flaw);
+      return new Promise(() => undefined);
+    }
     if (this.#next !== null) return this.#next;
     this.#next = this.#last.then(() => {
       this.#next = null;
@@ -100,6 +106,16 @@ export class Registry {
     });
     this.#last = this.#next;
     return this.#next;
+  }
+
+  #flaw(): string | null {
+    for (const [range, { member, joined }] of this.holdings) {
+      if (memberOf(joined, member)?.store !== this.store)
+        return `Member ${member} of range ${range} is another store's.`;
+      if (member <= (this.tombstones.get(range) ?? 0))
+        return `Member ${member} of range ${range} was destroyed before.`;
+    }
+    return null;
   }
 
   #encode(): Uint8Array {

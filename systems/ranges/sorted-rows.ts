@@ -43,6 +43,12 @@ export class SortedRows {
   get bytes(): number {
     return this.#bytes;
   }
+  get first(): Bytes | undefined {
+    return this.#leaves[0]?.[0]?.key;
+  }
+  get last(): Bytes | undefined {
+    return this.#leaves.at(-1)?.at(-1)?.key;
+  }
 
   get(key: Bytes): unknown {
     const leaf = this.#leaves[this.#leafOf(key)];

@@ -19,15 +19,22 @@ export type Freeze = { readonly left: number; readonly leftGeneration: number };
 /** Member ids, or 0. Both are in the descriptor until the change ends. */
 export type Change = { readonly add: number; readonly remove: number };
 
+/** `flawOfStep` checks the invariants after every step. */
 type Head = {
+  // Invariant: its id and start never change. Other bounds have a higher generation, and any change a higher revision.
+  // Invariant: it has a member, and at most one on each node.
   descriptor: Descriptor;
   /** The id of the range that starts where this one ends; 0 for the last range. */
   next: number;
+  // Invariant: above every id that a member has ever had, so that none is used twice.
   nextMember: number;
-  /** Of the last command that was applied. */
+  /** Of the last command that was applied. Invariant: it only rises. */
   index: number;
+  // Invariant: a lease starts after the previous one has expired or was released, and only its holder shortens it.
   lease: Lease;
+  // Invariant: it never falls, and lease.start <= floor.
   floor: Timestamp;
+  // Invariant: at most one of child, freeze and change is set.
   /** Kept until that group is known to be founded. */
   child: Child | null;
   freeze: Freeze | null;
@@ -35,6 +42,7 @@ type Head = {
 };
 
 export type RangeState = Head & {
+  // Invariant: all keys are within the descriptor's bounds.
   readonly rows: SortedRows;
   readonly results: Results;
   /** By the prefix of the service. */

@@ -1,7 +1,7 @@
 /** Catalogued bugs of the range store and its collections. */
 import type { Bug } from "../../bug.ts";
 
-const LEASES: Bug["checks"] = ["ranges-leases", "linearizable", "specification"];
+const LEASES: Bug["checks"] = ["ranges-leases", "ranges-invariant", "linearizable", "specification"];
 const ONE_HOLDER = "no two nodes serve a key at the same time";
 const ONCE = "a retried request is applied once";
 
