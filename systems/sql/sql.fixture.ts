@@ -26,6 +26,8 @@ export type Stage = {
   /** What the front end has published on "sql.refused". */
   readonly refused: readonly unknown[];
   connect(): Sql;
+  /** Leaves no free space on the disk, until the returned function is called. */
+  fillDisk(): () => void;
   sleep(delayUs: number): Promise<void>;
 };
 
@@ -42,16 +44,28 @@ export async function withSql(
     if (kind === "sql.refused") refused.push(data());
     if (kind === "sql.internal") bugs.push(data());
   };
-  const run = async (host: Host): Promise<void> => {
+  const run = async (host: Host, fillDisk: Stage["fillDisk"]): Promise<void> => {
     const { db } = await startEmbeddedStore(host, { encoding: "latin1" });
     const engine = sqlEngine({ ...host, observe }, db, { ...options, parse });
     const connect = (): Sql => sqlOf(engine.connect());
-    await body({ sql: connect(), host, db, engine, refused, connect, sleep: (delayUs) => host.timers.sleep(delayUs) });
+    await body({
+      sql: connect(),
+      host,
+      db,
+      engine,
+      refused,
+      connect,
+      fillDisk,
+      sleep: (delayUs) => host.timers.sleep(delayUs),
+    });
   };
   await withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "sql", engine });
     const program = (host: Host): void => {
-      const outcome = run(host);
+      const full = { kind: "disk-full", freeBytes: 0, shrinkBytesPerSecond: 0 } as const;
+      const outcome = run(host, () =>
+        control.host("n").disk.setFault({ ...full, fault: { index: 0, kind: full.kind, effects: 0 } }),
+      );
       const end = (): number => outcomes.push(outcome);
       outcome.then(end, end);
     };

@@ -20,6 +20,14 @@ export class Cancellation {
     if (this.#reason !== null) throw this.#reason;
   }
 
+  /** Settles as the work does, or rejects with the reason at a later `cancel`. The work itself goes on. */
+  interrupt<T>(work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const remove = this.onCancel(() => reject(this.#reason));
+      work.then(resolve, reject).then(remove);
+    });
+  }
+
   /** Calls `listener` at a later `cancel`. Returns a function that removes it. */
   onCancel(listener: () => void): () => void {
     const listeners = (this.#listeners ??= new Set());

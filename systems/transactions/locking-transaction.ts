@@ -2,6 +2,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains } from "../ranges/keys.ts";
+import type { Cancellation } from "./cancellation.ts";
 import { Commit, type Committing } from "./commit.ts";
 import { CommitLocks } from "./commit-locks.ts";
 import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordinator.ts";
@@ -58,14 +59,14 @@ export class LockingAttempt implements LockingTransaction, Reads {
     return (await this.#lock(keys, null, waiting)) as Locked[];
   }
 
-  statement(): Reader {
+  statement(signal?: Cancellation): Reader {
     this.demandOpen();
     const kept = this.isolation === "read-committed" ? undefined : this.#statement?.snapshot;
-    this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator));
+    this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator), signal);
     return this.#statement;
   }
 
-  latest(): Reader {
+  latest(signal?: Cancellation): Reader {
     this.demandOpen();
     if (this.#aside === null) {
       const { id, priority } = this.coordinator.self;
@@ -73,7 +74,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
       observeStep(this.#aside, { kind: "begin", isolation: "read-committed", priority, isLocking: true });
     }
     this.#latest = new Snapshot(this.#aside);
-    return new Statement(this, this.#latest);
+    return new Statement(this, this.#latest, signal);
   }
 
   hasRead(text: string): boolean {

@@ -58,10 +58,13 @@ export type LockingTransaction = {
   lock(keys: readonly string[], mode: LockMode, waiting?: Waiting): Promise<(Locked | null)[]>;
   /** As `lock`, but it takes no lock, and waits only while another session holds a key with `isWrite`. */
   inspect(keys: readonly string[], waiting?: Waiting): Promise<Locked[]>;
-  /** Under read committed each statement takes a snapshot. At the other levels the first takes the transaction's. */
-  statement(): Reader;
+  /**
+   * Under read committed each statement takes a snapshot. At the other levels the first takes the transaction's. A read
+   * that `signal` cancels rejects with its reason, and the transaction goes on.
+   */
+  statement(signal?: Cancellation): Reader;
   /** A new snapshot at every level, under all its writes so far. It is no statement, and its reads are not refreshed. */
-  latest(): Reader;
+  latest(signal?: Cancellation): Reader;
   /** Whether it is serializable, and its statements may have read the key. */
   hasRead(key: string): boolean;
   /** Writes stay in the client until the commit. They take no lock, and replace whatever was committed in between. */

@@ -5,6 +5,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { KEY_BYTES_MAX, keyBefore, type Span } from "../ranges/keys.ts";
+import type { Cancellation } from "./cancellation.ts";
 import { type Coordinator, observeStep, type Patience } from "./coordinator.ts";
 import { TransactionRetryError } from "./errors.ts";
 import type { Blocker, Entry, Observation, Response } from "./protocol.ts";
@@ -74,13 +75,15 @@ export class Snapshot {
     observeStep(this.#coordinator, { kind: "advance", timestamp });
   }
 
-  /** Reads the first part of a span that is not empty. */
-  async readPage(reading: Reading, patience: Patience): Promise<Page> {
+  /** Reads the first part of a span that is not empty. `signal` ends the waits that leave the snapshot as it is. */
+  async readPage(reading: Reading, patience: Patience, signal?: Cancellation): Promise<Page> {
     const { router, self } = this.#coordinator;
+    const wait = <T>(work: Promise<T>): Promise<T> => signal?.interrupt(work) ?? work;
     for (; ; patience.check()) {
       while (this.#advancing !== null) await this.#advancing;
+      signal?.check();
       const timestamp = this.#timestamp;
-      const response = await send(router, firstKeyOf(reading), {
+      const sent = send(router, firstKeyOf(reading), {
         kind: "read",
         txn: self.id,
         span: reading.span,
@@ -91,11 +94,12 @@ export class Snapshot {
         observations: [...this.#observations],
         skipped: this.#pendingAbove(timestamp),
       });
+      const response = await wait(sent);
       if (response.kind === "refused") throw new TransactionRetryError(response.reason);
       if (response.kind === "entries" || response.kind === "uncertain") this.#remember(response.observation);
       // Another read is moving the snapshot, and its refresh does not cover this one.
       if (this.#advancing !== null || this.#timestamp !== timestamp) continue;
-      if (response.kind === "blocked") await this.#getPast(response.blockers, timestamp, patience);
+      if (response.kind === "blocked") await wait(this.#getPast(response.blockers, timestamp, patience));
       else if (response.kind === "uncertain") await this.#leaveUncertainty(response.timestamp, patience);
       else return this.#accept(expected(response, "entries"));
     }

@@ -1,6 +1,7 @@
 /** The reads of one statement: a snapshot, under the writes that the transaction had made when the statement began. */
 import type { Bytes } from "../kit/byte-string.ts";
 import { spanOf } from "../ranges/keys.ts";
+import type { Cancellation } from "./cancellation.ts";
 import { type Coordinator, Patience } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, type ScanOptions, spanOfScan } from "./encoding.ts";
 import { TransactionUsageError } from "./errors.ts";
@@ -29,11 +30,13 @@ export class Statement implements Reader {
   /** It sees the writes of earlier epochs. */
   readonly epoch: number;
   readonly #reads: Reads;
+  readonly #signal: Cancellation | undefined;
 
-  constructor(reads: Reads, snapshot: Snapshot) {
+  constructor(reads: Reads, snapshot: Snapshot, signal?: Cancellation) {
     this.snapshot = snapshot;
     this.epoch = reads.writes.mark();
     this.#reads = reads;
+    this.#signal = signal;
   }
 
   async get(text: string): Promise<string | null> {
@@ -86,9 +89,9 @@ export class Statement implements Reader {
 
   async #read(reading: Reading): Promise<Page> {
     try {
-      return await this.snapshot.readPage(reading, new Patience(this.#reads.coordinator));
+      return await this.snapshot.readPage(reading, new Patience(this.#reads.coordinator), this.#signal);
     } catch (error) {
-      throw this.#reads.fail(error);
+      throw error === this.#signal?.reason ? error : this.#reads.fail(error);
     }
   }
 }

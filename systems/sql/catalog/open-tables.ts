@@ -87,7 +87,7 @@ export class OpenTables {
     if (!this.#holds(key, mode)) {
       const transaction = this.#transaction;
       let [locked] = await transaction.lock([key], mode, { signal: waiting.signal, wait: "skip" });
-      if (!locked && (await this.peek(name)) !== null) {
+      if (!locked && (await this.peek(name, waiting.signal)) !== null) {
         // Postgres has taken the transaction's snapshot before it waits for a table.
         if (transaction.isolation !== "read-committed") transaction.statement();
         [locked] = await transaction.lock([key], mode, waiting);
@@ -102,9 +102,9 @@ export class OpenTables {
   }
 
   /** The newest definition, without a lock. */
-  async peek(name: RelationName): Promise<Definition | null> {
+  async peek(name: RelationName, signal?: Waiting["signal"]): Promise<Definition | null> {
     const key = relationKey(name);
-    const stored = await this.#transaction.latest().get(key);
+    const stored = await this.#transaction.latest(signal).get(key);
     return stored === null ? null : this.database.relationOf(key, stored).definition;
   }
 

@@ -157,7 +157,7 @@ export class Run {
       tables,
       signal,
       waiting,
-      reader: transaction.statement(),
+      reader: transaction.statement(signal),
       parameters: this.#portal.parameters,
       environment: context.environment(),
       checkpoint: () => context.checkpoint(signal),

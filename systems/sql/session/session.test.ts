@@ -4,6 +4,19 @@ import { TransactionRetryError } from "../../transactions/errors.ts";
 import { Statement } from "../../transactions/statement.ts";
 import { withSql } from "../sql.fixture.ts";
 
+test("a read behind a commit that waits for the disk ends at its timeout, and its transaction goes on", () =>
+  withSql(async ({ sql, connect, sleep, fillDisk }) => {
+    await sql("create table t (id int primary key, v text)");
+    const free = fillDisk();
+    const inserting = connect()("insert into t values (1, repeat('x', 20000))");
+    await sleep(1_000_000);
+    await sql("begin; savepoint s");
+    expect((await sql.error("set local statement_timeout = '2s'; select id from t")).code).toBe("57014");
+    free();
+    await inserting;
+    expect(await sql("rollback to s; select id from t")).toEqual([["1"]]);
+  }));
+
 test("a wait ends with a timeout, a cancel or a deadlock, and the failure frees the locks since the savepoint", () =>
   withSql(async ({ sql, connect, sleep }) => {
     const other = connect();
