@@ -63,7 +63,7 @@ export const LAYERS: readonly Layer[] = [
   nodeLayerOf("ranges", "systems/kit/node"),
   nodeLayerOf("supervisor", "systems/kit/node", "systems/etcd/node"),
   nodeLayerOf("mysql", "runtime/packages.ts"),
-  nodeLayerOf("sql", "systems/ranges/node/defaults.ts"),
+  nodeLayerOf("sql", "systems/kit/node/upkeep.ts", "systems/ranges/node/defaults.ts"),
   nodeLayerOf("storage"),
   nodeLayerOf("lsm", "systems/storage/node"),
   nodeLayerOf("blink", "systems/storage/node"),

@@ -293,6 +293,8 @@ export type Disk = {
   list(path: string): Promise<readonly string[]>;
   /** Makes the names in this directory durable. */
   syncDir(path: string): Promise<void>;
+  /** The free space of the file system. Only a production host with the option `hasFreeBytes` has it. */
+  readonly freeBytes?: () => number;
 };
 
 export type File = {

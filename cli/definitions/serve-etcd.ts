@@ -2,14 +2,14 @@
 import { ETCD_FLAGS } from "../../systems/etcd/node/flags.ts";
 import { type Command, command } from "./command.ts";
 import { JSON_OUTPUT, required, type TextFlag, text } from "./flags.ts";
-import { TLS_FLAGS } from "./serve-flags.ts";
+import { ACCEPT_DATA_LOSS, TLS_FLAGS } from "./serve-flags.ts";
 
 const flags = Object.fromEntries(Object.entries(ETCD_FLAGS).map(([name, about]) => [name, text(about)]));
 
 export const SERVE_ETCD: Command = command({
   name: "etcd",
   summary: "run a member of the etcd store, with etcd's gRPC API",
-  flags: { ...(flags as Record<keyof typeof ETCD_FLAGS, TextFlag>), ...TLS_FLAGS },
+  flags: { ...(flags as Record<keyof typeof ETCD_FLAGS, TextFlag>), ...ACCEPT_DATA_LOSS, ...TLS_FLAGS },
   run: async (args) => {
     const { serveWithEnvironment } = await import("../serve/etcd-environment.ts");
     return serveWithEnvironment(args, (await import("../serve/etcd.ts")).serveEtcdCommand);

@@ -12,6 +12,10 @@ export const TLS_FLAGS: Readonly<Record<"cert-file" | "key-file" | "trusted-ca-f
   "client-cert-auth": toggle("require client certificates; needs --trusted-ca-file, which implies it"),
 };
 
+export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = {
+  "accept-data-loss": toggle("start empty although the only copy of the data has vanished from the data directory"),
+};
+
 type NodeFlag = "data-dir" | "listen-http" | "listen-peer" | "advertise-peer" | "cluster-name";
 
 export const ALLOW_HOST: { readonly "allow-host": Flag<string[]> } = {

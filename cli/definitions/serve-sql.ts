@@ -1,6 +1,7 @@
 /** `seedbed serve sql` */
 import { type Command, command } from "./command.ts";
 import { list, text } from "./flags.ts";
+import { ACCEPT_DATA_LOSS } from "./serve-flags.ts";
 
 export const SERVE_SQL: Command = command({
   name: "sql",
@@ -10,6 +11,7 @@ export const SERVE_SQL: Command = command({
     "password-file": text("a file with the password of all users (default: $SEEDBED_SQL_PASSWORD, or none)"),
     "max-connections": text("further clients are refused (default 100)"),
     "data-dir": text("the directory for the data, unless --join is given (default sql-data)"),
+    ...ACCEPT_DATA_LOSS,
     join: list("keep the data on these nodes of serve ranges, with commas"),
     "cluster-name": text("with --join: as on those nodes (default seedbed)"),
     "max-offset": text("with --join: as on those nodes (default 250ms)"),

@@ -3,7 +3,7 @@ import { type CommandGroup, command } from "./command.ts";
 import { list, text } from "./flags.ts";
 import { MYSQL } from "./mysql.ts";
 import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
-import { nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
+import { ACCEPT_DATA_LOSS, nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
 import { SERVE_SUPERVISOR } from "./serve-supervisor.ts";
 import { SERVE_GATEWAY } from "./serve-gateway.ts";
 import { SERVE_RANGES } from "./serve-ranges.ts";
@@ -40,6 +40,7 @@ const SERVE_CRDT_STORE = command({
   flags: {
     peers: list("the advertised addresses of all replicas, with commas"),
     ...nodeFlags("crdt-store"),
+    ...ACCEPT_DATA_LOSS,
     ...TLS_FLAGS,
   },
   run: async (args) => (await import("../serve/crdt-store.ts")).serveCrdtStore(args),

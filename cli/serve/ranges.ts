@@ -1,5 +1,6 @@
 /** `seedbed serve ranges` */
 import { quoted, UsageError } from "../../runtime/errors.ts";
+import { refuseWiped } from "../../runtime/real/wipe.ts";
 import { runServer, type ServerOptions } from "../../systems/kit/node/server.ts";
 import { OFFSET_US_MAX } from "../../systems/ranges/node/defaults.ts";
 import { hasNodeData, rangesSystem } from "../../systems/ranges/node/server.ts";
@@ -38,7 +39,9 @@ function isFounder(hasInit: boolean, contacts: readonly string[], { directory, p
     return false;
   }
   if (contacts.length > 0) return false;
-  if (hasInit || peer.host.startsWith("127.")) return true;
+  if (hasInit) return true;
+  refuseWiped(directory, "--join to fetch copies from other nodes, or --init");
+  if (peer.host.startsWith("127.")) return true;
   throw new UsageError(
     `${quoted(directory)} has no data. Give --join to join a cluster, or --init to found a new one.`,
   );

@@ -5,6 +5,7 @@ import { addressText } from "../../systems/kit/single-port.ts";
 import { OFFSET_US_MAX } from "../../systems/ranges/node/defaults.ts";
 import { SQL_LIMITS } from "../../systems/sql/limits.ts";
 import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "../../systems/sql/node/serve.ts";
+import { type DataLossArguments, requireData } from "./data-loss.ts";
 import { addressOf, clusterOf, destinationOf, integerOf, microsecondsOf } from "./node-arguments.ts";
 
 type Text = "listen" | "passwordFile" | "maxConnections" | "dataDir" | "clusterName" | "maxOffset";
@@ -12,8 +13,12 @@ type SqlArguments = { readonly [flag in Text]: string | undefined } & { readonly
 
 const CONNECTIONS_MAX = 10_000;
 
-export async function serveSqlCommand(args: SqlArguments): Promise<number> {
-  await runFrontEnd(frontEndOptions(args, process.env[PASSWORD_VARIABLE]));
+export async function serveSqlCommand(args: SqlArguments & DataLossArguments): Promise<number> {
+  const options = frontEndOptions(args, process.env[PASSWORD_VARIABLE]);
+  if ("directory" in options.store) requireData(options.store.directory, args);
+  else if (args.acceptDataLoss === true)
+    throw new UsageError("With --join the cluster keeps the data, so omit --accept-data-loss.");
+  await runFrontEnd(options, { hasUpkeep: true });
   return 0;
 }
 

@@ -8,6 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import type { Boot } from "../../sim/host.ts";
 import { codeOf, messageOf, StartError } from "./errors.ts";
 import { isLockName, type Lock, lock, requireUnlocked, type StaleLock } from "./lock.ts";
+import { DATA, IDENTITY, USED, wasWiped } from "./wipe.ts";
 
 /** What a program keeps in its directory. A directory of another name or of a higher version is refused. */
 export type DataFormat = { readonly name: string; readonly version: number };
@@ -22,7 +23,7 @@ export type DirectoryOptions = {
   readonly onLockLost?: (error: StartError) => void;
 };
 
-export type DataDirectory = Lock & { readonly root: string; readonly boot: Boot };
+export type DataDirectory = Lock & { readonly root: string; readonly boot: Boot; readonly isWiped: boolean };
 
 type Identity = {
   readonly layout: number;
@@ -33,9 +34,7 @@ type Identity = {
 };
 
 const LAYOUT = 1;
-const IDENTITY = "seedbed.json";
 const TEMPORARY = `${IDENTITY}.tmp`;
-const DATA = "data";
 
 /** Locks the directory and counts this boot, durably. Every refusal comes before the first change. */
 export async function openDirectory(options: DirectoryOptions): Promise<DataDirectory> {
@@ -56,14 +55,20 @@ export async function openDirectory(options: DirectoryOptions): Promise<DataDire
     release = taken.release;
     // Another process may have used the directory between the first look and the lock.
     const boot = nextBoot(directory, options);
-    if (!fs.existsSync(join(directory, IDENTITY))) syncParents(directory);
+    const isWiped = wasWiped(directory);
+    const root = join(directory, DATA);
+    if (isWiped) fs.rmSync(join(directory, USED), { force: true });
+    fs.mkdirSync(root, { recursive: true, mode: 0o700 });
+    if (!fs.existsSync(join(directory, IDENTITY))) {
+      syncParents(directory);
+      // `data` is durable before the identity, so an identity without it always means a loss.
+      syncDirectory(directory);
+    }
     const { name, format } = options;
     const { incarnation } = boot;
     writeIdentity(directory, { layout: LAYOUT, format: format.name, version: format.version, name, incarnation });
-    const root = join(directory, DATA);
-    fs.mkdirSync(root, { recursive: true, mode: 0o700 });
     syncDirectory(directory);
-    return { root, boot, ...taken };
+    return { root, boot, isWiped, ...taken };
   } catch (error) {
     release();
     throw toStartError(given, error);
@@ -109,7 +114,7 @@ function nextBoot(directory: string, options: DirectoryOptions): Boot {
       throw refuse("damaged", `is damaged: ${DATA} is not a directory.`);
     return { incarnation: Math.max(last.incarnation + 1, incarnation ?? 1), isClusterFirst: false };
   }
-  const other = names.find((name) => ![DATA, TEMPORARY, "lost+found"].includes(name) && !isLockName(name));
+  const other = names.find((name) => ![DATA, USED, TEMPORARY, "lost+found"].includes(name) && !isLockName(name));
   if (other !== undefined)
     throw refuse("foreign", `holds other files, such as ${JSON.stringify(other)}. Choose an empty directory.`);
   // A power loss in the first start can leave an empty `data` without an identity.

@@ -9,6 +9,8 @@ const CANONICAL = /^(?:\/(?!\.\.?(?:\/|$))[^/\0]{1,255})+$/;
 /** A longer read first asks for the size of the file, so as not to allocate more than there is. */
 const BLIND_READ_BYTES_MAX = 1 << 20;
 const WARN_EVERY_MS = 60_000;
+const PLENTY_BYTES = 1 << 30;
+const PLENTY_MS = 100;
 
 export type RealDisk = {
   readonly disk: Disk;
@@ -87,6 +89,23 @@ export function realDisk(life: Life, root: string, options: RealDiskOptions = {}
     descriptors.clear();
   };
   return { disk, close };
+}
+
+/** Infinity where the file system does not report it. With plenty of space, the last result is reused for a moment. */
+export function freeBytesOf(root: string): () => number {
+  let bytes = 0;
+  let askedMs = 0;
+  return () => {
+    if (bytes >= PLENTY_BYTES && performance.now() - askedMs < PLENTY_MS) return bytes;
+    askedMs = performance.now();
+    try {
+      const { bavail, bsize, blocks } = fs.statfsSync(root);
+      bytes = blocks === 0 ? Infinity : bavail * bsize;
+    } catch {
+      bytes = Infinity;
+    }
+    return bytes;
+  };
 }
 
 function realFile(path: string, opened: number, queue: DiskQueue, onClose: () => void): File {

@@ -8,6 +8,7 @@ import type { Address, Codec } from "../../sim/host.ts";
 import { DATAGRAM_BYTES_MAX, type HostOptions, type LogRecord, type OpenHost, openHost } from "./index.ts";
 import { logLine } from "./log.ts";
 import { Names } from "./names.ts";
+import { noteUsed, wasWiped } from "./wipe.ts";
 
 const cleanUps: (() => unknown)[] = [];
 afterEach(async () => {
@@ -60,6 +61,12 @@ const TEXT: Codec<string> = {
   decode: (bytes) => new TextDecoder("utf-8", { fatal: true }).decode(bytes),
 };
 
+it("declares a drift that covers chrony's slewing, unless it is given one", async () => {
+  expect((await open()).host.clock.driftPpmMax).toBeGreaterThan(83_333);
+  expect((await open({ driftPpmMax: 500 })).host.clock.driftPpmMax).toBe(500);
+  await expectRefusal({ directory: place(), driftPpmMax: 1_000_000 }, "options", /driftPpmMax/);
+});
+
 describe("the data directory", () => {
   it("counts boots, also when the program's files are erased", async () => {
     const directory = place();
@@ -67,9 +74,30 @@ describe("the data directory", () => {
     expect(first.host.boot).toEqual({ incarnation: 1, isClusterFirst: true });
     await first.close();
     fs.rmSync(join(directory, "data"), { recursive: true });
-    const second = await open({ directory, isClusterFirst: true });
+    const records: LogRecord[] = [];
+    const second = await open({ directory, isClusterFirst: true, onLog: (record) => records.push(record) });
+    expect(records).toMatchObject([{ level: "warn", message: expect.stringContaining("are gone") }]);
     expect(second.host.boot).toEqual({ incarnation: 2, isClusterFirst: false });
     expect(await second.host.disk.list("/")).toEqual([]);
+  });
+
+  it("does not count as wiped after a first boot that ended at any step", async () => {
+    for (const name of ["mkdirSync", "fsyncSync", "renameSync"] as const) {
+      for (let isReached = true, at = 1; isReached; at++) {
+        const directory = place();
+        const real = fs[name] as (...args: unknown[]) => never;
+        let count = 0;
+        const spy = vi.spyOn(fs, name).mockImplementation((...args: unknown[]) => {
+          if (++count === at) throw new Error("ended");
+          return real(...args);
+        });
+        await open({ directory }).then(({ close }) => close(), String);
+        spy.mockRestore();
+        isReached = count >= at;
+        noteUsed(directory);
+        expect(wasWiped(directory), `${name} ${at}`).toBe(false);
+      }
+    }
   });
 
   it("needs an incarnation when it is empty in a cluster that exists", async () => {

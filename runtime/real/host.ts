@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
-import { realDisk } from "./disk.ts";
+import { freeBytesOf, realDisk } from "./disk.ts";
 import { type Ending, Life } from "./life.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
@@ -91,6 +91,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     directory === null
       ? noDisk()
       : realDisk(life, directory.root, { isOrdered: options.isDiskOrdered, warn, checkLock: directory.check });
+  if (directory?.isWiped === true) warn(`The files in ${directory.root} are gone, so the host starts empty.`);
   const releaseLock = (): void => directory?.release();
   const timers = realTimers(life, isEmbedded);
   const ended = new Promise<Ending>((resolve) => {
@@ -108,12 +109,13 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   const host: Host = {
     name,
     boot: directory?.boot ?? { incarnation: Date.now(), isClusterFirst: false },
-    clock: realClock(options.offsetUsMax),
+    clock: realClock(options),
     timers: timers.timers,
     random: realRandom(),
     // Plain functions, as in simulation: a program may spread or destructure them.
     net: { open: net.open.bind(net), listen: net.listen.bind(net), connect: net.connect.bind(net) },
-    disk,
+    disk:
+      directory !== null && options.hasFreeBytes === true ? { ...disk, freeBytes: freeBytesOf(directory.root) } : disk,
     spawn: (_name, task) => life.call(task),
     onUncaught: (handler) => {
       life.onUncaught = handler;

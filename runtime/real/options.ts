@@ -45,6 +45,10 @@ export type HostOptions = {
   readonly isDiskOrdered?: boolean;
   /** `host.clock.offsetUsMax`: the most by which the wall clocks of two hosts differ. The host cannot enforce it. */
   readonly offsetUsMax?: number;
+  /** `host.clock.driftPpmMax`: the most by which the monotonic clock is fast or slow. Default: 100,000. */
+  readonly driftPpmMax?: number;
+  /** Whether `host.disk` has `freeBytes`, with which the built-in stores keep a reserve. Default: false. */
+  readonly hasFreeBytes?: boolean;
   /** Receives the records of `host.log` and of the host itself. */
   readonly onLog?: (record: LogRecord) => void;
   /** Receives what the program publishes with `host.observe` and `host.channel`. */
@@ -90,7 +94,11 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
   check(isText(name), "The option name must be a string that is not empty.");
   check(isText(format.name) && isCount(format.version), "The option format needs a name and a version from 1.");
   check(isCount(incarnation), `The incarnation must be an integer from 1, not ${incarnation}.`);
-  const { offsetUsMax = 1 } = options;
+  const { offsetUsMax = 1, driftPpmMax = 0 } = options;
+  check(
+    Number.isInteger(driftPpmMax) && driftPpmMax >= 0 && driftPpmMax < 1_000_000,
+    `The option driftPpmMax must be an integer from 0 to 999999, not ${driftPpmMax}.`,
+  );
   check(isCount(offsetUsMax), `The option offsetUsMax must be an integer from 1, not ${offsetUsMax}.`);
   const listed = placeOf(name, Object.hasOwn(peers, name) ? peers[name]! : LOOPBACK);
   const own = { address: await ipOf(name, options.address ?? listed.address), portOffset: listed.portOffset };

@@ -2,16 +2,18 @@
 import type { Clock, Timer, Timers } from "../../sim/host.ts";
 import type { Life } from "./life.ts";
 
-/** The most by which NTP slews a clock. */
-const DRIFT_PPM_MAX = 500;
+/** The most by which Linux lets a time daemon slew the monotonic clock. chrony goes up to 83,333 by default. */
+const DRIFT_PPM_MAX = 100_000;
 const DELAY_MS_MAX = 0x7fff_ffff;
 
-export function realClock(offsetUsMax?: number): Clock {
+type Bounds = { readonly offsetUsMax?: number; readonly driftPpmMax?: number };
+
+export function realClock({ offsetUsMax, driftPpmMax = DRIFT_PPM_MAX }: Bounds = {}): Clock {
   const bootMs = performance.now();
   return {
     wallUs: () => Date.now() * 1_000,
     monotonicUs: () => Math.floor((performance.now() - bootMs) * 1_000),
-    driftPpmMax: DRIFT_PPM_MAX,
+    driftPpmMax,
     ...(offsetUsMax === undefined ? {} : { offsetUsMax }),
   };
 }

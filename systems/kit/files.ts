@@ -15,6 +15,14 @@ export type DiskHost = Pick<Host, "disk" | "timers" | "mark">;
 const READ_ATTEMPTS_MAX = 5;
 const FULL_RETRY_US = 100_000;
 
+/** What a store leaves free for its own records and for a restart, on a disk that reports its free space. */
+export const RESERVE_BYTES: number = 2_097_152;
+
+/** True on a disk that does not report its free space. */
+export function hasRoom(disk: Disk, bytes: number): boolean {
+  return disk.freeBytes === undefined || disk.freeBytes() >= bytes;
+}
+
 /** Repeats the work while the disk is full. What a failed attempt leaves must be overwritten by the next. */
 export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
   return work().then(undefined, async (error: unknown) => {

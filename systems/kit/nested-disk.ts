@@ -24,6 +24,7 @@ export class NestedDisk {
       mkdir: (path) => this.#fenced(() => parent.mkdir(outer(path))),
       list: (path) => this.#fenced(() => parent.list(outer(path))),
       syncDir: (path) => this.#fenced(() => parent.syncDir(outer(path))),
+      ...(parent.freeBytes === undefined ? {} : { freeBytes: parent.freeBytes }),
     };
   }
 

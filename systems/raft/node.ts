@@ -16,6 +16,7 @@ import type {
   RaftTurnRecord,
 } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
+import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
 import { Applier } from "./applier.ts";
 import { openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -24,7 +25,7 @@ import { RaftCore, RaftInvariantError, type Role, type UnsavedState } from "./co
 import { RaftLog } from "./log.ts";
 import type { Message, NodeId, Snapshot } from "./message.ts";
 import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
-import { checkRaftOptions, commandBytesMax, type RaftOptions } from "./options.ts";
+import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { Donor } from "./repair.ts";
@@ -60,6 +61,8 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
 
 /** Of the entries since the previous snapshot, the share that a large log keeps for followers that lag. */
 const KEPT_SHARE = 0.5;
+/** After a snapshot that did not fit on the disk. */
+const SNAPSHOT_PAUSE_US = 10_000_000;
 
 /** `configuration` is that of the snapshot, from which the state machine is restored; null without one. */
 type Booted = OpenedStorage & { readonly applier: Applier; readonly configuration: Configuration | null };
@@ -89,6 +92,8 @@ export class RaftNode {
   #snapshotIndex: number;
   /** The applier's count at the latest snapshot. */
   #snapshotBytes = 0;
+  /** No snapshot is taken before this time; 0 unless the last one did not fit. */
+  #snapshotFromUs = 0;
   /** A received snapshot on its way to the disk. */
   #install: Snapshot | null = null;
   /** The configuration that the transport knows of. */
@@ -113,7 +118,8 @@ export class RaftNode {
 
   /** Use startRaftNode. */
   constructor(host: Host, init: RaftNodeInit, opened: Booted) {
-    const { members, options } = init;
+    const { members } = init;
+    const options = withDriftOf(host.clock, init.options);
     const { nodeId: id, storage, snapshot, hardState, entries } = opened;
     this.#host = host;
     this.#states = host.channel("raft.state");
@@ -404,6 +410,7 @@ export class RaftNode {
       (isDue || this.#applier.index - this.#snapshotIndex >= this.#options.snapshotThresholdEntries) &&
       this.#applier.index <= this.#core.durableIndex &&
       this.#install === null &&
+      (this.#snapshotFromUs === 0 || this.#host.clock.monotonicUs() >= this.#snapshotFromUs) &&
       // A member that was added reads who belongs to the group in the log; before that its snapshot would say: nobody.
       membersOf(this.#core.configurationAt(this.#applier.index)).length > 0
     );
@@ -462,6 +469,11 @@ export class RaftNode {
     const { index } = snapshot;
     // The entry that was in flight may not be in this node's durable log yet.
     if (index > this.#core.durableIndex) return;
+    // Waiting for room would hold up the log, and take the space that it has left.
+    if (!hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)) {
+      this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
+      return;
+    }
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
     const keptMax = this.#isLogLarge() ? Math.floor((index - this.#snapshotIndex) * KEPT_SHARE) : Infinity;

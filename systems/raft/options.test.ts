@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkRaftOptions, RAFT_DEFAULTS } from "./options.ts";
+import { checkRaftOptions, RAFT_DEFAULTS, readLeaseUs, withDriftOf } from "./options.ts";
 
 test("the defaults are accepted", () => {
   expect(() => checkRaftOptions(RAFT_DEFAULTS)).not.toThrow();
@@ -22,4 +22,9 @@ test("a setting that no cluster could run with is named", () => {
   expect(() => checkRaftOptions({ ...RAFT_DEFAULTS, hasLeaseReads: true, hasCheckQuorum: false })).toThrow(
     "Raft option hasLeaseReads needs hasCheckQuorum",
   );
+});
+
+test("a read lease allows for the larger of the option's and the host's drift", () => {
+  expect(readLeaseUs(withDriftOf({ driftPpmMax: 100_000 }, RAFT_DEFAULTS))).toBe(122_727);
+  expect(withDriftOf({ driftPpmMax: 0 }, RAFT_DEFAULTS)).toBe(RAFT_DEFAULTS);
 });

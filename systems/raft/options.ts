@@ -26,7 +26,7 @@ export type RaftOptions = {
    * into office. Safe while clocks keep within `clockDriftPpmMax`, and only then. Needs hasCheckQuorum.
    */
   readonly hasLeaseReads: boolean;
-  /** By how much a monotonic clock may be fast or slow, parts per million. */
+  /** By how much a monotonic clock may be fast or slow, parts per million. A larger bound of the host replaces it. */
   readonly clockDriftPpmMax: number;
   /** Append messages that may be under way to one follower. */
   readonly inflightMax: number;
@@ -145,4 +145,9 @@ export function checkRaftOptions(options: RaftOptions): void {
       `Raft option heartbeatUs (${options.heartbeatUs}) has to be below electionTimeoutUsMin (${options.electionTimeoutUsMin}), or every follower times out.`,
     );
   }
+}
+
+/** A lease must allow for the drift that the host declares. */
+export function withDriftOf({ driftPpmMax }: { readonly driftPpmMax: number }, options: RaftOptions): RaftOptions {
+  return driftPpmMax > options.clockDriftPpmMax ? { ...options, clockDriftPpmMax: driftPpmMax } : options;
 }

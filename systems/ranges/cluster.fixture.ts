@@ -52,6 +52,7 @@ export type Cluster = {
   until(condition: () => boolean): Promise<void>;
   /** The replicas of a running node. */
   replicasOn(name: string): readonly ReplicaView[];
+  problemOn(name: string): string | null;
   /** The replicas that serve, in the order of their keys. */
   serving(): (ReplicaView & { readonly node: string })[];
 };
@@ -105,7 +106,7 @@ export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => P
         .flatMap((node) => replicasOn(node).flatMap((view) => (view.isServing ? [{ ...view, node }] : [])))
         .sort((a, b) => (a.state!.descriptor.start < b.state!.descriptor.start ? -1 : 1));
     await until(() => serving().length >= 2 + (options.initialSplits?.length ?? 0));
-    await body({ control, join, ask, until, replicasOn, serving });
+    await body({ control, join, ask, until, replicasOn, serving, problemOn: (name) => nodes.get(name)!.problem() });
     expect(control.world.properties.uncaught).toEqual([]);
   });
 }

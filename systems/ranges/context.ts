@@ -6,6 +6,7 @@ import type { RaftOptions } from "../raft/options.ts";
 import type { Custody } from "./custody.ts";
 import type { RangeLimits } from "./options.ts";
 import type { NodeStatus } from "./protocols.ts";
+import type { Room } from "./room.ts";
 import type { RangeRouter } from "./router.ts";
 import type { Services, StateCodec } from "./state.ts";
 import type { Wire } from "./wire.ts";
@@ -23,6 +24,7 @@ export type NodeContext = {
   readonly router: RangeRouter;
   readonly wire: Wire;
   readonly custody: Custody;
+  readonly room: Room;
   readonly reads: Channel<RangeReadRecord>;
   readonly writes: Channel<RangeWriteRecord>;
   readonly states: Channel<RangeStateRecord>;

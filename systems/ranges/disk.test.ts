@@ -34,3 +34,13 @@ test("a damaged replica is replaced alone; after damage to the registry the node
       message: "The data belongs to the node n3; this one is named n9.",
     });
   }));
+
+test("a node reports a problem after ten seconds without a quorum, until the quorum is back", () =>
+  withCluster({}, async ({ control, until, problemOn }) => {
+    for (const name of ["n2", "n3"]) control.kill(name);
+    await control.run(control.nowUs + 9_000_000);
+    expect(problemOn("n1")).toBeNull();
+    await until(() => problemOn("n1") === "Range 1 has no leader that this node can reach.");
+    control.boot("n2");
+    await until(() => problemOn("n1") === null);
+  }));

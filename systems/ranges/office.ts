@@ -12,7 +12,7 @@ import { Latches } from "./latches.ts";
 import { Load } from "./load.ts";
 import { type Body, Parcel, unpack } from "./parcel.ts";
 import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.ts";
-import { type Call, type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
+import { type AnyService, type Call, type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
 import type { RangeState } from "./state.ts";
 import { ServiceTenure, type TenureBase } from "./tenure.ts";
 import type { Answer, RequestMessage, Respond } from "./wire.ts";
@@ -24,7 +24,7 @@ export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
 };
 
 type Desk = {
-  readonly protocol: Protocol<unknown, unknown>;
+  readonly protocol: Protocol<unknown, unknown> & Pick<AnyService, "addsData">;
   readonly handler: Handler<unknown, unknown>;
   isTicking: boolean;
 };
@@ -87,8 +87,7 @@ export class Office {
    * tenure. Rejects as the handler does. The key is the service's own, and must be within the range.
    */
   call(prefix: number, body: Body, call: Call): Promise<unknown> {
-    const { protocol, handler } = this.#desks.get(prefix)!;
-    return handler.handle(decodeRequest(protocol, body), call);
+    return this.#pass(this.#desks.get(prefix)!, body, call);
   }
 
   /** Resolves once the lease covers the present, so that the range's state is the latest. */
@@ -103,7 +102,9 @@ export class Office {
   }
 
   tick(): void {
+    const { room } = this.#context;
     this.latches.advance();
+    if (room.isKeptFor(this.#state.descriptor) && !room.allowsChores) return;
     for (const desk of this.#desks.values()) {
       if (desk.isTicking || desk.handler.tick === undefined || !this.#isOpen) continue;
       desk.isTicking = true;
@@ -118,6 +119,14 @@ export class Office {
     this.#active.clear();
     this.latches.failAll();
     for (const { handler } of this.#desks.values()) handler.close?.();
+  }
+
+  #pass({ protocol, handler }: Desk, body: Body, call: Call): Promise<unknown> {
+    const { room } = this.#context;
+    const request = decodeRequest(protocol, body);
+    if (!room.isKeptFor(this.#state.descriptor) || protocol.addsData?.(request) !== true)
+      return handler.handle(request, call);
+    return room.admit(body.length, () => handler.handle(request, call));
   }
 
   async #tick(desk: Desk): Promise<void> {
@@ -148,14 +157,15 @@ export class Office {
     return { kind: "refusal", code: "ambiguous", reason };
   }
 
-  async #handle({ protocol, handler }: Desk, asked: Asked): Promise<void> {
+  async #handle(desk: Desk, asked: Asked): Promise<void> {
+    const { protocol } = desk;
     const { request } = asked;
     const { id, issued, key, body } = request;
     const { descriptor } = this.#state;
     let answer: Answer<Body>;
     try {
       const call = { id, issued, key: protocol.prefix === CONTROL.prefix ? key : key.slice(1) };
-      const response = await handler.handle(decodeRequest(protocol, body), call);
+      const response = await this.#pass(desk, body, call);
       const packed =
         body instanceof Parcel ? new Parcel(protocol.response, response) : encode(protocol.response, response);
       answer = this.#response(request, descriptor, packed);

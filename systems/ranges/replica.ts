@@ -29,6 +29,7 @@ export class Replica {
   #deliver: (message: Message) => void = () => undefined;
   #raft: RaftNode | null = null;
   #leader: Leader | null = null;
+  #damage: string | null = null;
 
   constructor(context: NodeContext, { joined, member }: Holding, folder: string, neighbourhood: Neighbourhood) {
     this.range = joined.id;
@@ -49,6 +50,10 @@ export class Replica {
   }
   get raft(): RaftNode | null {
     return this.#raft;
+  }
+  /** Why its files cannot be trusted, if so. */
+  get damage(): string | null {
+    return this.#damage;
   }
   get leader(): Leader | null {
     return this.#leader;
@@ -78,6 +83,9 @@ export class Replica {
       directory: "/raft",
       stateMachine: this.#machine,
       onOpened,
+      onRefused: (reason) => {
+        this.#damage = reason;
+      },
       transport: (onMessage) => {
         this.#deliver = onMessage;
         return { send: (message) => this.#send(message), setPeers: () => undefined, close: () => undefined };

@@ -143,6 +143,10 @@ export class RangeRouter implements Router {
     if (this.#nodes.size < NODES_MAX) this.#nodes.add(name);
   }
 
+  knowsOthersThan(name: string): boolean {
+    return [...this.#nodes].some((node) => node !== name);
+  }
+
   /** Asks the metadata range. Resolves with what it holds for the key, if anything. */
   async lookUp(key: Bytes, timeoutUs: number = this.#settings.timeoutUs): Promise<Descriptor | undefined> {
     const { response } = await this.send(METADATA, "", { kind: "look-up", key, limit: LOOK_UP_COUNT }, { timeoutUs });

@@ -27,6 +27,8 @@ export type Service<Row, Request, Response, Command> = Protocol<Request, Respons
   open(tenure: Tenure<Row, Response, Command>): Handler<Request, Response>;
   /** Runs a committed command on every replica. It must be deterministic and must not throw. */
   apply(rows: Rows<Row>, command: Command, at: Applying): Response;
+  /** Whether the request stores new data. On a disk that is nearly full it is told to try again. Default: false. */
+  addsData?(request: Request): boolean;
   /** For rows that must stay in one range: the first key of the group that `key` belongs to. Default: `key`. */
   boundaryOf?(key: Bytes): Bytes;
 };

@@ -13,6 +13,7 @@ import { metadataService } from "./metadata.ts";
 import { checkNodeName, limitsOf, type RangeLimits, type RangeNodeOptions, raftOptionsOf } from "./options.ts";
 import { CONTROL } from "./protocols.ts";
 import { Registry } from "./registry.ts";
+import { Room } from "./room.ts";
 import { RangeRouter } from "./router.ts";
 import type { AnyService, Router } from "./service.ts";
 import { type Services, StateCodec } from "./state.ts";
@@ -28,6 +29,8 @@ export type RangeNode = {
   readonly router: Router;
   /** The replicas on this node. */
   inspect(): readonly ReplicaView[];
+  /** Why the node cannot serve, in a sentence, or null. */
+  problem(): string | null;
 };
 
 /**
@@ -74,6 +77,7 @@ export async function bootNode(
     router,
     wire: isSole ? NO_WIRE : openWire(host, addressOf(name, options).port, options, onMessage),
     custody: new Custody(),
+    room: new Room(host.disk),
     reads: host.channel("ranges.read"),
     writes: host.channel("ranges.write"),
     states: host.channel("ranges.state"),
@@ -97,10 +101,11 @@ export async function bootNode(
       soleOffice: (range, key) => (isSole ? officeOf(context, store, range, key) : null),
     });
   if (isSole) await untilServing(host, store);
-  new Upkeep(context, store, registry).start();
+  const upkeep = new Upkeep(context, store, registry);
+  upkeep.start();
   const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());
   host.observe("ranges.node", (): RangeNodeRecord => ({ host: host.name, store: registry.store, inspect }));
-  return { name, router, inspect };
+  return { name, router, inspect, problem: () => upkeep.problem };
 }
 
 /** Until then a range may still move the clock past its old lease, which would expire the transactions in others. */

@@ -5,13 +5,15 @@ import { ignoreExpected } from "./errors.ts";
 import type { Leader } from "./leader.ts";
 import { leaseTargetOf, replicaMoveOf } from "./placement.ts";
 import { METADATA } from "./protocols.ts";
-import type { Registry } from "./registry.ts";
+import { REGISTRY_PATH, type Registry } from "./registry.ts";
 import type { Replica } from "./replica.ts";
 import { underWayOf } from "./state.ts";
 import type { Store } from "./store.ts";
 
 /** All nodes decide from the same counts, so each acts only on some of its reports, or they would overshoot together. */
 const BALANCE_PER_MILLION = 500_000;
+/** Longer than an election, a change of the lease or the removal of a stale replica. */
+const CUT_OFF_US = 10_000_000;
 
 export class Upkeep {
   readonly #context: NodeContext;
@@ -19,11 +21,32 @@ export class Upkeep {
   readonly #registry: Registry;
   /** The replicas that were out of touch with their groups at the last report. */
   #isolated: readonly Replica[] = [];
+  /** For how long each replica has been out of touch. It is counted in ticks, so that a pause does not count. */
+  readonly #cutOffUs: WeakMap<Replica, number> = new WeakMap();
+  /** Since the metadata range last answered a report. */
+  #unansweredUs = 0;
 
   constructor(context: NodeContext, store: Store, registry: Registry) {
     this.#context = context;
     this.#store = store;
     this.#registry = registry;
+  }
+
+  get problem(): string | null {
+    const replicas = [...this.#store.replicas.values()];
+    const damaged = replicas.find(({ damage }) => damage !== null);
+    if (damaged !== undefined) {
+      const advice =
+        this.#registry.peers.length > 1 ? "The other members must replace it." : "No other node has a copy.";
+      return `The replica in ${damaged.folder} is damaged: ${damaged.damage} ${advice}`;
+    }
+    if (replicas.length === 0 && !this.#context.router.knowsOthersThan(this.#context.name))
+      return `${REGISTRY_PATH} is missing or damaged, or lists no replica, and no other node is known.`;
+    const cutOff = replicas.find((replica) => (this.#cutOffUs.get(replica) ?? 0) >= CUT_OFF_US);
+    if (cutOff !== undefined) return `Range ${cutOff.range} has no leader that this node can reach.`;
+    return this.#unansweredUs >= CUT_OFF_US + this.#context.limits.reportUs
+      ? "The metadata range does not answer."
+      : null;
   }
 
   start(): void {
@@ -40,10 +63,13 @@ export class Upkeep {
   }
 
   #tick(): void {
-    this.#context.host.timers.after(this.#context.limits.tickUs, () => this.#tick());
+    const { host, limits, isSole } = this.#context;
+    host.timers.after(limits.tickUs, () => this.#tick());
+    if (!isSole) this.#unansweredUs += limits.tickUs;
     for (const replica of this.#store.replicas.values()) {
       replica.followRaft();
       replica.leader?.tick();
+      this.#cutOffUs.set(replica, replica.isInTouch ? 0 : (this.#cutOffUs.get(replica) ?? 0) + limits.tickUs);
       if (replica.state?.child != null) void this.#store.found(replica.state.child);
     }
   }
@@ -59,6 +85,7 @@ export class Upkeep {
     const report = { kind: "report", name, store: registry.store, leases: this.#leaders().length } as const;
     const { response } = await router.send(METADATA, "", report);
     if (response.kind !== "nodes") return;
+    this.#unansweredUs = 0;
     context.nodes = response.nodes;
     const peers = response.nodes.map((node) => node.name);
     if (peers.join() !== registry.peers.join()) {

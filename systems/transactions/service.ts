@@ -33,6 +33,7 @@ export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: Ol
     row: ROW,
     command: COMMAND,
     apply: applyCommand,
+    addsData: ({ kind }) => kind === "one-phase" || kind === "intents",
     open: (tenure) => {
       const { clock, host } = tenure;
       const node = nodes.get(clock) ?? host.random.uint32() * 0x10_0000 + host.random.below(0x10_0000);

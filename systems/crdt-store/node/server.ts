@@ -18,6 +18,7 @@ const WAITING_MAX = 10_000;
 export function crdtStoreSystem(peers: readonly string[]): System {
   return {
     name: "crdt-store",
+    needsRoom: true,
     start: async (host) => ({ routes: routesOf(await startDocuments(host, peers, REPLICA_PORT), peers) }),
   };
 }

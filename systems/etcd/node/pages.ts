@@ -10,10 +10,18 @@ import type { Metrics } from "./metrics.ts";
 type Page = { readonly status: number; readonly type: string; readonly body: string };
 
 /** It is given connections, and does not listen. Each serves one request. */
-export function pageServer(member: RunningMember, metrics: Metrics, config: EtcdConfig): Server {
+export function pageServer(
+  member: RunningMember,
+  metrics: Metrics,
+  config: EtcdConfig,
+  hasRoom: () => boolean,
+): Server {
   const pageAt = async (path: string, query: URLSearchParams): Promise<Page> => {
-    if (path === "/health")
-      return (await isHealthy(member, query)) ? json(200, { health: "true" }) : json(503, { health: "false" });
+    if (path === "/health") {
+      // A probe that excludes NOSPACE does not want a restart for lack of space.
+      const isWell = (query.getAll("exclude").includes("NOSPACE") || hasRoom()) && (await isHealthy(member, query));
+      return json(isWell ? 200 : 503, { health: String(isWell) });
+    }
     const probed = await probe(member, path, query);
     if (probed !== null) return { ...probed, type: "text/plain" };
     if (path === "/voters") {

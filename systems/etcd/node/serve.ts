@@ -4,6 +4,7 @@ import { StartError } from "../../../runtime/real/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";
 import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
 import type { Disk, Host } from "../../../sim/host.ts";
+import { diskProblemOf, type ProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
 import { EtcdError } from "../errors.ts";
 import { make } from "../messages.ts";
 import { MemberError, verifyDisk } from "../open/identity.ts";
@@ -20,6 +21,11 @@ import { DATA_FORMAT, startErrorOf } from "./stopped-member.ts";
 
 type Front = { readonly grpc: typeof Grpc; readonly config: EtcdConfig; readonly listeners: Listeners };
 
+type Overrides = Partial<ProgramOptions> & {
+  /** Watches the free space, and marks the directory as used. A simulation needs neither. */
+  readonly hasUpkeep?: boolean;
+};
+
 const CATCH_UP_RETRY_US = 200_000;
 /** As in etcd: a request that is a little too large gets the store's own refusal. */
 const OVERHEAD_BYTES = 524_288;
@@ -35,14 +41,16 @@ const DRAIN_STEP_US = 20_000;
 export async function serveEtcd(
   grpc: typeof Grpc,
   config: EtcdConfig,
-  overrides: Partial<ProgramOptions> = {},
+  { hasUpkeep = false, ...overrides }: Overrides = {},
 ): Promise<RunningProgram> {
   const { member, directory, peerAddress, backupFile } = config;
   const options = backupFile === null ? member : { ...member, backup: readBackup(backupFile) };
   const listeners = new Listeners(config);
   try {
     await listeners.bind();
-    return await runProgram((host) => run(host, options, { grpc, config, listeners }), {
+    const program = (host: Host): Promise<void> =>
+      run(host, options, { grpc, config, listeners }, hasUpkeep ? () => running : null);
+    const running: Promise<RunningProgram> = runProgram(program, {
       directory,
       name: member.name,
       format: DATA_FORMAT,
@@ -53,8 +61,10 @@ export async function serveEtcd(
       isClusterFirst: true,
       verify: (disk) => verify(disk, config),
       onLog: (record) => void (config.logLevels.includes(record.level) && process.stderr.write(logLine(record))),
+      hasFreeBytes: hasUpkeep,
       ...overrides,
     });
+    return await running;
   } catch (error) {
     listeners.close();
     throw error;
@@ -83,9 +93,15 @@ async function catchUp(host: Host, { server }: RunningMember): Promise<void> {
   }
 }
 
-async function run(host: Host, options: MemberOptions, front: Front): Promise<void> {
+async function run(
+  host: Host,
+  options: MemberOptions,
+  front: Front,
+  upkept: (() => Promise<RunningProgram>) | null,
+): Promise<void> {
   try {
     const member = await startMember(host, options);
+    if (upkept !== null) startUpkeep(await upkept(), front.config.directory, problemsOf(host, member, front.config));
     serveClients(host, member, front);
     const { retention } = front.config;
     if (retention !== null) host.spawn("compaction", () => compactRegularly(host, member, retention));
@@ -99,6 +115,16 @@ async function run(host: Host, options: MemberOptions, front: Front): Promise<vo
     if (!(error instanceof MemberError)) throw error;
     host.exit(error.message);
   }
+}
+
+function problemsOf(host: Host, { node, server }: RunningMember, { member }: EtcdConfig): ProblemOf {
+  const leaderlessUsMax = LEADERLESS_ELECTIONS_MAX * member.settings.raft.electionTimeoutUsMax;
+  let ledUs = host.clock.monotonicUs();
+  return () => {
+    if (node.leader !== 0) ledUs = host.clock.monotonicUs();
+    else if (host.clock.monotonicUs() - ledUs > leaderlessUsMax) return "The member knows no leader.";
+    return server.store.alarms.raised.length > 0 ? "An alarm is raised." : diskProblemOf(host);
+  };
 }
 
 function serveClients(host: Host, member: RunningMember, { grpc, config, listeners }: Front): void {
@@ -122,7 +148,7 @@ function serveClients(host: Host, member: RunningMember, { grpc, config, listene
   const services = new Services(member, metrics, onBug);
   services.registerAt(server);
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
-  const pages = pageServer(member, metrics, config);
+  const pages = pageServer(member, metrics, config, () => diskProblemOf(host) === null);
   listeners.open({ grpc: injector.injectConnection, http: (socket) => pages.emit("connection", socket) });
 
   host.spawn("leader", async () => {

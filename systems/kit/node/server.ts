@@ -3,7 +3,8 @@ import { runProgram } from "../../../runtime/real/index.ts";
 import type { Address, Host } from "../../../sim/host.ts";
 import { addressText, onSinglePort } from "../single-port.ts";
 import { type HttpTls, listenHttp } from "./http.ts";
-import type { Route } from "./routes.ts";
+import { HttpError, type Route } from "./routes.ts";
+import { diskProblemOf, type ProblemOf, startUpkeep } from "./upkeep.ts";
 
 export type ServerOptions = {
   readonly directory: string;
@@ -19,6 +20,8 @@ export type ServerOptions = {
 
 export type Server = {
   readonly routes: readonly Route[];
+  /** While there is one, `/health` fails. */
+  readonly problem?: ProblemOf;
   /** Finishes the system's own work after SIGTERM, within this time. */
   readonly drain?: (withinUs: number) => Promise<unknown>;
 };
@@ -30,6 +33,8 @@ export type System = {
   readonly listens?: readonly Address[];
   /** The system opens only the peer port, and addresses its peers by "host:port" itself. */
   readonly hasOwnPort?: boolean;
+  /** It cannot serve writes on a full disk. */
+  readonly needsRoom?: boolean;
   /** The bound on the offset between wall clocks that the system relies on. */
   readonly offsetUsMax?: number;
   readonly start: (host: Host) => Promise<Server>;
@@ -50,8 +55,15 @@ export async function runServer(system: System, options: ServerOptions): Promise
   const program = async (real: Host): Promise<void> => {
     const cluster = `${system.name}/${options.cluster}`;
     const host = system.hasOwnPort === true ? real : onSinglePort(real, { port: peer.port, name, cluster });
-    const { routes, drain } = await system.start(host);
-    const health: Route = { method: "GET", path: "/health", handle: () => ({ status: "ok", node: name }) };
+    const { routes, drain, problem } = await system.start(host);
+    const problemOf = (): string | null => problem?.() ?? diskProblemOf(real);
+    startUpkeep(await running, directory, problemOf);
+    const check = (): object => {
+      const reason = problemOf();
+      if (reason !== null) throw new HttpError(503, reason);
+      return { status: "ok", node: name };
+    };
+    const health: Route = { method: "GET", path: "/health", handle: check };
     listener.serve([health, ...routes], (error) =>
       host.log("request failed", () => (error instanceof Error ? (error.stack ?? error.message) : String(error))),
     );
@@ -64,19 +76,21 @@ export async function runServer(system: System, options: ServerOptions): Promise
     });
     host.log("serving", () => ({ url: `${options.tls === null ? "http" : "https"}://${addressText(options.http)}` }));
   };
+  const running = runProgram(program, {
+    directory,
+    name,
+    format: { name: system.name, version: 1 },
+    address: peer.host,
+    resolve: (host) => host,
+    ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
+    // These systems need only that the number grows. The clock keeps that true when the directory is lost.
+    incarnation: Date.now(),
+    isClusterFirst: false,
+    hasFreeBytes: system.needsRoom === true,
+    ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
+  });
   try {
-    await runProgram(program, {
-      directory,
-      name,
-      format: { name: system.name, version: 1 },
-      address: peer.host,
-      resolve: (host) => host,
-      ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
-      // These systems need only that the number grows. The clock keeps that true when the directory is lost.
-      incarnation: Date.now(),
-      isClusterFirst: false,
-      ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
-    });
+    await running;
   } catch (error) {
     await listener.close(0);
     throw error;

@@ -43,6 +43,7 @@ export function kvService(): Service<Bytes, KvRequest, KvResponse, KvCommand> {
     ...KV_PROTOCOL,
     row: VALUE,
     command: struct<KvCommand>({ key: KEY, change: union<Change>(CHANGES) }),
+    addsData: ({ kind }) => kind === "set" || kind === "swap",
     open: (tenure) => ({
       handle: (request, call) => {
         const { key } = call;

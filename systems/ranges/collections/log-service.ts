@@ -47,6 +47,7 @@ export function logService({
     ...LOG_PROTOCOL,
     row: LOG_ROW,
     command: LOG_COMMAND,
+    addsData: ({ kind }) => kind === "append" || kind === "store",
     open: (tenure) => new LogHandler(tenure, { tailBytes, archiveUs }),
     apply: applyLogCommand,
     boundaryOf: (key) => (key.startsWith(stemOf(key) + TAIL) ? stemOf(key) + TAIL : key),

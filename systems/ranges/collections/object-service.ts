@@ -41,6 +41,7 @@ export function objectService({
     ...OBJECT_PROTOCOL,
     row: OBJECT_ROW,
     command: OBJECT_COMMAND,
+    addsData: ({ kind }) => kind === "begin" || kind === "store" || kind === "commit",
     open: (tenure) => new ObjectHandler(tenure, { uploadUs, keepUs }),
     apply: applyObjectCommand,
   };

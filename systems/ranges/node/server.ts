@@ -38,6 +38,7 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
   return {
     name: "ranges",
     hasOwnPort: true,
+    needsRoom: true,
     offsetUsMax,
     start: async (host) => {
       const node = await startRangeNode(host, {
@@ -50,7 +51,7 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
       });
       const send: Router["send"] = (protocol, key, request) =>
         node.router.send(protocol, key, request, { timeoutUs: ADMIN_US });
-      return { routes: routesOf(adminOf({ send })) };
+      return { routes: routesOf(adminOf({ send })), problem: node.problem };
     },
   };
 }

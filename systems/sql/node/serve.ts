@@ -2,8 +2,14 @@
 import { randomUUID } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
-import { type ProgramOptions, runProgram, runStateless } from "../../../runtime/real/run-program.ts";
+import {
+  type ProgramOptions,
+  type RunningProgram,
+  runProgram,
+  runStateless,
+} from "../../../runtime/real/run-program.ts";
 import type { Address, Host } from "../../../sim/host.ts";
+import { diskProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
 import { adminOf, openRouter, RangesError } from "../../ranges/index.ts";
 import { startEmbeddedStore, type TransactionClient, transactionClient } from "../../transactions/index.ts";
@@ -26,6 +32,8 @@ export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
 type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog"> & {
   /** With a store of its own: binds the port only when it can serve, since a simulation takes that for readiness. */
   readonly bindsLate?: boolean;
+  /** With a store of its own: watches the free space, and marks the directory as used. A simulation needs neither. */
+  readonly hasUpkeep?: boolean;
   /** The channels whose records are built. */
   readonly observed?: readonly string[];
 };
@@ -33,6 +41,9 @@ type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog"> & {
 export const PASSWORD_VARIABLE = "SEEDBED_SQL_PASSWORD";
 const FORMAT = { name: "sql", version: 1 };
 const JOIN_PAUSE_US = 200_000;
+/** For running commits: below the 10 s after which Docker kills a container, and less on a full disk. */
+const DRAIN_US = 8_000_000;
+const FULL_DRAIN_US = 1_000_000;
 
 /** A DNS name does not count: it may resolve to any address. */
 export function isLoopback(host: string): boolean {
@@ -42,13 +53,14 @@ export function isLoopback(host: string): boolean {
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runFrontEnd(
   { listen, store, password, script, ...options }: FrontEndOptions,
-  { observed = [], bindsLate = false, ...hooks }: Hooks = {},
+  { observed = [], bindsLate = false, hasUpkeep = false, ...hooks }: Hooks = {},
 ): Promise<void> {
   const parse = await loadParser();
   const authenticator = password === null ? undefined : scramAuthenticator(password);
   const program = async (host: Host): Promise<void> => {
     const db = await ("directory" in store ? openStore(host, store.directory) : joinCluster(host, store));
     if (db === null) return;
+    if (hasUpkeep && "directory" in store) startUpkeep(await running, store.directory, () => diskProblemOf(host));
     const channel: Host["channel"] = (kind) => ({ ...host.channel(kind), hasSubscribers: observed.includes(kind) });
     const engine = sqlEngine({ ...host, channel }, db, { ...options, parse });
     if (script !== undefined) {
@@ -58,22 +70,27 @@ export async function runFrontEnd(
     const server = serveSql(host, engine, { port: listen.port, authenticator });
     host.onStop(() => {
       host.spawn("drain", () => server.close().then(() => host.exit("asked to stop")));
+      // A commit that is still waiting was never answered, so it may be left as a crash would leave it.
+      const drainUs = diskProblemOf(host) === null ? DRAIN_US : FULL_DRAIN_US;
+      host.timers.after(drainUs, () => host.exit("asked to stop; commits that were still waiting got no response"));
       return true;
     });
     host.log("serving", () => ({ url: `postgres://${addressText(listen)}` }));
   };
   const common = { ...hooks, ports: { tcp: [{ port: listen.port, address: listen.host }] } };
-  if ("directory" in store) {
-    await runProgram(program, {
-      ...(bindsLate ? { ...hooks, address: listen.host } : common),
-      directory: store.directory,
-      format: FORMAT,
-    });
-    return;
-  }
   // The socket for the cluster's replies does not follow the address for SQL.
-  const address = store.nodes.every((node) => isLoopback(readAddress(node)!.host)) ? "127.0.0.1" : "0.0.0.0";
-  await runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
+  const isLocal = "nodes" in store && store.nodes.every((node) => isLoopback(readAddress(node)!.host));
+  const address = isLocal ? "127.0.0.1" : "0.0.0.0";
+  const running: Promise<RunningProgram> =
+    "directory" in store
+      ? runProgram(program, {
+          ...(bindsLate ? { ...hooks, address: listen.host } : common),
+          directory: store.directory,
+          format: FORMAT,
+          hasFreeBytes: hasUpkeep,
+        })
+      : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
+  await running;
 }
 
 async function openStore(host: Host, directory: string): Promise<TransactionClient | null> {
