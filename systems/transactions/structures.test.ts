@@ -27,7 +27,7 @@ test.each([1, 3, 1_000])("a cache of %i entries lets no write go below another t
     const highest = (key: string, txn: string): number =>
       Math.max(0, ...reads.filter((read) => read.txn === txn && contains(read.span, key)).map(({ at }) => at));
     for (const key of KEYS) {
-      const lowestWrite = Math.max(cache.highestRead(key, "s") + 1, highest(key, "s"));
+      const lowestWrite = cache.highestRead(key, "s") + 1;
       const needed = Math.max(3, highest(key, "t") + 1, highest(key, "s"));
       if (entriesMax === 1_000) expect(lowestWrite).toBe(needed);
       else expect(lowestWrite).toBeGreaterThanOrEqual(needed);

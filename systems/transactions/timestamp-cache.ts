@@ -37,15 +37,15 @@ export class TimestampCache {
   }
 
   /**
-   * At or above every read of the key by another transaction. A read that `txn` has replaced with its own does not
-   * count, since no transaction writes below its own reads.
+   * At or above every read of the key by another transaction. A read of `txn` itself stands for the lower ones that it
+   * has replaced: a late copy of a request can ask to write below it.
    */
   highestRead(key: Bytes, txn: Bytes): Timestamp {
     let highest = this.#floor;
     const point = this.#points.get(key);
-    if (point !== undefined && point.txn !== txn) highest = Math.max(highest, point.timestamp);
+    if (point !== undefined) highest = Math.max(highest, boundFor(txn, point));
     for (const read of this.#spans.values())
-      if (read.txn !== txn && contains(read.span, key)) highest = Math.max(highest, read.timestamp);
+      if (contains(read.span, key)) highest = Math.max(highest, boundFor(txn, read));
     return highest;
   }
 
@@ -65,4 +65,9 @@ export class TimestampCache {
       this.#floor = Math.max(this.#floor, timestamp);
     }
   }
+}
+
+/** A transaction may write at the timestamp of a read that only it has made. */
+function boundFor(txn: Bytes, read: Read): Timestamp {
+  return read.txn === txn ? read.timestamp - 1 : read.timestamp;
 }
