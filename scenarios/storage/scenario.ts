@@ -45,8 +45,8 @@ const WORKLOAD_SETTINGS = {
 const TAMPER_SETTINGS = {
   tampersPerMillion: {
     kind: "choice",
-    of: [0, 0, 250_000],
-    about: "share of openings before which a file is deleted or an older one put back",
+    of: [0, 0, 500_000],
+    about: "share of openings with a log before which a file is deleted or an older one put back",
   },
 } as const;
 

@@ -20,16 +20,18 @@ export class Tamperer {
     try {
       const names = await host.disk.list(directory);
       if (!names.includes(this.#rootFile)) return;
+      const newestLog = names.findLast((name) => /\.(log|new)$/.test(name));
+      // A store without a log has the least to lose.
+      const perMillion = newestLog === undefined ? Math.floor(this.#perMillion / 8) : this.#perMillion;
+      if (!host.random.chance(perMillion)) return await copyFile(host, root, copy);
       const hasCopy = (await host.disk.list("/")).includes(copy.slice(1));
-      if (!host.random.chance(this.#perMillion)) return hasCopy ? undefined : await copyFile(host, root, copy);
       this.#tampered.add(directory);
       calls.publish({ type: "tampered" });
-      const newestLog = names.findLast((name) => /\.(log|new)$/.test(name));
-      if (hasCopy && host.random.chance(400_000)) {
+      if (hasCopy && host.random.chance(300_000)) {
         await host.disk.rename(copy, root);
         host.reachable("an older root file is put back");
       } else {
-        const name = newestLog !== undefined && host.random.chance(500_000) ? newestLog : host.random.pick(names);
+        const name = newestLog !== undefined && host.random.chance(700_000) ? newestLog : host.random.pick(names);
         await host.disk.unlink(`${directory}/${name}`);
         host.reachable("a file of a store is deleted");
       }
@@ -47,6 +49,7 @@ async function copyFile({ disk }: Host, from: string, to: string): Promise<void>
   const bytes = await source.read({ offset: 0, length: await source.size() });
   await source.close();
   const target = await disk.open(to, { create: true });
+  await target.truncate(0);
   await target.writeAndSync(0, bytes);
   await target.close();
   await disk.syncDir("/");
