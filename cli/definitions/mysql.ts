@@ -25,7 +25,7 @@ function operation(
 
 export const MYSQL: Command = {
   name: "mysql",
-  summary: "manage the replicas and shards of MariaDB servers",
+  summary: "manage the replicas and shards of MySQL or MariaDB servers",
   subcommands: [
     command({
       name: "init",

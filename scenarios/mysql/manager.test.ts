@@ -63,6 +63,16 @@ test("a child's replica that misses the order to acknowledge is attached only on
     expect(await bench.client.write("db4", 0, "new")).toBe("ok");
   }));
 
+test("a copy with a changed value stalls, and is not attached", () =>
+  withPool(async (bench, manager) => {
+    const load: mysql.Driver["load"] = (target, chunk) =>
+      bench.driver.load(target, JSON.parse(JSON.stringify(chunk).replace("v2", "?")));
+    const careless = mysql.createManager(bench.host, { ...bench, driver: { ...bench.driver, load } });
+    await expect(careless.run({ kind: "clone", pool: "a", role: "active" })).rejects.toThrow("copy of rows differs");
+    expect((await manager.topology()).pools[0].replicas.at(-1)).toMatchObject({ state: "copying" });
+    expect(await manager.resume()).toMatchObject([{ notAttached: [] }]);
+  }));
+
 test("a failover after a replica has restarted needs acceptsLoss, and reports the loss", () =>
   withPool(async ({ crash, restart }, manager) => {
     await crash("db1");

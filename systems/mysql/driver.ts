@@ -25,13 +25,16 @@ export type ServerStatus = {
   readonly isSemiSync: boolean;
   /** The end of the binary log. */
   readonly applied: Position;
-  /** The last transaction of each domain and originating server: `gtid_binlog_state`. */
+  /** The last transaction of each domain and originating server: `gtid_binlog_state`. On MySQL, `applied`. */
   readonly history: readonly Gtid[];
   readonly replication: Replication | null;
 };
 
 /** Rows of one table, in a form that only the driver reads. */
 export type Chunk = { readonly table: string; readonly rows: readonly unknown[] };
+
+/** Equal for tables with the same values, in any order. */
+export type Checksum = { readonly table: string; readonly rows: number; readonly hash: string };
 
 /** All sharded tables as of one position. It blocks no writes. */
 export type Snapshot = {
@@ -40,6 +43,8 @@ export type Snapshot = {
   readonly schema: readonly string[];
   /** The next rows, at least one and at most `rowsMax`, or null at the end. One call at a time. */
   next(rowsMax: number): Promise<Chunk | null>;
+  /** After the last rows: the checksum of each table. */
+  checksums?(): Promise<readonly Checksum[]>;
   /** Never fails. */
   close(): Promise<void>;
 };
@@ -55,6 +60,8 @@ export type Driver = {
   status(server: string): Promise<ServerStatus>;
   /** The number of rows whose sharding key is in the range, over all tables. */
   countRows(server: string, range: IdRange): Promise<number>;
+  /** Of each sharded table. Without it, or without those of the snapshot, only the rows of a copy are counted. */
+  checksums?(server: string): Promise<readonly Checksum[]>;
   snapshot(server: string): Promise<Snapshot>;
   /** Sets how commits are acknowledged, and then ends read-only mode. */
   openForWrites(target: Target, isSemiSync: boolean): Promise<void>;

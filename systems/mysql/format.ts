@@ -2,29 +2,43 @@
 import { concatenate } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { frame, readFrames } from "../kit/frame.ts";
-import { decode, encode, FLAG, listOf, nullable, oneOf, struct, TEXT, UINT, union } from "../kit/shape.ts";
+import {
+  decode,
+  encode,
+  type Fields,
+  type Shape,
+  FLAG,
+  listOf,
+  nullable,
+  oneOf,
+  struct,
+  TEXT,
+  UINT,
+  union,
+} from "../kit/shape.ts";
 import type { IdRange } from "./driver.ts";
 import { ManagerError, refuse } from "./errors.ts";
-import type { Gtid } from "./position.ts";
+import type { Gtid, Position } from "./position.ts";
 import type { Child, Choice, Group, Loss, Operation, Pool, Replica, Request, Topology } from "./topology.ts";
 
-const VERSION = 1;
 export const TOPOLOGY_BYTES_MAX = 1_048_576;
 
 const TEXTS = listOf(TEXT);
-const POSITION = listOf(struct<Gtid>({ domain: UINT, server: UINT, sequence: UINT }));
+const GTID = struct<Pick<Gtid, "domain" | "server" | "sequence">>({ domain: UINT, server: UINT, sequence: UINT });
+const INTERVAL = struct<Gtid>({ domain: UINT, server: UINT, sequence: UINT, uuid: TEXT, first: UINT } as Fields<Gtid>);
 const ROLE = oneOf(["active", "standby", "backup"]);
 const REPLICA_STATE = oneOf(["attached", "joining", "unknown", "detached", "copying"]);
 
-const POOL = struct<Pool>({
-  name: TEXT,
-  range: struct<IdRange>({ min: UINT, max: nullable(UINT) }),
-  state: oneOf(["building", "copied", "reads", "serving", "retired"]),
-  parent: nullable(TEXT),
-  primary: TEXT,
-  replicas: listOf(struct<Replica>({ server: TEXT, role: ROLE, state: REPLICA_STATE, needsCopy: FLAG })),
-  loss: nullable(struct<Loss>({ server: TEXT, after: POSITION, reasons: TEXTS })),
-});
+const poolShape = (position: Shape<Position>): Shape<Pool> =>
+  struct<Pool>({
+    name: TEXT,
+    range: struct<IdRange>({ min: UINT, max: nullable(UINT) }),
+    state: oneOf(["building", "copied", "reads", "serving", "retired"]),
+    parent: nullable(TEXT),
+    primary: TEXT,
+    replicas: listOf(struct<Replica>({ server: TEXT, role: ROLE, state: REPLICA_STATE, needsCopy: FLAG })),
+    loss: nullable(struct<Loss>({ server: TEXT, after: position, reasons: TEXTS })),
+  });
 
 const REQUEST = union<Request>({
   promote: { pool: TEXT, to: nullable(TEXT) },
@@ -41,23 +55,33 @@ const REQUEST = union<Request>({
   cutover: { pool: TEXT, replicas: UINT, name: TEXT, min: UINT },
 });
 
-const OPERATION = struct<Operation>({
-  epoch: UINT,
-  request: REQUEST,
-  pools: TEXTS,
-  groups: listOf(struct<Group>({ pool: TEXT, servers: TEXTS })),
-  step: UINT,
-  choice: nullable(struct<Choice>({ server: TEXT, position: POSITION, isClosed: FLAG, behind: TEXTS, doubts: TEXTS })),
-});
+const operationShape = (position: Shape<Position>): Shape<Operation> =>
+  struct<Operation>({
+    epoch: UINT,
+    request: REQUEST,
+    pools: TEXTS,
+    groups: listOf(struct<Group>({ pool: TEXT, servers: TEXTS })),
+    step: UINT,
+    choice: nullable(struct<Choice>({ server: TEXT, position, isClosed: FLAG, behind: TEXTS, doubts: TEXTS })),
+  });
 
-const TOPOLOGY = struct<Topology>({
-  isSemiSync: FLAG,
-  epoch: UINT,
-  pools: listOf(POOL),
-  spares: TEXTS,
-  retired: TEXTS,
-  operations: listOf(OPERATION),
-});
+const topologyShape = (position: Shape<Position>): Shape<Topology> =>
+  struct<Topology>({
+    isSemiSync: FLAG,
+    epoch: UINT,
+    pools: listOf(poolShape(position)),
+    spares: TEXTS,
+    retired: TEXTS,
+    operations: listOf(operationShape(position)),
+  });
+
+/** Format 1 has MariaDB's positions, and format 2 MySQL's. A topology without any has format 1. */
+const FORMATS = [topologyShape(listOf(GTID)), topologyShape(listOf(INTERVAL))];
+
+function formatOf({ pools, operations }: Topology): number {
+  const positions = [...pools.map(({ loss }) => loss?.after), ...operations.map(({ choice }) => choice?.position)];
+  return positions.some((position) => position?.some(({ uuid }) => uuid !== undefined)) ? 2 : 1;
+}
 
 function refusingMalformed<T>(what: string, work: () => T): T {
   try {
@@ -73,9 +97,10 @@ export function checkRequest(request: Request): void {
 }
 
 export function encodeTopology(topology: Topology): Uint8Array {
-  const body = refusingMalformed("topology", () => encode(TOPOLOGY, topology));
+  const format = formatOf(topology);
+  const body = refusingMalformed("topology", () => encode(FORMATS[format - 1]!, topology));
   if (body.length > TOPOLOGY_BYTES_MAX) refuse(`The topology is larger than ${TOPOLOGY_BYTES_MAX} bytes.`);
-  return frame(concatenate([Uint8Array.of(VERSION), body]));
+  return frame(concatenate([Uint8Array.of(format), body]));
 }
 
 /** Throws ManagerError with the code `corrupt`. */
@@ -84,9 +109,10 @@ export function decodeTopology(bytes: Uint8Array): Topology {
   const { payloads, isWhole } = readFrames(bytes);
   const [payload] = payloads;
   if (!isWhole || payload === undefined || payloads.length > 1) throw corrupt("fails its checksum.");
-  if (payload[0] !== VERSION) throw corrupt(`has format ${payload[0]}; this version reads format ${VERSION}.`);
+  const shape = FORMATS[(payload[0] ?? 0) - 1];
+  if (shape === undefined) throw corrupt(`has format ${payload[0]}; this version reads formats 1 and 2.`);
   try {
-    return decode(TOPOLOGY, payload.subarray(1));
+    return decode(shape, payload.subarray(1));
   } catch (error) {
     throw error instanceof DecodeError ? corrupt(`is malformed: ${error.message}`) : error;
   }

@@ -1,5 +1,6 @@
 /** `seedbed/mysql`: a manager for range-sharded MySQL, and a simulated server to test it with. See docs/mysql.md. */
 export type {
+  Checksum,
   Chunk,
   Driver,
   IdRange,

@@ -1,4 +1,5 @@
 /** Copying, attaching and removing replicas. */
+import type { Checksum } from "./driver.ts";
 import { refuse, stall } from "./errors.ts";
 import { attempt, type Job, type Step } from "./job.ts";
 import { isInHistory } from "./position.ts";
@@ -23,6 +24,7 @@ export async function copy(job: Job, server: string, source: string): Promise<vo
   const { driver, chunkRows, host } = job.tools;
   const snapshot = await driver.snapshot(source);
   let copied = 0;
+  let expected: readonly Checksum[] | undefined;
   try {
     await erase(job, server, snapshot.schema);
     let chunk = await snapshot.next(chunkRows);
@@ -31,12 +33,27 @@ export async function copy(job: Job, server: string, source: string): Promise<vo
       [chunk] = await Promise.all([snapshot.next(chunkRows), driver.load(job.at(server), chunk)]);
       host.mark("mysql.chunk-copied");
     }
+    if (driver.checksums !== undefined) expected = await snapshot.checksums?.();
   } finally {
     await snapshot.close();
   }
-  const found = await driver.countRows(server, EVERY_ID);
-  if (found !== copied) stall(`${server} has ${found} rows, but ${copied} were copied to it.`);
+  if (expected !== undefined) checkCopy(server, source, expected, await driver.checksums!(server));
+  else {
+    const found = await driver.countRows(server, EVERY_ID);
+    if (found !== copied) stall(`${server} has ${found} rows, but ${copied} were copied to it.`);
+  }
   await driver.setPosition(job.at(server), snapshot.position);
+}
+
+function checkCopy(server: string, source: string, expected: readonly Checksum[], found: readonly Checksum[]): void {
+  const textOf = (checksums: readonly Checksum[], name: string): string => {
+    const one = checksums.find(({ table }) => table === name);
+    return one === undefined ? "no such table" : `${one.rows} rows with the checksum ${one.hash}`;
+  };
+  for (const { table } of [...expected, ...found]) {
+    const [original, copied] = [textOf(expected, table), textOf(found, table)];
+    if (copied !== original) stall(`The copy of ${table} differs: ${server} has ${copied}, and ${source} ${original}.`);
+  }
 }
 
 /** Starts replication from the pool's primary. This discards the relay log, which a failover must know. */

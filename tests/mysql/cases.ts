@@ -1,7 +1,7 @@
-/** What the manager relies on. Every case runs on the simulated server and on MariaDB. */
+/** What the manager relies on. Every case runs on the simulated server, on MariaDB and on MySQL. */
 import { expect } from "vitest";
 import type { Driver, ServerStatus, Target } from "../../systems/mysql/driver.ts";
-import { formatPosition, hasReached } from "../../systems/mysql/position.ts";
+import { formatPosition, hasReached, isInHistory } from "../../systems/mysql/position.ts";
 
 export type Bench = {
   readonly driver: Driver;
@@ -16,6 +16,8 @@ export type Bench = {
 export type Case = {
   readonly name: string;
   readonly servers: number;
+  /** It runs on every flavour of server, also without SEEDBED_TEST_MYSQL_ALL. */
+  readonly isSelected?: true;
   run(bench: Bench, ...servers: string[]): Promise<void>;
 };
 
@@ -54,8 +56,9 @@ async function startWaiting(bench: Bench, server: string, ids: readonly number[]
   return writes;
 }
 
-const sequencesOf = (position: ServerStatus["applied"]): number[] =>
-  position.map(({ sequence }) => sequence).sort((x, y) => x - y);
+/** The number of transactions up to a position. MariaDB counts them in one sequence, and MySQL for each server. */
+const countOf = (position: ServerStatus["applied"]): number =>
+  position.reduce((sum, { sequence }) => sum + sequence, 0);
 
 export const CASES: readonly Case[] = [
   {
@@ -110,7 +113,7 @@ export const CASES: readonly Case[] = [
       expect((await driver.status(b)).replication).toEqual({ ...FOLLOWS, source: a, received: [] });
       await driver.openForWrites(on(a), false);
       await writeAll(bench, a, [1, 2]);
-      const { applied, replication } = await caughtUp(bench, c, a);
+      const { applied, history, replication } = await caughtUp(bench, c, a);
       expect(replication).toEqual({ ...FOLLOWS, source: b, received: applied });
       await driver.closeForWrites(on(a));
       await driver.detach(on(b));
@@ -120,7 +123,8 @@ export const CASES: readonly Case[] = [
       expect(hasReached((await driver.status(a)).replication!.received!, applied)).toBe(true);
       for (const server of [a, b, c]) {
         const status = await caughtUp(bench, server, b);
-        expect([sequencesOf(status.applied), sequencesOf(status.history)]).toEqual([[3], [2, 3]]);
+        expect([countOf(status.applied), status.history.length]).toEqual([3, 2]);
+        expect([isInHistory(applied, status.history), isInHistory(status.applied, history)]).toEqual([true, false]);
         expect(await bench.read(server, 3)).toBe(30);
       }
     },
@@ -141,6 +145,7 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "closing disconnects the commits that wait, and keeps them in the log",
+    isSelected: true,
     servers: 2,
     async run(bench, a, b) {
       const { driver } = bench;
@@ -188,7 +193,7 @@ export const CASES: readonly Case[] = [
       await bench.crash(a);
       await bench.restart(a);
       expect(await write).toBe("unknown");
-      expect([sequencesOf((await bench.driver.status(a)).applied), await bench.read(a, 1)]).toEqual([[1], 10]);
+      expect([countOf((await bench.driver.status(a)).applied), await bench.read(a, 1)]).toEqual([1, 10]);
     },
   },
   {
@@ -227,7 +232,7 @@ export const CASES: readonly Case[] = [
       await driver.closeForWrites(on(b));
       await driver.replicate(on(b), a, false);
       const { replication, applied } = await statusWhen(bench, b, (status) => status.replication!.error);
-      expect([replication!.isReceiving, sequencesOf(applied), await bench.read(b, 2)]).toEqual([false, [1], null]);
+      expect([replication!.isReceiving, countOf(applied), await bench.read(b, 2)]).toEqual([false, 1, null]);
     },
   },
   {
@@ -248,8 +253,10 @@ export const CASES: readonly Case[] = [
         await driver.load(on(b), chunk);
         await driver.load(on(b), chunk);
       }
+      const checksums = await snapshot.checksums!();
       await snapshot.close();
-      expect([sizes, sequencesOf(snapshot.position), (await driver.status(b)).applied]).toEqual([[2, 1], [3], []]);
+      expect([checksums[0]!.rows, await driver.checksums!(b)]).toEqual([3, checksums]);
+      expect([sizes, countOf(snapshot.position), (await driver.status(b)).applied]).toEqual([[2, 1], 3, []]);
       await driver.setPosition(on(b), snapshot.position);
       await driver.setPosition(on(b), snapshot.position);
       await bench.crash(b);
@@ -260,6 +267,11 @@ export const CASES: readonly Case[] = [
       await driver.replicate(on(b), a, false);
       await caughtUp(bench, b, a);
       expect([await bench.read(b, 4), await bench.read(b, 9)]).toEqual([40, null]);
+      const [equal] = await driver.checksums!(b);
+      expect(await driver.checksums!(a)).toEqual([equal]);
+      await driver.stopReceiving(on(b));
+      expect(await bench.write(a, 4, 41)).toBe("ok");
+      expect(await driver.checksums!(a)).toEqual([{ ...equal, hash: expect.not.stringMatching(`^${equal!.hash}$`) }]);
       await driver.replicate(on(c), b, false);
       expect((await statusWhen(bench, c, (status) => status.replication!.error)).applied).toEqual([]);
     },

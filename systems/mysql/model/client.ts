@@ -14,8 +14,9 @@ export function modelDriver(host: Host): Driver {
   return {
     status: (server) => ask(server, "status"),
     countRows: (server, range) => ask(server, "count", range),
+    checksums: async (server) => [{ table: TABLE, ...(await ask(server, "checksum")) }],
     snapshot: async (server) => {
-      const { id, position } = await ask(server, "snapshot");
+      const { id, position, checksum } = await ask(server, "snapshot");
       let offset = 0;
       return {
         position,
@@ -25,6 +26,7 @@ export function modelDriver(host: Host): Driver {
           offset += rows.length;
           return rows.length === 0 ? null : { table: TABLE, rows };
         },
+        checksums: async () => [{ table: TABLE, ...checksum }],
         close: () => ask(server, "release", id).catch(() => {}),
       };
     },

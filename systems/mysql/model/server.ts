@@ -1,7 +1,8 @@
 /** A simulated MariaDB server with one table of ids and values, in one replication domain. */
 import type { ServerRecord, Transaction } from "../../../checkers/mysql/record.ts";
 import type { Host, Program } from "../../../sim/host.ts";
-import { type IdRange, ServerError, type ServerStatus } from "../driver.ts";
+import { crc32 } from "../../kit/checksum.ts";
+import { type Checksum, type IdRange, ServerError, type ServerStatus } from "../driver.ts";
 import type { Gtid, Position } from "../position.ts";
 import { isInRange } from "../routing.ts";
 import { serveCalls } from "./calls.ts";
@@ -20,11 +21,14 @@ export type ServerOptions = {
 /** `unknown`: the session was disconnected, or no answer came. */
 export type WriteOutcome = "ok" | "refused" | "unknown";
 
+type Sum = Omit<Checksum, "table">;
+
 export type Verbs = {
   status(): ServerStatus;
   count(range: IdRange): number;
   get(id: number): string | null;
-  snapshot(): { readonly id: string; readonly position: Position };
+  checksum(): Sum;
+  snapshot(): { readonly id: string; readonly position: Position; readonly checksum: Sum };
   next(snapshot: string, offset: number, rowsMax: number): readonly Row[];
   release(snapshot: string): void;
   write(id: number, value: string): Promise<WriteOutcome>;
@@ -42,6 +46,11 @@ export type Verbs = {
 const SNAPSHOTS_MAX = 8;
 
 const positionOf = (gtid: Gtid | null): Position => (gtid === null ? [] : [gtid]);
+
+function sumOf(rows: ReadonlyMap<number, string>): Sum {
+  const text = JSON.stringify([...rows].sort(([a], [b]) => a - b));
+  return { rows: rows.size, hash: crc32(new TextEncoder().encode(text)).toString(16) };
+}
 
 export function mysqlServer(options: ServerOptions): Program {
   return async (host) => serveCalls(host, verbsOf(host, await Data.open(host), options));
@@ -124,11 +133,12 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
     }),
     count: (range) => [...data.rows.keys()].filter((id) => isInRange(range, id)).length,
     get: (id) => data.rows.get(id) ?? null,
+    checksum: () => sumOf(data.rows),
     snapshot: () => {
       const id = `${host.boot.incarnation}.${++snapshotCount}`;
       snapshots.delete(`${host.boot.incarnation}.${snapshotCount - SNAPSHOTS_MAX}`);
       snapshots.set(id, [...data.rows]);
-      return { id, position: positionOf(data.gtidAfter(data.committed)) };
+      return { id, position: positionOf(data.gtidAfter(data.committed)), checksum: sumOf(data.rows) };
     },
     next: (id, offset, rowsMax) =>
       (snapshots.get(id) ?? fail("the snapshot has ended.")).slice(offset, offset + rowsMax),

@@ -1,13 +1,14 @@
-/** The manager's driver for real MariaDB servers, on `mysql2`. */
+/** The manager's driver for real MariaDB and MySQL servers, on `mysql2`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { importPackage, requirePackages } from "../../../runtime/packages.ts";
 import { type Driver, ServerError, type Target } from "../driver.ts";
-import { formatPosition } from "../position.ts";
-import { endWaitingCommits, OWN_DATABASE, takeOver } from "./fence.ts";
-import { parseServer, quoteText, Session, type SessionOptions } from "./session.ts";
+import { checksumsOf } from "./checksum.ts";
+import { type Aside, dialectOf } from "./dialect.ts";
+import { takeOver } from "./fence.ts";
+import { parseServer, Session, type SessionOptions } from "./session.ts";
+import { checkSettings } from "./settings.ts";
 import { load, openSnapshot, reset } from "./snapshot.ts";
-import { ACK_TIMEOUT_MS, checkSettings, readStatus } from "./status.ts";
-import { countRows, prune, readTables } from "./tables.ts";
+import { countRows, prune, RESERVED_DATABASES, readTables } from "./tables.ts";
 
 export type MariadbOptions = {
   /** The database whose tables are sharded. */
@@ -29,66 +30,66 @@ export type MariadbDriver = Driver & {
   close(): void;
 };
 
-const RESERVED_DATABASES = [OWN_DATABASE, "mysql", "sys", "information_schema", "performance_schema"];
-const REPLICATION_PASSWORD_BYTES_MAX = 96;
+const REPLICATION_PASSWORD_BYTES_MAX = { MariaDB: 96, MySQL: 32 } as const;
 /** How long commits may wait for their acknowledgement once a server is being closed. */
 const GRACE_MS = 500;
 
-/** Rejects with RangeError for invalid options, and with the install command if `mysql2` is missing. */
+/**
+ * It asks each server whether it is MariaDB or MySQL. Rejects with RangeError for invalid options, and with the install
+ * command if `mysql2` is missing.
+ */
 export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDriver> {
   const { account, replicationAccount, database, timeoutMs = 60_000 } = options;
   if (RESERVED_DATABASES.includes(database.toLowerCase()))
     throw new RangeError(`The database ${database} belongs to the server or the manager, and cannot be sharded.`);
-  if (Buffer.byteLength(replicationAccount.password) > REPLICATION_PASSWORD_BYTES_MAX)
-    throw new RangeError(`MariaDB limits the replication password to ${REPLICATION_PASSWORD_BYTES_MAX} bytes.`);
+  const passwordBytes = Buffer.byteLength(replicationAccount.password);
+  if (passwordBytes > REPLICATION_PASSWORD_BYTES_MAX.MariaDB) throw new RangeError(`${passwordLimitOf("MariaDB")}.`);
   if (!(timeoutMs >= 1 && timeoutMs < 2 ** 31)) throw new RangeError("The time limit must be from 1 ms to 24 days.");
   const [installed] = requirePackages("The MySQL manager", ["mysql2"]);
   const client = (await importPackage<{ default: SessionOptions["client"] }>(installed!)).default;
-  const sessions = new Sessions({ client, account, timeoutMs });
-  const run = (target: Target, ...statements: string[]): Promise<void> =>
-    sessions.change(target, (session) => session.run(...statements));
+  const sessions = new Sessions({ client, account, timeoutMs }, passwordBytes);
 
   return {
-    status: (server) => sessions.read(server, readStatus),
+    status: (server) => sessions.read(server, (session) => dialectOf(session).status(session)),
     countRows: (server, range) =>
       sessions.read(server, async (session) => await countRows(session, await readTables(session, options), range)),
+    checksums: (server) =>
+      sessions.aside(server)(async (session) => await checksumsOf(session, await readTables(session, options))),
     snapshot: async (server) => {
       const session = await sessions.open(server);
-      return await openSnapshot(session, options).catch((error) => {
+      return await openSnapshot(session, options, sessions.aside(server)).catch((error) => {
         session.close();
         throw error;
       });
     },
     openForWrites: (target, isSemiSync) =>
-      run(
-        target,
-        `SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC, GLOBAL rpl_semi_sync_master_wait_no_slave = ON,
-          GLOBAL rpl_semi_sync_master_timeout = ${ACK_TIMEOUT_MS}`,
-        `SET GLOBAL rpl_semi_sync_master_enabled = ${isSemiSync ? "ON" : "OFF"}`,
-        "SET GLOBAL read_only = OFF",
-      ),
+      sessions.change(target, async (session) => {
+        // A kept connection was checked when it was opened, and settings may have changed since.
+        await checkSettings(session);
+        await dialectOf(session).openForWrites(session, isSemiSync);
+      }),
     closeForWrites: (target) => sessions.change(target, (session) => closeForWrites(session, sessions)),
-    replicate: (target, source, acknowledges) =>
-      sessions.change(target, (session) => replicate(session, source, acknowledges, replicationAccount)),
-    stopReceiving: (target) => run(target, "STOP SLAVE IO_THREAD"),
-    detach: (target) => run(target, "STOP SLAVE", "RESET SLAVE ALL"),
+    replicate: (target, server, acknowledges) =>
+      sessions.change(target, async (session) => {
+        const address = parseServer(server);
+        if (address === null) throw new ServerError("failed", server, "a server is written as host:port");
+        const source = { server, ...address, account: replicationAccount, ask: sessions.aside(server) };
+        await checkSettings(session);
+        await dialectOf(session).detach(session);
+        await dialectOf(session).replicate(session, source, acknowledges);
+      }),
+    stopReceiving: (target) => sessions.change(target, (session) => session.run(dialectOf(session).stopReceiving)),
+    detach: (target) => sessions.change(target, (session) => dialectOf(session).detach(session)),
     reset: (target, schema) =>
       sessions.change(target, async (session) => {
-        const { isReadOnly, replication } = await readStatus(session);
+        const { isReadOnly, replication } = await dialectOf(session).status(session);
         if (!isReadOnly || replication !== null)
           throw new ServerError("failed", target.server, "only a closed and detached server can be reset");
         await reset(session, options, schema);
       }),
     load: (target, chunk) => sessions.change(target, (session) => load(session, chunk)),
-    setPosition: (target, position) => {
-      const text = quoteText(formatPosition(position));
-      return run(
-        target,
-        "RESET MASTER",
-        `SET GLOBAL gtid_binlog_state = ${text}`,
-        `SET GLOBAL gtid_slave_pos = ${text}`,
-      );
-    },
+    setPosition: (target, position) =>
+      sessions.change(target, (session) => dialectOf(session).setPosition(session, position)),
     prune: (target, keep, rowsMax) =>
       sessions.change(
         target,
@@ -98,42 +99,16 @@ export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDri
   };
 }
 
-/** Read-only mode waits for commits in progress. Ending semi-synchronous mode instead would report success to them. */
+function passwordLimitOf(product: Session["product"]): string {
+  return `${product} limits the replication password to ${REPLICATION_PASSWORD_BYTES_MAX[product]} bytes`;
+}
+
+/** Read-only mode waits for commits in progress. Only ending semi-synchronous mode would report success to them. */
 async function closeForWrites(session: Session, sessions: Sessions): Promise<void> {
   const id = (await session.value("SELECT CONNECTION_ID()"))!;
   const closing = session.run("SET GLOBAL read_only = ON").then(() => true);
   while (!(await Promise.race([closing, sleep(GRACE_MS, false, { ref: false })])))
-    await sessions.read(session.server, (other) => endWaitingCommits(other, id));
-}
-
-async function replicate(
-  session: Session,
-  source: string,
-  acknowledges: boolean,
-  { user, password }: MariadbOptions["replicationAccount"],
-): Promise<void> {
-  const address = parseServer(source);
-  if (address === null) throw new ServerError("failed", source, "a server is written as host:port");
-  await session.run(
-    "STOP SLAVE",
-    "RESET SLAVE ALL",
-    "SET GLOBAL rpl_semi_sync_master_enabled = OFF",
-    `SET GLOBAL rpl_semi_sync_slave_enabled = ${acknowledges ? "ON" : "OFF"}`,
-    "SET GLOBAL gtid_slave_pos = @@global.gtid_binlog_pos",
-  );
-  const change = `CHANGE MASTER TO MASTER_HOST = ${quoteText(address.host)}, MASTER_PORT = ${address.port},
-    MASTER_USER = ${quoteText(user)}, MASTER_PASSWORD = ${quoteText(password)},
-    MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1`;
-  await session.run(change).catch((error: ServerError) => {
-    if (error.code !== "failed") throw error;
-    // The server's message may quote the password.
-    throw new ServerError(
-      "failed",
-      session.server,
-      "CHANGE MASTER was refused. Check the accounts and their privileges",
-    );
-  });
-  await session.run("START SLAVE");
+    await sessions.aside(session.server)((other) => dialectOf(other).endWaitingCommits(other, id));
 }
 
 /** A connection that is kept between calls, and the last call in its queue. */
@@ -145,9 +120,13 @@ class Sessions {
   readonly #lines = new Map<string, Line>();
   readonly #open = new Set<Session>();
   readonly #serversById = new Map<string, string>();
+  readonly #passwordBytes: number;
+  #first: Pick<Session, "server" | "product"> | null = null;
   #isClosed = false;
 
-  constructor(options: SessionOptions) {
+  /** `passwordBytes` is the length of the replication password. */
+  constructor(options: SessionOptions, passwordBytes: number) {
+    this.#passwordBytes = passwordBytes;
     this.#options = options;
   }
 
@@ -156,16 +135,20 @@ class Sessions {
     for (const other of this.#open) if (!other.isOpen) this.#open.delete(other);
     this.#open.add(session);
     try {
-      if (this.#isClosed) throw new ServerError("failed", server, "the driver is closed");
-      const id = await checkSettings(session);
-      const other = this.#serversById.get(id) ?? server;
-      if (other !== server) throw new ServerError("failed", server, `its server_id ${id} is also that of ${other}`);
-      this.#serversById.set(id, server);
+      await this.#admit(session);
     } catch (error) {
       session.close();
       throw error;
     }
     return session;
+  }
+
+  /** For work that takes long, or leaves state in its session. */
+  aside(server: string): Aside {
+    return async (work) => {
+      const session = await this.open(server);
+      return await work(session).finally(() => session.close());
+    };
   }
 
   read<T>(server: string, work: (session: Session) => Promise<T>): Promise<T> {
@@ -175,7 +158,7 @@ class Sessions {
   change<T>(target: Target, work: (session: Session) => Promise<T>): Promise<T> {
     const open = async (): Promise<Session> => {
       const session = await this.open(target.server);
-      await takeOver(session, target).catch((error) => {
+      await takeOver(session, target, dialectOf(session)).catch((error) => {
         session.close();
         throw error;
       });
@@ -187,6 +170,23 @@ class Sessions {
   close(): void {
     this.#isClosed = true;
     for (const session of this.#open) session.close();
+  }
+
+  async #admit(session: Session): Promise<void> {
+    const { server, product } = session;
+    const refuse = (detail: string): ServerError => new ServerError("failed", server, detail);
+    if (this.#isClosed) throw refuse("the driver is closed");
+    this.#first ??= { server, product };
+    if (product !== this.#first.product)
+      throw refuse(
+        `it is ${product}, and ${this.#first.server} is ${this.#first.product}. All servers must be of one kind`,
+      );
+    if (this.#passwordBytes > REPLICATION_PASSWORD_BYTES_MAX[product]) throw refuse(passwordLimitOf(product));
+    for (const id of await checkSettings(session)) {
+      const other = this.#serversById.get(id) ?? server;
+      if (other !== server) throw refuse(`its ${id} is also that of ${other}`);
+      this.#serversById.set(id, server);
+    }
   }
 
   #enqueue<T>(key: string, open: () => Promise<Session>, work: (session: Session) => Promise<T>): Promise<T> {

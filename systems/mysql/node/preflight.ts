@@ -8,7 +8,7 @@ import type { Manager } from "../manager.ts";
 import { formatPosition } from "../position.ts";
 import { candidateOf } from "../promotion.ts";
 import { checkEmpty } from "../requests.ts";
-import { allServersOf, type Request, serversOf, type Topology } from "../topology.ts";
+import { allServersOf, poolOf, type Request, serversOf, type Topology } from "../topology.ts";
 import type { Access } from "./access.ts";
 
 const EVERY_ID = { min: 0, max: null };
@@ -23,6 +23,11 @@ export function withPreflight(manager: Manager, driver: Driver, access: Access):
       await checkDatabase(access, topology.pools.flatMap(serversOf));
     }
     const steps = isPlanned ? await manager.plan(request) : [];
+    if (request.kind === "clone" || request.kind === "split" || request.kind === "cutover")
+      // The copy checks its own source, so a primary that does not answer need not prevent it.
+      await access.checkOnlyDatabase(poolOf(topology, request.pool).primary).catch((error) => {
+        if (!(error instanceof ServerError && error.code === "unreachable")) throw error;
+      });
     await checkReplicationLogin(access, loginServersOf(topology, request));
     return steps;
   };

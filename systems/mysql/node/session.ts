@@ -1,4 +1,4 @@
-/** One connection to MariaDB. Every statement has a time limit, and every failure is a ServerError. */
+/** One connection to MariaDB or MySQL. Every statement has a time limit, and every failure is a ServerError. */
 import type * as mysql2 from "mysql2";
 import { ServerError } from "../driver.ts";
 
@@ -15,13 +15,36 @@ export type Row = { readonly [column: string]: string };
 
 export const CONNECT_MS_MAX = 5_000;
 /** The server shuts down, has killed the session, or has no room for it. */
-const LOST = new Set([1040, 1053, 1317, 1927]);
+const LOST = new Set([1040, 1053, 1317, 1927, 3169]);
 
 /** The mode fixes how literals are read, and lets every stored value be inserted again. */
 const SETTINGS = `SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION', time_zone = '+00:00',
   autocommit = 1, sql_log_bin = 0, foreign_key_checks = 0, sql_quote_show_create = 1, sql_safe_updates = 0,
-  max_statement_time = 0, sql_select_limit = 18446744073709551615, net_write_timeout = 3600,
-  tx_isolation = 'REPEATABLE-READ'`;
+  sql_select_limit = 18446744073709551615, net_write_timeout = 3600`;
+
+/**
+ * Before MariaDB 10.11, SUPER passes read-only mode. Before MySQL 8.0.26, the variables of replication have other names.
+ */
+const PRODUCTS = {
+  MariaDB: { oldest: "10.11.0", settings: "max_statement_time = 0" },
+  MySQL: { oldest: "8.0.26", settings: "max_execution_time = 0, sql_require_primary_key = 0" },
+} as const;
+
+/** Without TLS, MySQL's default login encrypts the password with a key that the server sends. */
+export const LOGIN = { allowPublicKeyRetrieval: true } as const;
+
+function numberOf(version: string): number {
+  return (/^(\d+)\.(\d+)\.(\d+)/.exec(version) ?? []).slice(1).reduce((sum, part) => 100 * sum + Number(part), 0);
+}
+
+/** From the text of `VERSION()`. Fails for a version that is too old. */
+export function productOf(server: string, text: string): Pick<Session, "product" | "version"> {
+  const product = text.includes("MariaDB") ? "MariaDB" : "MySQL";
+  const { oldest } = PRODUCTS[product];
+  if (numberOf(text) < numberOf(oldest))
+    throw new ServerError("failed", server, `the manager needs ${product} ${oldest} or later, and it is ${text}`);
+  return { product, version: numberOf(text) };
+}
 
 /** Reads "host:port" or "[IPv6]:port". Null for other text. */
 export function parseServer(server: string): { readonly host: string; readonly port: number } | null {
@@ -47,24 +70,29 @@ export function integer(value: number): string {
 export class Session {
   readonly server: string;
   readonly connection: mysql2.Connection;
-  readonly #timeoutMs: number;
+  readonly #options: SessionOptions;
   readonly #waiting = new Set<(error: ServerError) => void>();
   #end: ServerError | null = null;
   hasTimedOut = false;
+  product: "MariaDB" | "MySQL" = "MariaDB";
+  /** 8.4.2 is 80402. */
+  version = 0;
 
-  private constructor(server: string, connection: mysql2.Connection, timeoutMs: number) {
+  private constructor(server: string, connection: mysql2.Connection, options: SessionOptions) {
     this.server = server;
     this.connection = connection;
-    this.#timeoutMs = timeoutMs;
+    this.#options = options;
     connection.on("error", (error) => this.close(this.errorOf(error)));
     connection.on("end", () => this.close());
   }
 
-  static async open(server: string, { client, account, timeoutMs }: SessionOptions): Promise<Session> {
+  static async open(server: string, options: SessionOptions): Promise<Session> {
+    const { client, account, timeoutMs } = options;
     const address = parseServer(server);
     if (address === null) throw new ServerError("failed", server, "a server is written as host:port");
     const connection = client.createConnection({
       ...address,
+      ...LOGIN,
       user: account.user,
       password: account.password,
       charset: "utf8mb4",
@@ -72,7 +100,7 @@ export class Session {
       flags: ["-LOCAL_FILES"],
       typeCast: (field) => field.string("utf8"),
     });
-    const session = new Session(server, connection, timeoutMs);
+    const session = new Session(server, connection, options);
     try {
       await session.within(
         (done, fail) => {
@@ -80,12 +108,21 @@ export class Session {
         },
         Math.min(timeoutMs, CONNECT_MS_MAX),
       );
-      await session.rows(SETTINGS);
+      Object.assign(session, productOf(server, (await session.value("SELECT VERSION()"))!));
+      await session.run(
+        `${SETTINGS}, ${PRODUCTS[session.product].settings}`,
+        "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+      );
     } catch (error) {
       session.close();
       throw error;
     }
     return session;
+  }
+
+  /** Another session on the same server. */
+  sibling(): Promise<Session> {
+    return Session.open(this.server, this.#options);
   }
 
   get isOpen(): boolean {
@@ -110,10 +147,18 @@ export class Session {
     for (const sql of statements) await this.#query(sql);
   }
 
+  /** The server's message may quote the password, so a refusal names only the `verb`. */
+  async runWithPassword(verb: string, rest: string): Promise<void> {
+    await this.run(`${verb} ${rest}`).catch((error: ServerError) => {
+      if (error.code !== "failed") throw error;
+      throw new ServerError("failed", this.server, `${verb} was refused. Check the accounts and their privileges`);
+    });
+  }
+
   /** Waits for `start` to report a result. At the time limit, the session is closed. */
   within<T>(
     start: (done: (result: T) => void, fail: (error: unknown) => void) => void,
-    limitMs: number = this.#timeoutMs,
+    limitMs: number = this.#options.timeoutMs,
   ): Promise<T> {
     if (this.#end !== null) return Promise.reject(this.#end);
     const timer = setTimeout(() => {

@@ -3,9 +3,12 @@
  * date or character set.
  */
 import { type Chunk, ServerError, type Snapshot } from "../driver.ts";
-import { parsePosition } from "../position.ts";
-import { integer, quoteName, quoteText, type Session } from "./session.ts";
-import { type Column, readTables, type Sharding, type Table } from "./tables.ts";
+import { checksumsOf } from "./checksum.ts";
+import { type Aside, dialectOf } from "./dialect.ts";
+import { buildMarkedJson, jsonLiteralOf } from "./json.ts";
+import { definitionOf } from "./schema.ts";
+import { quoteName, quoteText, type Session } from "./session.ts";
+import { type Column, checkOnlyDatabase, readTables, type Sharding, type Table } from "./tables.ts";
 
 /** A chunk ends before this size, unless it has one row. The reader stops receiving at twice this size. */
 const CHUNK_BYTES = 1 << 20;
@@ -18,39 +21,36 @@ export async function load(session: Session, { table, rows }: Chunk): Promise<vo
 export async function reset(session: Session, { database }: Sharding, schema: readonly string[]): Promise<void> {
   const name = quoteName(database);
   await session.run(`DROP DATABASE IF EXISTS ${name}`, `CREATE DATABASE ${name}`, `USE ${name}`, ...schema);
-  await session.run("RESET MASTER", "SET GLOBAL gtid_slave_pos = ''");
+  await dialectOf(session).setPosition(session, []);
 }
 
 /** The snapshot owns the session. */
-export async function openSnapshot(session: Session, sharding: Sharding): Promise<Snapshot> {
-  const { database } = sharding;
-  await session.run(`USE ${quoteName(database)}`, "START TRANSACTION WITH CONSISTENT SNAPSHOT");
-  const status = await session.rows("SHOW STATUS LIKE 'binlog_snapshot_%'");
-  const [file, offset] = ["file", "position"].map(
-    (part) => status.find((row) => row["Variable_name"]!.endsWith(part))!["Value"]!,
-  );
-  const position = await session.value(`SELECT BINLOG_GTID_POS(${quoteText(file!)}, ${integer(Number(offset))})`);
-  if (position === null) throw new ServerError("failed", session.server, `the binary log ${file} cannot be read`);
+export async function openSnapshot(session: Session, sharding: Sharding, aside: Aside): Promise<Snapshot> {
+  await session.run(`USE ${quoteName(sharding.database)}`);
+  await checkOnlyDatabase(session, sharding);
+  const position = await dialectOf(session).beginSnapshot(session, await readTables(session, sharding), aside);
   const tables = await readTables(session, sharding);
   const schema = [`ALTER DATABASE COLLATE ${quoteText((await session.value("SELECT @@collation_database"))!)}`];
-  for (const { path } of tables) {
+  for (const table of tables) {
     // The read keeps the table's definition as it is until the snapshot ends.
-    await session.run(`SELECT 1 FROM ${path} LIMIT 1`);
-    schema.push((await session.rows(`SHOW CREATE TABLE ${path}`))[0]!["Create Table"]!);
+    await session.run(`SELECT 1 FROM ${table.path} LIMIT 1`);
+    schema.push(await definitionOf(session, table));
   }
+  const left = [...tables];
   let reader: TableReader | null = null;
   return {
-    position: parsePosition(position),
+    position,
     schema,
     next: async (rowsMax) => {
-      for (; tables[0] !== undefined; tables.shift(), reader = null) {
-        reader ??= new TableReader(session, tables[0]);
+      for (; left[0] !== undefined; left.shift(), reader = null) {
+        reader ??= new TableReader(session, left[0]);
         const rows = await reader.take(rowsMax);
-        const columns = tables[0].columns.map(({ name }) => quoteName(name));
-        if (rows.length > 0) return { table: `${tables[0].path} (${columns.join()})`, rows };
+        const columns = left[0].columns.map(({ name }) => quoteName(name));
+        if (rows.length > 0) return { table: `${left[0].path} (${columns.join()})`, rows };
       }
       return null;
     },
+    checksums: () => checksumsOf(session, tables),
     close: async () => session.close(),
   };
 }
@@ -62,6 +62,8 @@ function literalOf({ name, type }: Column): string {
   if (/^(float|double)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS DOUBLE)), 'NULL')`;
   if (/^(bit|enum|set)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS UNSIGNED)), 'NULL')`;
   if (/^(date|time|datetime|timestamp|inet4|inet6|uuid)$/.test(type)) return `QUOTE(CAST(${column} AS CHAR))`;
+  // MariaDB reports a JSON column as text.
+  if (type === "json") return `IF(${column} IS NULL, 'NULL', ${jsonLiteralOf(column)})`;
   // A result above max_allowed_packet is NULL, and must not pass for a stored NULL.
   return `IF(${column} IS NULL, 'NULL', CONCAT('x''', HEX(${column}), ''''))`;
 }
@@ -78,6 +80,7 @@ class TableReader {
   constructor(session: Session, { name, path, columns }: Table) {
     this.#session = session;
     const sql = `SELECT CONCAT('(', ${columns.map(literalOf).join(", ',', ")}, ')') FROM ${path}`;
+    const hasJson = columns.some(({ type }) => type === "json");
     const query = session.connection.query({ sql, rowsAsArray: true, typeCast: true });
     query.on("result", (result) => {
       const [row] = result as unknown as [string | Buffer | null];
@@ -86,8 +89,9 @@ class TableReader {
         session.close(new ServerError("failed", session.server, detail));
         return;
       }
-      this.#rows.push(row.toString());
-      this.#bytes += row.length;
+      const text = hasJson ? buildMarkedJson(row.toString()) : row.toString();
+      this.#rows.push(text);
+      this.#bytes += text.length;
       if (this.#bytes >= 2 * CHUNK_BYTES) session.connection.pause();
       this.#onChange();
     });

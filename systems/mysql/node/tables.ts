@@ -1,6 +1,16 @@
 /** The sharded tables of a server: all tables of one database. */
 import { type IdRange, ServerError } from "../driver.ts";
+import { dialectOf } from "./dialect.ts";
+import { OWN_DATABASE } from "./fence.ts";
 import { integer, quoteName, quoteText, type Session } from "./session.ts";
+
+export const RESERVED_DATABASES: readonly string[] = [
+  OWN_DATABASE,
+  "mysql",
+  "sys",
+  "information_schema",
+  "performance_schema",
+];
 
 export type Sharding = {
   /** The database whose tables are sharded. */
@@ -36,7 +46,7 @@ export async function readTables(session: Session, { database, shardKey, shardKe
   if (other !== null) throw refuse(`the database ${database} may hold only tables, and has the ${other}`);
   const tables = await session.rows(`SELECT TABLE_NAME, TABLE_TYPE, ENGINE ${from("TABLES")} ORDER BY 1`);
   const columns = await session.rows(
-    `SELECT TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_KEY, IS_GENERATED ${from("COLUMNS")} ORDER BY ORDINAL_POSITION`,
+    `SELECT TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_KEY, GENERATION_EXPRESSION ${from("COLUMNS")} ORDER BY ORDINAL_POSITION`,
   );
   return tables.map((table) => {
     const name = table["TABLE_NAME"]!;
@@ -53,10 +63,28 @@ export async function readTables(session: Session, { database, shardKey, shardKe
       path: `${quoteName(database)}.${quoteName(name)}`,
       key: quoteName(key),
       columns: own
-        .filter((column) => column["IS_GENERATED"] === "NEVER")
+        .filter((column) => !column["GENERATION_EXPRESSION"])
         .map((column) => ({ name: column["COLUMN_NAME"]!, type: column["DATA_TYPE"]! })),
     };
   });
+}
+
+/** A copy has one database but the position of all, so the next write to another one would stop its replication. */
+export async function checkOnlyDatabase(session: Session, { database }: Sharding): Promise<void> {
+  const visible = await session.rows("SELECT SCHEMA_NAME AS NAME FROM information_schema.SCHEMATA");
+  // Without SHOW DATABASES, the account sees only its own. InnoDB lists all, but encodes unusual names.
+  const stored = (await session.rows(dialectOf(session).showTables))
+    .flatMap((row) => /^([^/]+)\//.exec(row["NAME"]!)?.[1] ?? [])
+    .filter((name) => /^\w+$/.test(name));
+  const known = [database, ...RESERVED_DATABASES].map((name) => name.toLowerCase());
+  const other = [...visible.map((row) => row["NAME"]!), ...stored].find(
+    // A directory such as lost+found is listed with this prefix.
+    (name) => !known.includes(name.toLowerCase()) && !name.startsWith("#mysql50#"),
+  );
+  if (other !== undefined) {
+    const detail = `a copy holds only the database ${database}, and would lack ${other}. Drop it, or move it to other servers`;
+    throw new ServerError("failed", session.server, detail);
+  }
 }
 
 /** The range that starts at 0 also has the rows with a negative or no id, so that a split loses none. */
@@ -86,7 +114,7 @@ export async function prune(
 ): Promise<number> {
   let count = 0;
   // Without gap locks, the application's inserts next to the boundary do not wait.
-  await session.run("SET sql_log_bin = 1, tx_isolation = 'READ-COMMITTED'");
+  await session.run("SET sql_log_bin = 1", "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
   try {
     for (const table of tables) {
       for (const condition of conditionsOf(table, keep).outside) {
