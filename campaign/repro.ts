@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import type { ScenarioRef } from "./catalog.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { POSTGRES_VERSION } from "../runtime/undecided.ts";
 import { demandDocument, parseJson, readTextFile } from "./document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "./formats.ts";
 import type { PublicRunResult, RunResult, RunVerdict } from "../run/result.ts";
@@ -206,12 +207,18 @@ export function editedParts(repro: Repro): string[] {
     .map((part) => (part === "scenario" || part === "digest" ? part : `input.${part}`));
 }
 
-/** Guests that are not as they were: a sentence, or none. They are known when the run has booted them. */
+/** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
 export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
-  const changed = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
-  if (changed.length === 0) return [];
+  const all = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
+  const changed = all.filter((name) => name !== POSTGRES_VERSION);
+  const server = `the failure was recorded with Postgres ${programs[POSTGRES_VERSION]}, and this is ${now[POSTGRES_VERSION]}`;
+  const lines = changed.length < all.length ? [server] : [];
+  if (changed.length === 0) return lines;
   const have = changed.length === 1 ? "the program has" : "programs have";
-  return [`${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`];
+  return [
+    ...lines,
+    `${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`,
+  ];
 }
 
 /**

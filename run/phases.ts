@@ -7,7 +7,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import type { YieldPolicy } from "../runtime/barrier.ts";
-import { UNDECIDED, type Undecided } from "../runtime/undecided.ts";
+import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
@@ -22,6 +22,7 @@ import { PURPOSE } from "../sim/kernel.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import type { LinkProperties } from "../sim/net/properties.ts";
 import type { Strategy } from "../sim/world.ts";
+import { watchUndecided } from "./undecided.ts";
 import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
 import { chaosEndUs, contextOf, groupsOf, type WholeInput } from "./resolve.ts";
@@ -119,7 +120,7 @@ export class Run {
   #isStopped = false;
   readonly #bounds: { name: string; reason: string }[] = [];
   #hasFailed = false;
-  #undecided: Undecided | undefined;
+  readonly #undecided: () => Undecided | undefined;
   /** When the silence after healing ended. */
   #healedUs = 0;
   /** What the chaos phase left of the workload; empty for a scenario without a catch-up phase. */
@@ -147,10 +148,7 @@ export class Run {
     this.#untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
     this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
     this.#control.world.onObserverError = observerError;
-    this.#control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
-      this.#undecided ??= record as Undecided;
-      this.#stopEarly();
-    });
+    this.#undecided = watchUndecided(this.#control, () => this.#stopEarly());
     if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
     this.#workload = new Workload(simulatedClients(this.#control), this.#context.clients);
     this.#addHosts();
@@ -446,7 +444,7 @@ export class Run {
       soleProperty: this.#soleProperty,
       soughtProperty: this.#soughtProperty,
       thrown: this.#workload.thrown(),
-      undecided: this.#undecided,
+      undecided: this.#undecided(),
     });
     const result: RunResult = {
       scenario: this.#scenario.name,

@@ -42,4 +42,6 @@ export type HostGlobals = {
   print(stream: "stdout" | "stderr", text: string): void;
   /** An error of a stray callback (nextTick, queueMicrotask, a guarded timer). */
   uncaught(error: unknown): void;
+  /** Mixes a word into the digest, for data that comes from outside of the simulation. */
+  readonly note?: (word: number) => void;
 };

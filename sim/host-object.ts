@@ -228,6 +228,7 @@ export class SimulatedHost {
       after: (delayUs, callback) => this.#after(delayUs, callback),
       print: (stream, text) => this.#world.print(this.#parts.name, stream, text),
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
+      note: (word) => this.#world.note(word),
     };
   }
 }

@@ -14,21 +14,26 @@ import { guest } from "./guest.ts";
 import { sourceOf } from "./modules/source.ts";
 import { firstBasesOf } from "./project/own-programs.ts";
 import { programOf } from "./project/program.ts";
+import { installedEngine } from "./servers/postgres/program.ts";
 import { sqlEngineGuest } from "./sql-engine.ts";
 
-/** "seedbed" is Seedbed's own SQL engine: it has less of Postgres's SQL than PGlite, but its transactions overlap. */
-export type PostgresEngine = "pglite" | "seedbed";
+/**
+ * "installed" is the Postgres of this machine. "seedbed" is Seedbed's own SQL engine, which has less of its SQL. With
+ * both, transactions overlap; with "pglite" they do not.
+ */
+export type PostgresEngine = "pglite" | "seedbed" | "installed";
 
 export type PostgresGuestOptions = GuestOptions & {
   /** Default: "pglite". */
   readonly engine?: PostgresEngine;
 };
 
-/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError if it needs a missing PGlite. */
+/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError if its engine is not installed. */
 export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
   if (engine === "seedbed") return sqlEngineGuest(options);
+  if (engine === "installed") return installedEngine(options);
   if (engine !== "pglite")
-    throw new UsageError(`postgres(): engine must be "pglite" or "seedbed", not ${quoted(engine)}.`);
+    throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
   return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
 }
 

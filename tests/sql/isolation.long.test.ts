@@ -9,6 +9,7 @@ import { Driver, type Event, linesOf, REUSED_KEY, type Script } from "./interlea
 import { ANOMALIES, LEDGER, Run } from "./interleavings/hermitage.fixture.ts";
 import { drawSteps } from "./interleavings/random.fixture.ts";
 import { FAMILY, OPERATIONS, SCRIPTS } from "./interleavings/scripts.fixture.ts";
+import { runSimulated } from "./interleavings/simulated.fixture.ts";
 import { startPostgres } from "./postgres.fixture.ts";
 import { startSql } from "./server.fixture.ts";
 
@@ -88,6 +89,15 @@ test("both servers prevent and allow the same anomalies of the Hermitage catalog
     "G2 read-only anomaly": ["allowed", "allowed", "prevented"],
   };
   expect({ postgres: tables[0], seedbed: tables[1] }).toEqual({ postgres: expected, seedbed: expected });
+});
+
+test("through the simulation, every step of the Hermitage cases is as on the server directly", async () => {
+  const scripts = Object.values(ANOMALIES).flatMap(({ steps }) =>
+    LEVELS.map((level) => ({ setup: LEDGER, steps: [...begin(level, steps), ...steps] })),
+  );
+  const direct = [];
+  for (const script of scripts) direct.push(linesOf(await postgres.run(script)));
+  expect((await runSimulated(scripts)).map(linesOf)).toEqual(direct);
 });
 
 test("a serializable transaction that finds a key free and then taken must retry", async () => {

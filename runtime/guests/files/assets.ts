@@ -14,6 +14,7 @@ import { type Fingerprint, hashOf } from "../project/fingerprint.ts";
 import { isShipped } from "../project/own-programs.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { isInPackages, isWithin, type Project, realOrNull } from "../project/project.ts";
+import { touchedPaths } from "../project/touched.ts";
 import { parentOf } from "./paths.ts";
 
 type Entry = { readonly real: string; readonly size: number; readonly isDirectory: boolean };
@@ -59,6 +60,7 @@ export class Assets {
     if (entry === null || entry.isDirectory) return undefined;
     const bytes = contents.get(entry.real) ?? runAs(null, () => new Uint8Array(fs.readFileSync(entry.real)));
     contents.set(entry.real, bytes);
+    touchedPaths.add(entry.real);
     if (!isInPackages(file)) this.note(bytes);
     return bytes;
   }
@@ -77,6 +79,7 @@ export class Assets {
     if (!entry.isDirectory) return undefined;
     const names = listings.get(entry.real) ?? runAs(null, () => fs.readdirSync(entry.real).sort());
     listings.set(entry.real, names);
+    touchedPaths.add(entry.real);
     return names.filter((name) => this.#entryOf(path.posix.join(folder, name)) !== null);
   }
 
@@ -140,10 +143,12 @@ export class Assets {
     if (!this.#seesProject && !file.includes("/node_modules/")) return null;
     const known = entries.get(this.#project)!;
     if (!known.has(file))
-      known.set(
-        file,
-        runAs(null, () => entryAt(this.#project.realPath(file))),
-      );
+      runAs(null, () => {
+        const entry = entryAt(this.#project.realPath(file));
+        const missed = entry === null ? this.#project.locate(file) : null;
+        if (missed !== null && !fs.existsSync(missed)) touchedPaths.add(missed);
+        known.set(file, entry);
+      });
     return known.get(file)!;
   }
 }

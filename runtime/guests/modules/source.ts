@@ -8,6 +8,7 @@ import { specifiersOf } from "../../imports-lexer.ts";
 import { overlaidText } from "../../loader/overlay.mjs";
 import { hashOf } from "../project/fingerprint.ts";
 import { isInPackages, manifestFolder, manifestOf } from "../project/project.ts";
+import { touchedPaths } from "../project/touched.ts";
 import { FUNCTION_NAME, IMPORT_NAME, withOwnImports } from "./dynamic-imports.ts";
 import { inScope, type ScopedCode } from "./scope.ts";
 import { type Format, transform } from "./transform.ts";
@@ -128,6 +129,7 @@ export function sourceWith(file: string, text: string): Source {
 export function textOf(file: string): string {
   const text = texts.get(file) ?? overlaidText(file) ?? runAs(null, () => fs.readFileSync(file, "utf8"));
   texts.set(file, text);
+  touchedPaths.add(file);
   return text;
 }
 

@@ -5,10 +5,10 @@
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
-import * as os from "node:os";
 import * as path from "node:path";
 import { overlaidText, overlayFolder } from "../../loader/overlay.mjs";
-import { ancestorsOf, isInPackages, packagesHolder } from "../project/project.ts";
+import { cacheFolderOf } from "../project/cache.ts";
+import { isInPackages, packagesHolder } from "../project/project.ts";
 import { type CompilerOptions, compilerOptionsOf, isTypeScript } from "./tsconfig.ts";
 
 export type Format = "commonjs" | "module";
@@ -98,18 +98,10 @@ function optionsOf(file: string, format: Format): object {
   };
 }
 
-const cacheFolders = new Map<string, string>();
-
-/** One for each source file, next to the project's packages if it has some. */
+/** One for each source file. */
 function cacheFileOf(file: string): string {
   const from = packagesHolder(file) ?? path.dirname(file);
-  if (!cacheFolders.has(from)) {
-    const packages = ancestorsOf(from).map((folder) => path.join(folder, "node_modules"));
-    const found = packages.find((folder) => fs.existsSync(folder));
-    const shared = path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
-    cacheFolders.set(from, found === undefined ? shared : path.join(found, ".cache", "seedbed"));
-  }
-  const folder = overlaidText(file) === undefined ? cacheFolders.get(from)! : overlayFolder()!;
+  const folder = overlaidText(file) === undefined ? cacheFolderOf(from) : overlayFolder()!;
   return path.join(folder, "modules", sha256(file).slice(0, 32));
 }
 

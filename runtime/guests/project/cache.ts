@@ -1,0 +1,33 @@
+/** Where Seedbed keeps what it can make again: compiled modules, and the images of servers. */
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { ancestorsOf } from "./project.ts";
+
+const known = new Map<string, string>();
+
+/** Next to the packages that a directory uses, if it has some. */
+export function cacheFolderOf(directory: string): string {
+  if (!known.has(directory)) {
+    const packages = ancestorsOf(directory).map((folder) => path.join(folder, "node_modules"));
+    const found = packages.find((folder) => fs.existsSync(folder));
+    known.set(directory, found === undefined ? sharedFolder() : path.join(found, ".cache", "seedbed"));
+  }
+  return known.get(directory)!;
+}
+
+/** For what a run cannot do without: packages may be installed read-only. */
+export function writableCacheOf(directory: string): string {
+  const folder = cacheFolderOf(directory);
+  try {
+    fs.mkdirSync(folder, { recursive: true });
+    fs.accessSync(folder, fs.constants.W_OK);
+    return folder;
+  } catch {
+    return sharedFolder();
+  }
+}
+
+function sharedFolder(): string {
+  return path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
+}

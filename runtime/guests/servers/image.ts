@@ -1,0 +1,107 @@
+/** Images: copies of a stopped server's data directory, from which every run starts. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { poll } from "./channel.ts";
+
+/** A data directory that can be put back to an image. Only the files that have changed are copied. */
+export class DataDirectory {
+  readonly path: string;
+  readonly #give: (file: string) => void;
+  #image: string | null = null;
+  /** The entries of the image, by the relative path of their directory. */
+  readonly #listings: Map<string, readonly fs.Dirent[]> = new Map();
+
+  /** `give` makes the server the owner of a file. */
+  constructor(directory: string, give: (file: string) => void) {
+    this.path = directory;
+    this.#give = give;
+  }
+
+  restore(image: string): void {
+    if (image !== this.#image) this.remove();
+    this.#image = image;
+    this.#restore(image, "");
+  }
+
+  remove(): void {
+    fs.rmSync(this.path, { recursive: true, force: true });
+    this.#listings.clear();
+  }
+
+  #restore(image: string, folder: string): void {
+    const [from, to] = [image + folder, this.path + folder];
+    const entries = this.#listings.get(folder) ?? fs.readdirSync(from, { withFileTypes: true });
+    this.#listings.set(folder, entries);
+    if (fs.mkdirSync(to, { recursive: true, mode: 0o700 }) !== undefined) this.#give(to);
+    const extra = new Set(fs.readdirSync(to));
+    for (const entry of entries) {
+      const file = `${to}/${entry.name}`;
+      const exists = extra.delete(entry.name);
+      if (entry.isDirectory()) this.#restore(image, `${folder}/${entry.name}`);
+      else if (!exists || fs.lstatSync(file).mtimeMs !== 0) {
+        // Overwriting in place would make ext4 write the file to the disk.
+        if (exists) fs.unlinkSync(file);
+        fs.copyFileSync(`${from}/${entry.name}`, file, fs.constants.COPYFILE_EXCL);
+        // Any write changes this time.
+        fs.lutimesSync(file, 0, 0);
+        this.#give(file);
+      }
+    }
+    for (const name of extra) fs.rmSync(`${to}/${name}`, { recursive: true });
+  }
+}
+
+/**
+ * Returns `find()`, after `make()` if that is null. Of the processes that need the same thing in `folder`, one makes it
+ * while the others wait. `make` gets an empty directory, which it may rename.
+ */
+export function madeOnce<T>(folder: string, find: () => T | null, make: (scratch: string) => void): T | null {
+  const lock = path.join(folder, "lock");
+  const found = poll(() => {
+    const existing = find();
+    if (existing !== null) return existing;
+    fs.mkdirSync(folder, { recursive: true });
+    return tryLock(lock) ? null : undefined;
+  });
+  if (found !== null) return found;
+  const scratch = path.join(folder, `part-${process.pid}`);
+  try {
+    if (find() !== null) return find();
+    for (const name of fs.readdirSync(folder))
+      if (name !== "lock") fs.rmSync(path.join(folder, name), { recursive: true, force: true });
+    fs.mkdirSync(scratch);
+    make(scratch);
+    return find();
+  } finally {
+    for (const each of [scratch, lock]) fs.rmSync(each, { recursive: true, force: true });
+  }
+}
+
+/** Longer than anything takes to make: the process id of an older lock may belong to another process by now. */
+const LOCK_MS_MAX = 600_000;
+
+/** The lock is a symbolic link to the id of its holder. One of a dead process is removed. */
+function tryLock(lock: string): boolean {
+  try {
+    fs.symlinkSync(String(process.pid), lock);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+  }
+  try {
+    const holder = Number(fs.readlinkSync(lock));
+    const isStale = holder === process.pid || !isAlive(holder) || Date.now() - fs.lstatSync(lock).mtimeMs > LOCK_MS_MAX;
+    if (isStale) fs.unlinkSync(lock);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  }
+  return false;
+}
+
+export function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+}

@@ -1,0 +1,98 @@
+/** The server's settings: those that lock-step needs, and the timeouts, which Seedbed enforces in virtual time. */
+
+/** Postgres keeps the values of the timeouts under this prefix, where they have no effect. */
+export const INERT = "seedbed.";
+
+export const TIMEOUTS = [
+  "statement_timeout",
+  "lock_timeout",
+  "idle_in_transaction_session_timeout",
+  "idle_session_timeout",
+  "transaction_timeout",
+] as const;
+
+/** In microseconds; 0 is none. */
+export type Timeouts = { readonly [name in (typeof TIMEOUTS)[number]]?: number };
+
+/** A backend announces a lock wait in the log, after it has checked for a deadlock. */
+export const ANNOUNCING: { readonly [name: string]: string } = {
+  deadlock_timeout: "1ms",
+  log_lock_waits: "on",
+  log_min_messages: "log",
+  lc_messages: "C",
+  client_connection_check_interval: "0",
+};
+
+/** Nothing may run in the background, and nothing but the socket is open. */
+export const FIXED: { readonly [name: string]: string } = {
+  ...ANNOUNCING,
+  listen_addresses: "",
+  port: "5432",
+  log_destination: "stderr",
+  logging_collector: "off",
+  log_line_prefix: "%p ",
+  autovacuum: "off",
+  bgwriter_lru_maxpages: "0",
+  checkpoint_timeout: "1d",
+  max_wal_size: "4GB",
+  max_worker_processes: "0",
+  max_parallel_workers: "0",
+  max_logical_replication_workers: "0",
+  max_wal_senders: "0",
+  wal_level: "minimal",
+  synchronize_seqscans: "off",
+  fsync: "off",
+  ssl: "off",
+  unix_socket_directories: "..",
+  dynamic_shared_memory_type: "mmap",
+};
+
+export const DEFAULTS: { readonly [name: string]: string } = {
+  timezone: "UTC",
+  default_text_search_config: "pg_catalog.english",
+  jit: "off",
+  max_parallel_workers_per_gather: "0",
+  max_parallel_maintenance_workers: "0",
+  max_prepared_transactions: "10",
+  shared_buffers: "16MB",
+  full_page_writes: "off",
+  wal_init_zero: "off",
+  wal_recycle: "off",
+  shared_preload_libraries: "plpgsql",
+  log_min_error_statement: "panic",
+  log_checkpoints: "off",
+  update_process_title: "off",
+};
+
+const UNITS_US: { readonly [unit: string]: number } = { us: 1, ms: 1e3, s: 1e6, min: 6e7, h: 3.6e9, d: 8.64e10 };
+
+export function timeoutsOf(major: number): readonly (keyof Timeouts)[] {
+  return TIMEOUTS.filter((name) => name !== "transaction_timeout" || major >= 17);
+}
+
+/** The name under which the server keeps a setting that a program makes. */
+export function storedName(given: string, major: number): string {
+  const name = given.toLowerCase();
+  const isInert = Object.hasOwn(ANNOUNCING, name) || timeoutsOf(major).some((each) => each === name);
+  return isInert ? INERT + name : given;
+}
+
+/** Null for a value that Postgres would reject. */
+export function timeoutUs(value: string): number | null {
+  const [, number, unit = "ms"] = /^\s*(\d+\.?\d*(?:e\d+)?|\.\d+)\s*(us|ms|s|min|h|d)?\s*$/.exec(value) ?? [];
+  const ms = Math.round((Number(number) * UNITS_US[unit]!) / 1000);
+  return ms <= 0x7fff_ffff ? ms * 1000 : null;
+}
+
+/** The text of postgresql.conf. `given` has the flags `-c`. */
+export function configuration(given: readonly (readonly [string, string])[], major: number): string {
+  const own = [
+    ...timeoutsOf(major).map((name) => [name, "0"] as const),
+    ...Object.entries({ ...ANNOUNCING, deadlock_timeout: "1s" }),
+    ...given,
+  ].map(([name, value]) => [storedName(name, major), value] as const);
+  // Since version 18, other processes read the files by default.
+  const fixed = { ...FIXED, ...(major >= 18 ? { io_method: "sync" } : {}) };
+  const all = [...Object.entries(DEFAULTS), ...own, ...Object.entries(fixed)];
+  return all.map(([name, value]) => `${name} = '${value.replace(/['\\]/g, "$&$&")}'\n`).join("");
+}

@@ -1,0 +1,90 @@
+/** Messages of the Postgres protocol. Text is read and written as Latin-1, which keeps the bytes of any encoding. */
+
+export const PROTOCOL_3_0 = 196_608;
+export const SYNC: Buffer = message("S");
+export const FLUSH: Buffer = message("H");
+
+/** Each text ends with a zero byte. A number takes four bytes. */
+export function message(type: string, ...parts: readonly (string | number | Buffer)[]): Buffer {
+  const bytes = Buffer.concat([Buffer.from(`${type}\0\0\0\0`, "latin1"), ...parts.map(bytesOf)]);
+  bytes.writeInt32BE(bytes.length - type.length, type.length);
+  return bytes;
+}
+
+function bytesOf(part: string | number | Buffer): Buffer {
+  if (typeof part !== "number") return typeof part === "string" ? Buffer.from(`${part}\0`, "latin1") : part;
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(part);
+  return bytes;
+}
+
+export function typeOf(bytes: Buffer): string {
+  return String.fromCharCode(bytes[0]!);
+}
+
+/** Up to `count` texts from `offset` on. The body of a typed message starts at 5. */
+export function textsOf(bytes: Buffer, count: number = Infinity, offset: number = 5): string[] {
+  const texts: string[] = [];
+  for (let at = offset, end = bytes.indexOf(0, at); end >= 0 && texts.length < count; end = bytes.indexOf(0, at)) {
+    texts.push(bytes.toString("latin1", at, end));
+    at = end + 1;
+  }
+  return texts;
+}
+
+/** A field of an error or a notice, such as "C" for the SQLSTATE. */
+export function fieldOf(bytes: Buffer, code: string): string {
+  return (
+    textsOf(bytes)
+      .find((field) => field[0] === code)
+      ?.slice(1) ?? ""
+  );
+}
+
+export function withFields(bytes: Buffer, changes: { readonly [code: string]: string }): Buffer {
+  const changed = (field: string): string => (field[0]! in changes ? field[0]! + changes[field[0]!] : field);
+  return message(typeOf(bytes), ...textsOf(bytes).map((field) => field && changed(field)));
+}
+
+export function fatal(code: string, text: string): Buffer {
+  return message("E", "SFATAL", "VFATAL", `C${code}`, `M${text}`, "");
+}
+
+/** The first column of a DataRow; empty for NULL. */
+export function firstValue(row: Buffer): string {
+  return row.toString("latin1", 11, 11 + Math.max(0, row.readInt32BE(7)));
+}
+
+/** Text of the protocol, as a person reads it. */
+export function decoded(text: string): string {
+  return Buffer.from(text, "latin1").toString();
+}
+
+export function encoded(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+/** Cuts a stream into messages. */
+export class Framer {
+  #chunks: Buffer[] = [];
+  #size = 0;
+  #needed = 0;
+
+  add(bytes: Uint8Array): void {
+    this.#chunks.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+    this.#size += bytes.length;
+  }
+
+  /** Null while the next one is incomplete. A startup message has no type. Throws RangeError for an invalid length. */
+  next(typeBytes: 0 | 1 = 1, lengthMax: number = 1 << 30): Buffer | null {
+    if (this.#size < Math.max(this.#needed, typeBytes + 4)) return null;
+    const bytes = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
+    const length = bytes.readInt32BE(typeBytes);
+    if (length < (typeBytes === 0 ? 8 : 4) || length > lengthMax) throw new RangeError("invalid message length");
+    const end = typeBytes + length;
+    this.#needed = end > bytes.length ? end : 0;
+    const rest = end > bytes.length ? bytes : bytes.subarray(end);
+    [this.#chunks, this.#size] = [rest.length === 0 ? [] : [rest], rest.length];
+    return end > bytes.length ? null : bytes.subarray(0, end);
+  }
+}
