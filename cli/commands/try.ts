@@ -12,13 +12,14 @@ import { progressReporter, type Reporter, type Terminal } from "../report/report
 import { counted } from "../report/style.ts";
 import { restartLines, untestedLines } from "../report/untested.ts";
 import { makeTerminal } from "../terminal.ts";
-import { refusalIn } from "../try/engine.ts";
+import { EngineChoice, refusalIn } from "../try/engine.ts";
 import { memoryLines } from "../try/found.ts";
 import { type PrepareArguments, prepare } from "../try/prepare.ts";
 import { campaignWithShrinking } from "./campaign.ts";
 import { explainCommand } from "./explain.ts";
 
 export type TryArguments = PrepareArguments & {
+  readonly engine?: string | undefined;
   readonly seeds?: string | undefined;
   readonly base?: string | undefined;
   readonly workers?: string | undefined;
@@ -34,12 +35,17 @@ const FAILURES_MAX = "1";
 const DURABLE = "remembers";
 
 export function tryCommand(args: TryArguments): Promise<number> {
-  return tryOnce(args, makeTerminal(args), null);
+  return tryOnce(args, makeTerminal(args), new EngineChoice(args.engine), false);
 }
 
-/** `refused`: why the first campaign had to leave Seedbed's SQL engine. */
-async function tryOnce(args: TryArguments, terminal: Terminal, refused: string | null): Promise<number> {
-  const { scenario, retention, isFailing, lacksWrites } = prepare(args, terminal, refused);
+/** `isRepeated`: an earlier campaign had to leave its engine. */
+async function tryOnce(
+  args: TryArguments,
+  terminal: Terminal,
+  choice: EngineChoice,
+  isRepeated: boolean,
+): Promise<number> {
+  const { scenario, retention, isFailing, lacksWrites } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   terminal.err("injecting faults …\n");
@@ -58,17 +64,19 @@ async function tryOnce(args: TryArguments, terminal: Terminal, refused: string |
   const kinds = new FailureKinds();
   let refusal = null as string | null;
   const endsAt = (properties: readonly PropertyResult[]): boolean => {
-    refusal ??= refusalIn(properties);
+    if (choice.canFallBack) refusal ??= refusalIn(properties);
     return refusal !== null;
   };
   const reporter = briefly(terminal, kinds, () => refusal !== null);
   const { exitCode, shrunk } = await campaignWithShrinking(campaign, [reporter], { ...wanted, endsAt });
-  if (refusal !== null && refused === null) {
-    terminal.out("Seedbed's SQL engine could not serve a run: starting again with PGlite\n");
+  if (refusal !== null) {
+    const { name, engine } = choice;
+    choice.fallBack(refusal);
+    terminal.out(`${name} could not serve a run: starting again with ${choice.name}\n`);
     for (const { signature } of kinds.list())
-      terminal.out(`  another run failed (${signature}); to see it again, set engine: "seedbed" in ${scenario}\n`);
+      terminal.out(`  another run failed (${signature}); to see it again, set engine: "${engine}" in ${scenario}\n`);
     forgetUserFile(scenario);
-    return tryOnce(args, terminal, refusal);
+    return tryOnce(args, terminal, choice, true);
   }
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);

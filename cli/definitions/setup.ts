@@ -16,6 +16,7 @@ export const STARTING: CommandGroup = {
         files: list("a project file or directory that the programs read"),
         env: list("an environment variable in addition to .env: NAME=value"),
         durable: toggle("also check that no acknowledged write is lost"),
+        engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
         seeds: text("number of runs (default 30)"),
         base: BASE,
         workers: WORKERS,

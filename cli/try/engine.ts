@@ -1,27 +1,80 @@
 /** Which engine `try` uses for Postgres, and what it says about it. */
 import type { PropertyResult } from "../../run/result.ts";
-import type { Looked } from "../../run/services/look/looked.ts";
+import type { Looked, PostgresEngine } from "../../run/services/look/looked.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/installed.ts";
 import { requirePackages } from "../../runtime/packages.ts";
-import { SQL_ENGINE } from "../../runtime/undecided.ts";
+import { POSTGRES, SQL_ENGINE } from "../../runtime/undecided.ts";
 
-/** Why Seedbed's SQL engine could not serve this run; null if it could. */
+/** In the order of preference. */
+const ENGINES = ["installed", "seedbed", "pglite"] as const;
+
+const NAMES = { installed: "the installed Postgres", seedbed: "Seedbed's SQL engine", pglite: "PGlite" };
+
+export class EngineChoice {
+  #engine: PostgresEngine;
+  /** Why the earlier ones could not serve the application. */
+  readonly #refusals: string[] = [];
+  readonly #isGiven: boolean;
+
+  /** There is no fallback from an engine that the user has named. */
+  constructor(given: string | undefined) {
+    const named = ENGINES.find((engine) => engine === given);
+    if (named !== given) throw new UsageError(`--engine must be installed, seedbed or pglite, not ${quoted(given)}.`);
+    this.#isGiven = given !== undefined;
+    this.#engine = named ?? (installedPostgres() === null ? "seedbed" : "installed");
+  }
+
+  get engine(): PostgresEngine {
+    return this.#engine;
+  }
+
+  get name(): string {
+    return NAMES[this.#engine];
+  }
+
+  get canFallBack(): boolean {
+    return !this.#isGiven && this.#engine !== "pglite";
+  }
+
+  /** Moves on to the next engine. Throws UsageError, with the refusal, if there is none. */
+  fallBack(refusal: string): void {
+    if (!this.canFallBack) throw new UsageError(`${refusal}.\nWithout --engine, try goes on with another engine.`);
+    this.#refusals.push(refusal);
+    this.#engine = ENGINES[ENGINES.indexOf(this.#engine) + 1]!;
+    const better = installedPostgres() === null ? `A real Postgres can serve it. ${INSTALL_POSTGRES}\n` : "";
+    if (this.#engine === "pglite")
+      requirePackages(`${this.#refusals.join(".\n")}.\n${better}The fallback to PGlite`, ["@electric-sql/pglite"]);
+  }
+
+  lines({ hosts }: Looked): readonly string[] {
+    if (!Object.values(hosts).some((host) => "server" in host && host.server === "postgres")) return [];
+    const installed = installedPostgres();
+    const because = this.#refusals.length === 0 ? null : `, because ${this.#refusals.join(", and ")}`;
+    const advice = installed === null ? [`  A real Postgres has all SQL and its own locks. ${INSTALL_POSTGRES}`] : [];
+    if (this.#engine === "installed")
+      return [
+        `Postgres is a private server of the installed version ${installed!.version}: transactions overlap, with real locks`, // it has served the probe
+        "  It has no disk faults, and lost updates need an invariant. --engine seedbed has both, but less SQL.",
+      ];
+    if (this.#engine === "seedbed")
+      return [
+        `Postgres is Seedbed's SQL engine${because ?? ": transactions overlap, and runs are checked for lost updates"}`,
+        "  It refuses triggers, functions and other SQL outside of its subset.",
+        ...advice,
+      ];
+    return [
+      `Postgres is PGlite${because ?? ""}`,
+      "  With PGlite transactions never overlap, so lost updates, write skew and deadlocks cannot show.",
+      ...advice,
+    ];
+  }
+}
+
+/** Why the engine could not serve this run; null if it could. */
 export function refusalIn(properties: readonly PropertyResult[]): string | null {
-  return (
-    properties.find(({ name, verdict }) => name === SQL_ENGINE && verdict === "unknown")?.reason.split("\n")[0] ?? null
+  const refused = properties.find(
+    ({ name, verdict }) => [SQL_ENGINE, POSTGRES].includes(name) && verdict === "unknown",
   );
-}
-
-/** Throws PackageError, with the refusal, if there is no PGlite to fall back to. */
-export function requireFallback(refusal: string): void {
-  requirePackages(`${refusal}.\nThe fallback to PGlite`, ["@electric-sql/pglite"]);
-}
-
-export function engineLines({ hosts }: Looked, refusal: string | null): readonly string[] {
-  if (!Object.values(hosts).some((host) => "server" in host && host.server === "postgres")) return [];
-  if (refusal === null)
-    return ["Postgres is Seedbed's SQL engine: transactions overlap, and runs are checked for lost updates"];
-  return [
-    `Postgres is PGlite, because ${refusal}`,
-    "  With PGlite transactions never overlap, so lost updates, write skew and deadlocks cannot show.",
-  ];
+  return refused?.reason.split("\n")[0] ?? null;
 }

@@ -9,7 +9,7 @@ import { pairs } from "../arguments.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "./clients.ts";
 import { draftOf } from "./draft.ts";
-import { engineLines, requireFallback } from "./engine.ts";
+import type { EngineChoice } from "./engine.ts";
 import { Environment } from "./environment.ts";
 import {
   failingAdvice,
@@ -47,8 +47,13 @@ export type Prepared = {
   readonly lacksWrites?: boolean;
 };
 
-/** `refused`: why an earlier campaign had to leave Seedbed's SQL engine. Throws UsageError if there is nothing to test. */
-export function prepare(args: PrepareArguments, terminal: Terminal, refused: string | null = null): Prepared {
+/** `isRepeated`: an earlier campaign had to leave its engine. Throws UsageError if there is nothing to test. */
+export function prepare(
+  args: PrepareArguments,
+  terminal: Terminal,
+  choice: EngineChoice,
+  isRepeated: boolean,
+): Prepared {
   const project = projectOf(args.programs, process.cwd());
   const { stem } = project;
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
@@ -69,23 +74,21 @@ export function prepare(args: PrepareArguments, terminal: Terminal, refused: str
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false };
   }
-  if (refused === null) say(environment.notices);
+  if (!isRepeated) say(environment.notices);
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
-  let refusal = refused;
   const look = (setup: Setup): Looked => {
-    if (refusal !== null) requireFallback(refusal);
-    const request = { programs, ...setup, client: given, usesOwnEngine: refusal === null };
+    const request = { programs, ...setup, client: given, engine: choice.engine };
     const found = (isNumbered ? lookAtNumbered : lookAt)(request);
     if (!("refusal" in found)) return found;
-    refusal = found.refusal;
+    choice.fallBack(found.refusal);
     return look(setup);
   };
   const first = look({ setup: steps });
   const { setup, ...looked } =
     steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say });
   const advice = postgresLines(looked);
-  const engine = engineLines(looked, refusal);
+  const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {
     say(engine);
     throw new UsageError([...troubleLines(looked), ...advice].join("\n"));

@@ -9,13 +9,21 @@ import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer, withFile } from "./definition.ts";
+import {
+  type Application,
+  DEFAULT_FAULTS,
+  hasInstalledEngine,
+  hasOwnEngine,
+  isServer,
+  withFile,
+} from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { Supervisor } from "./supervisor.ts";
+import { templateOf } from "./template.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 import { writeFloors } from "./writes.ts";
 
@@ -49,12 +57,15 @@ export function application(definition: Application): Scenario {
   const channels = findsLostUpdates ? [ACCESS] : [];
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
-    if (!states.has(context))
-      states.set(context, { supervisor: new Supervisor(layout, setup, { servers: channels }), busyClients: new Set() });
+    if (!states.has(context)) {
+      const supervisor = new Supervisor(layout, setup, { servers: channels }, templateOf(layout, setup));
+      states.set(context, { supervisor, busyClients: new Set() });
+    }
     return states.get(context)!;
   };
   const client = clientOf(whole, layout, { startupUs, settleUs });
   const hasServers = programs.length < layout.nodes.length;
+  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !hasInstalledEngine(host));
   return scenario({
     name,
     title,
@@ -82,8 +93,8 @@ export function application(definition: Application): Scenario {
       kinds,
       killsClients: true,
       intensityPerMille: hasServers ? 1_000 : 2_000,
-      // Servers sync every write; a program may never touch its disk.
-      points: { message: ["stream"], disk: hasServers ? ["sync", "sync-done"] : [] },
+      // Emulators sync every write; a program may never touch its disk.
+      points: { message: ["stream"], disk: hasSyncs ? ["sync", "sync-done"] : [] },
       timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers, hasLongOutages }),
     },
     watch: (control, context, { hasMonitors }) => {

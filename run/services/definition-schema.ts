@@ -4,9 +4,11 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
+import { needsDisk } from "../undecided.ts";
 import {
   type Application,
   fileOf,
+  hasInstalledEngine,
   hasOwnEngine,
   isServer,
   type ProgramHost,
@@ -31,7 +33,7 @@ const strings = z.record(text, z.string());
 
 const server = z.strictObject({
   server: z.enum(["postgres", "redis", "etcd"]),
-  engine: z.enum(["pglite", "seedbed"]).optional(),
+  engine: z.enum(["pglite", "seedbed", "installed"]).optional(),
   at: at.optional(),
   argv: texts.optional(),
 });
@@ -64,6 +66,7 @@ const invariant = z.strictObject({
   sql: text.optional(),
   redis: z.array(z.string()).min(1).optional(),
   database: z.int().min(0).optional(),
+  inDatabase: text.optional(),
   on: text.optional(),
   holds: anyFunction.optional(),
 });
@@ -126,12 +129,15 @@ export function requireApplication(definition: Application): void {
   requireQueries(definition, complain);
 }
 
-function requireHosts({ hosts, findsLostUpdates }: Application, complain: Complain): void {
+function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, complain: Complain): void {
   const names = Object.keys(hosts);
   if (names.length > HOSTS_MAX) complain("hosts", `at most ${HOSTS_MAX} are supported, found ${names.length}.`);
   if (Object.values(hosts).every(isServer)) complain("hosts", 'has no program, such as api: { entry: "./server.js" }.');
   if (findsLostUpdates === true && !Object.values(hosts).some(hasOwnEngine))
     complain("findsLostUpdates", 'needs a postgres server with engine: "seedbed".');
+  const ofDisks = faults.find(needsDisk);
+  if (ofDisks !== undefined && Object.values(hosts).some(hasInstalledEngine))
+    complain("faults", `${ofDisks} cannot apply to an installed Postgres.`, 'Leave it out, or use engine: "seedbed".');
   const addresses = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {
     if (path.includes(name)) complain(`hosts.${name}.after`, `${[...path, name].join(" waits for ")}.`);
@@ -189,12 +195,16 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
     if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
     demand("setup", "postgres");
   }
-  invariants.forEach(({ sql, redis, database, on, holds }, i) => {
+  invariants.forEach(({ sql, redis, database, inDatabase, on, holds }, i) => {
     const path = `invariants[${i}]`;
     const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];
     if (kinds.length === 0) complain(path, "needs sql or redis.");
     for (const kind of kinds) demand(path, kind);
     if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
+    const asked = Object.entries(hosts).filter(([name]) => kindOf(name) === "postgres");
+    const [, server] = asked.find(([name]) => name === on) ?? asked[0] ?? [];
+    if (inDatabase !== undefined && (sql === undefined || !hasInstalledEngine(server!)))
+      complain(path, 'has inDatabase, which applies only to sql on a server with engine: "installed".');
     if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
     if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
       complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);

@@ -16,7 +16,7 @@ export type Duration = string;
 /** One of Seedbed's emulators. */
 export type ServerHost = {
   readonly server: "postgres" | "redis" | "etcd";
-  /** For Postgres: "seedbed" is Seedbed's own SQL engine, whose transactions overlap. Default: "pglite". */
+  /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
   readonly at?: readonly string[];
@@ -86,6 +86,8 @@ export type Invariant = {
   readonly redis?: readonly string[];
   /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
   readonly database?: number;
+  /** The database of an installed Postgres. Default: the first one that the programs have connected to. */
+  readonly inDatabase?: string;
   /** The server to ask. Default: the first one of its kind. */
   readonly on?: string;
   /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */
@@ -157,6 +159,10 @@ export function withFile(step: SetupStep, change: (file: string) => string): Set
 /** Whether the host runs Seedbed's own SQL engine. */
 export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.engine === "seedbed";
+}
+
+export function hasInstalledEngine(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.engine === "installed";
 }
 
 /** The method and path of a request's name; null if it has another form. */

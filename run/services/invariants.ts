@@ -6,10 +6,10 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import { type FinalState, hasOwnEngine, type Invariant, type ProgramHost, type Row } from "./definition.ts";
+import type { FinalState, Invariant, ProgramHost, Row, ServerHost } from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { askRedis } from "./redis-query.ts";
-import { ROWS_MAX, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
+import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
 
 /** The `f` of the operation; its `key` is the invariant's name. */
 export const QUERY = "invariant";
@@ -17,15 +17,20 @@ export const QUERY = "invariant";
 /** `seen` counts the rows and values that the queries read. */
 type Queried = { rows: readonly Row[]; reply: PlainJson; seen: number; error?: string };
 
+const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
 const ROWS_SHOWN = 5;
 const LINE_MAX = 300;
 
-export async function query(host: Host, layout: Layout, { sql, redis, on, database }: Invariant): Promise<Queried> {
+export async function query(
+  host: Host,
+  layout: Layout,
+  { sql, redis, on, database, inDatabase }: Invariant,
+): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
   if (sql !== undefined) {
     const server = layout.server("postgres", on);
-    const select = hasOwnEngine(layout.replicasOf(server.host)[0]!.definition) ? selectOnOwnEngine : selectOnPglite;
-    const answer = await select(host, server, sql);
+    const { engine = "pglite" } = layout.replicasOf(server.host)[0]!.definition as ServerHost;
+    const answer = await SELECTS[engine](host, server, sql, inDatabase);
     if ("error" in answer) return { ...found, error: `Postgres rejected the query: ${answer.error}` };
     if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
     Object.assign(found, answer);

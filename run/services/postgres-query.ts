@@ -10,8 +10,9 @@ export type PostgresAnswer =
 
 const PROTOCOL_3_0 = 196_608;
 
-export function askPostgres(host: Host, to: Address, sql: string): Promise<PostgresAnswer> {
-  const startup = framed("", Buffer.concat([int32(PROTOCOL_3_0), Buffer.from("user\0postgres\0\0")]));
+export function askPostgres(host: Host, to: Address, sql: string, database?: string): Promise<PostgresAnswer> {
+  const named = database === undefined ? "" : `database\0${database}\0`;
+  const startup = framed("", Buffer.concat([int32(PROTOCOL_3_0), Buffer.from(`user\0postgres\0${named}\0`)]));
   return exchange(host, to, Buffer.concat([startup, framed("Q", Buffer.from(`${sql}\0`))]), parsePostgresAnswer);
 }
 

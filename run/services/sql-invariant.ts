@@ -1,7 +1,7 @@
 /** The query of an invariant: its rows as JSON, and how many rows the tables that it reads have. */
 import type { Address, Host } from "../../sim/host.ts";
 import type { Row } from "./definition.ts";
-import { askPostgres } from "./postgres-query.ts";
+import { askPostgres, type PostgresAnswer } from "./postgres-query.ts";
 
 /** A query for violations returns nothing from an empty table either. `seen` tells which it is. */
 export type Selected = { readonly rows: readonly Row[]; readonly seen: number } | { readonly error: string };
@@ -10,12 +10,25 @@ type PlanNode = { readonly [field: string]: unknown; readonly Plans?: readonly P
 
 export const ROWS_MAX = 10_000;
 
+export function selectOnPglite(host: Host, server: Address, sql: string): Promise<Selected> {
+  return selectWithPlan(sql, "", (text) => askPostgres(host, server, text));
+}
+
+/** Its plans must hold nothing that is measured in real time. */
+export function selectOnInstalled(host: Host, server: Address, sql: string, database?: string): Promise<Selected> {
+  return selectWithPlan(sql, "SUMMARY OFF, BUFFERS OFF, ", (text) => askPostgres(host, server, text, database));
+}
+
 /** Counts the rows in a plan with sequential scans. */
-export async function selectOnPglite(host: Host, server: Address, sql: string): Promise<Selected> {
+async function selectWithPlan(
+  sql: string,
+  options: string,
+  ask: (sql: string) => Promise<PostgresAnswer>,
+): Promise<Selected> {
   const select = `SELECT row_to_json(invariant) FROM ${subquery(sql)} LIMIT ${ROWS_MAX + 1}`;
   const scans = "SET LOCAL enable_indexscan = off; SET LOCAL enable_bitmapscan = off";
-  const explain = `EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) ${select}`;
-  const answer = await askPostgres(host, server, `BEGIN READ ONLY; ${scans}; ${explain}; ${select}; COMMIT`);
+  const explain = `EXPLAIN (ANALYZE, TIMING OFF, ${options}FORMAT JSON) ${select}`;
+  const answer = await ask(`BEGIN READ ONLY; ${scans}; ${explain}; ${select}; COMMIT`);
   if ("error" in answer) return answer;
   const [plan, ...rows] = answer.rows.map(([value]) => JSON.parse(value!));
   return { rows, seen: rowsScanned(plan[0].Plan) };

@@ -8,6 +8,7 @@ import { runAs } from "../../runtime/guards.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { installedEngine } from "../../runtime/guests/servers/postgres/program.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
@@ -16,6 +17,7 @@ import { fileOf, isServer, type ProgramHost, type ServerHost, type SetupStep } f
 import type { Layout, Node } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
+import type { Template } from "./template.ts";
 
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
@@ -46,14 +48,18 @@ export class Supervisor {
   readonly #backingOff: Set<string> = new Set();
   readonly #channels: readonly string[];
   readonly #programChannels: readonly string[];
-  #setupDone = 0;
+  readonly #template: Template | undefined;
+  #setupDone: number;
 
   /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
   constructor(
     layout: Layout,
     setup: readonly SetupStep[],
     channels: { readonly servers?: readonly string[]; readonly programs?: readonly string[] },
+    template?: Template,
   ) {
+    this.#template = template;
+    this.#setupDone = template?.steps ?? 0;
     this.#channels = channels.servers ?? [];
     this.#programChannels = channels.programs ?? [];
     this.#layout = layout;
@@ -81,15 +87,23 @@ export class Supervisor {
   programOf(node: Node, dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns): Program {
     const { definition, name } = node;
     if (isServer(definition)) {
-      const server = serverOf(definition, this.#channels);
-      return (host) => server(hostWith(host, { net: this.#listening(node, host.net) }));
+      const { folder, programs = {} } = this.#template ?? {};
+      const server = serverOf(definition, this.#channels, folder && path.join(folder, name));
+      return (host) => {
+        for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);
+        return server(hostWith(host, { net: this.#listening(node, host.net) }));
+      };
     }
     const { entry, env = {}, argv = [], files = [], preload = [], seesProject = true } = definition;
     const channels = this.#programChannels;
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
     const main = guest(entry, { ...options, ...placeOf(entry, definition) });
     const isFirst = this.#layout.programs[0] === node;
-    const steps = isFirst ? this.#setup.map((step) => this.#stepOf(step, definition, dns)) : [];
+    const steps = isFirst
+      ? this.#setup.map((step, i) =>
+          i < (this.#template?.steps ?? 0) ? undefined : this.#stepOf(step, definition, dns),
+        )
+      : [];
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
     const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
     const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
@@ -213,7 +227,8 @@ function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions,
   return { ...given, cwd: folder !== null && isWithin(folder, project.root) ? project.guestPath(folder)! : GUEST_ROOT };
 }
 
-function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[]): Program {
+function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[], image?: string): Program {
+  if (engine === "installed") return installedEngine({ argv }, image);
   if (engine === "seedbed") return postgres({ engine, argv, channels });
   if (server === "postgres") return postgres({ argv });
   if (server === "etcd") return etcd({ argv });

@@ -1,7 +1,7 @@
 /** The operations of an application: bursts of requests, and after healing the invariants and one of each request. */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../scenario.ts";
-import { type Application, hasOwnEngine, routeOf } from "./definition.ts";
+import { type Application, hasInstalledEngine, hasOwnEngine, routeOf } from "./definition.ts";
 import type { ClientRequest } from "./http-client.ts";
 import { wordOf } from "./http-request.ts";
 import { QUERY } from "./invariants.ts";
@@ -40,7 +40,8 @@ export function drawOperations(
   if (names.length === 0) return [];
   const reads = names.filter((f) => routeOf(f)?.method === "GET");
   const writes = names.filter((f) => !reads.includes(f));
-  const contended = writes.length > 0 && Object.values(hosts).some(hasOwnEngine) ? random.pick(writes) : null;
+  const overlaps = Object.values(hosts).some((host) => hasOwnEngine(host) || hasInstalledEngine(host));
+  const contended = writes.length > 0 && overlaps ? random.pick(writes) : null;
   const bursts = Math.ceil(count / (2 * clients.length));
   const gapUsMax = Math.max(1, Math.floor((3 * Math.max(0, settings.chaosUs - startupUs)) / (2 * bursts)));
   const operations: PlannedOperation[] = [];

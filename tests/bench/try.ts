@@ -11,6 +11,7 @@ import { processorMs } from "../../runtime/spawn.ts";
 import { readPage } from "../docs/pages.ts";
 import { plainEnv, stage } from "../package/pack.ts";
 import { row } from "./measure.ts";
+import { benchPostgresEngines } from "./postgres-engines.ts";
 
 const PACKAGES = [
   ...["@hono/node-server@2.1.13", "dotenv@18.0.10", "hono@4.13.28", "kysely@0.28.21", "pg@8.23.1", "zod@4.6.7"],
@@ -26,7 +27,9 @@ export async function benchTry(): Promise<void> {
   if (process.platform !== "linux") return row("skipped", "", "it reads /proc, which only Linux has");
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
-    await measure(installed(folder));
+    const project = installed(folder);
+    await measure(project);
+    benchPostgresEngines(project);
   } finally {
     fs.rmSync(folder, { recursive: true });
   }
@@ -53,10 +56,11 @@ function installed(folder: string): string {
 /** The first command in a project: nothing is compiled, and Postgres has no image yet. */
 async function measure(project: string): Promise<void> {
   const words = ["node_modules/seedbed/dist/cli/main.js", "try", "--base", "bench", "--workers", "2"];
+  const env = { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" };
   const load = os.loadavg()[0]!;
   const startMs = performance.now();
   const seconds = (): string => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
-  const child = spawn(process.execPath, words, { cwd: project, env: plainEnv(), stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, words, { cwd: project, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   const begun = new Map<string, string>();
   for (const stream of [child.stdout, child.stderr])

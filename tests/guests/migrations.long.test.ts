@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { EngineChoice } from "../../cli/try/engine.ts";
 import { prepare } from "../../cli/try/prepare.ts";
 import { folderWith } from "../../cli/try/project.fixture.ts";
 import { EXIT } from "../../runtime/errors.ts";
@@ -61,7 +62,12 @@ function probed(files) {
   process.chdir(projectWith(files));
   let output = "";
   const terminal = { out: (text) => (output += text), err: () => {}, command: String };
-  prepare({ programs: [], replicas: [], env: [], setup: [], files: [], durable: false }, terminal);
+  prepare(
+    { programs: [], replicas: [], env: [], setup: [], files: [], durable: false },
+    terminal,
+    new EngineChoice(undefined),
+    false,
+  );
   return output;
 }
 

@@ -14,7 +14,7 @@ test.each([
 ])("the probe takes nested routes with computed paths from the running framework: %s %s", async (file, argument) => {
   const entry = fileURLToPath(new URL(`./programs/routes/${file}`, import.meta.url));
   const programs = { api: { entry, argv: [argument] } };
-  expect(await look({ programs, setup: [], client: null, usesOwnEngine: true })).toMatchObject({
+  expect(await look({ programs, setup: [], client: null, engine: "seedbed" })).toMatchObject({
     trouble: null,
     spoken: {
       api: {

@@ -22,10 +22,15 @@ export function stage(staged: string): void {
   fs.cpSync(path.join(repository, "tla", "specs"), path.join(staged, "tla", "specs"), { recursive: true });
 }
 
-/** Without what vitest and npm run put there, and without colour. */
+/** Without what vitest and npm run put there, without colour, and as on a machine without Postgres. */
 export function plainEnv(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) => !/^(npm_|VITEST|NODE_OPTIONS$|NODE_ENV$|TEST$|FORCE_COLOR$|GITHUB_ACTIONS$|CI$)/i.test(name),
   );
-  return { ...Object.fromEntries(kept), NO_COLOR: "1", npm_config_update_notifier: "false" };
+  return {
+    ...Object.fromEntries(kept),
+    NO_COLOR: "1",
+    npm_config_update_notifier: "false",
+    SEEDBED_POSTGRES_BIN: "none",
+  };
 }

@@ -1,5 +1,6 @@
 /** The run of a service as its page shows it: requests with their responses, log lines and faults. */
 import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
+import { REPLY, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, exchangesOf } from "../story/exchanges.ts";
 import { NOT_SYNCED } from "../story/lost-data.ts";
@@ -27,7 +28,10 @@ export function serviceOf(
   { from, to }: { readonly from: number; readonly to: number },
 ): PageService | null {
   const exchanges = exchangesOf(trace);
-  const reportsState = trace.some(({ action, data }) => action === "host.observe" && data!["observed"] !== ACCESS);
+  const reportsState = trace.some(
+    ({ action, data }) =>
+      action === "host.observe" && data!["observed"] !== ACCESS && data!["observed"] !== WITHOUT_DISK,
+  );
   if (exchanges.length === 0 || reportsState) return null;
   const clients = new Set(trace.filter(({ action }) => action === "client.invoke").map(({ host }) => host));
   const polling = pollingIn(exchanges, clients);
@@ -64,7 +68,7 @@ export function serviceOf(
     return [row];
   });
   const others = trace.slice(from, to).flatMap((record, i) => {
-    const text = TOLD.test(record.action) ? textOf(record) : "";
+    const text = TOLD.test(record.action) && record.data?.["message"] !== REPLY ? textOf(record) : "";
     return told.get(from + i) ?? (text === "" ? [] : [rowAt(from + i, text)]);
   });
   const activity = [...exchanges.map((each) => told.get(each) ?? rowOf(each)), ...others]

@@ -21,6 +21,7 @@ import {
 import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } from "./exchanges.ts";
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
+import { lockWaitMarks } from "./lock-waits.ts";
 import { lastLossIn, lostDataLines } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
@@ -98,11 +99,12 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
   const suspects = [...marks.keys(), ...unanswered, ...repeated];
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
   const values = [...tellingOf(weights).keys()];
+  const waits = lockWaitMarks(trace, chosen, end ?? trace.length);
   const lines: Line[] = [
-    ...chosen.map((each) => ({
+    ...[...new Set([...chosen, ...all.filter(({ at }) => waits.has(at))])].map((each) => ({
       at: each.at,
       text: exchangeText(withCode(each, all), values),
-      mark: marks.get(each) ?? "",
+      mark: [marks.get(each), waits.get(each.at)].filter(Boolean).join("; "),
     })),
     ...faultLines(failure, near),
     ...logLines(failure, weights, chosen),

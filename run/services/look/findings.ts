@@ -23,10 +23,10 @@ export class Findings {
   readonly unserved: Set<string> = new Set();
   readonly #servers: Map<string, ServerHost> = new Map();
   readonly #programs: Map<string, ProgramHost>;
-  readonly #usesOwnEngine: boolean;
+  readonly #engine: LookRequest["engine"];
 
-  constructor({ programs, usesOwnEngine, postgresAt }: LookRequest) {
-    this.#usesOwnEngine = usesOwnEngine;
+  constructor({ programs, engine, postgresAt }: LookRequest) {
+    this.#engine = engine;
     this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
     if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
   }
@@ -84,7 +84,7 @@ export class Findings {
     const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
     this.#servers.set(name, {
       server,
-      ...(server === "postgres" && this.#usesOwnEngine ? { engine: "seedbed" } : {}),
+      ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
       ...(address === `${name}:${SERVER_PORTS[server]}` ? {} : { at: [address] }),
     });
   }
@@ -95,7 +95,7 @@ export class Findings {
     let isNew = false;
     for (const [name, host] of this.#servers) {
       const added = flags.filter((flag) => !host.argv?.includes(flag));
-      if (this.#usesOwnEngine || host.server !== "postgres" || added.length === 0) continue;
+      if (this.#engine !== "pglite" || host.server !== "postgres" || added.length === 0) continue;
       this.#servers.set(name, { ...host, argv: [...(host.argv ?? []), ...added] });
       isNew = true;
     }

@@ -1,8 +1,10 @@
 /** What `seedbed try` learns of an application before it injects faults: the types that pass between its processes. */
 import type { PlainJson } from "../../../checkers/history.ts";
+import type { PostgresEngine } from "../../../runtime/guests/index.ts";
 import type { Application, ProgramHost, SetupStep } from "../definition.ts";
 
 export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
+export type { PostgresEngine };
 export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, withFile } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
@@ -48,14 +50,13 @@ export type LookRequest = {
   readonly postgresAt?: string;
   /** A program that uses the service, where there is one: then nothing is guessed. */
   readonly client: string | null;
-  /** Whether Postgres is Seedbed's SQL engine, and not PGlite. */
-  readonly usesOwnEngine: boolean;
+  readonly engine: PostgresEngine;
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
 export type Missing = { readonly address: string; readonly protocol: string | null };
 
-/** Why Seedbed's SQL engine could not serve the application. */
+/** Why the engine of Postgres could not serve the application. */
 export type Refused = { readonly refusal: string };
 
 /** The names of the tables that were created in Postgres, and of those that a statement missed. */

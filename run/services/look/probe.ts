@@ -11,6 +11,7 @@ import { hostWith } from "../connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../supervisor.ts";
+import { templateOf } from "../template.ts";
 import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "./frameworks/fastify.ts";
 import { TableCensus } from "./tables.ts";
@@ -42,7 +43,7 @@ export class Probe {
   readonly tables: TableCensus = new TableCensus();
   /** When the last program started, or first listened. */
   readyUs = 0;
-  /** Why Seedbed's SQL engine could not serve the application. The world stops then. */
+  /** Why the engine of Postgres could not serve the application. The world stops then. */
   refusal: string | null = null;
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
@@ -53,7 +54,12 @@ export class Probe {
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
-    this.#supervisor = new Supervisor(this.layout, setup, { programs: [MODULE_LOADED, FASTIFY_CHANNEL] });
+    this.#supervisor = new Supervisor(
+      this.layout,
+      setup,
+      { programs: [MODULE_LOADED, FASTIFY_CHANNEL] },
+      templateOf(this.layout, setup),
+    );
     this.#missing = missing;
     this.#stepCount = setup.length;
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
