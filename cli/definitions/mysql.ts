@@ -25,7 +25,7 @@ function operation(
 
 export const MYSQL: Command = {
   name: "mysql",
-  summary: "manage the replicas and shards of MySQL or MariaDB servers",
+  summary: "manage the replicas and shards of MySQL or MariaDB",
   subcommands: [
     command({
       name: "init",
