@@ -190,6 +190,6 @@ test("a voter that is being removed, and has missed the split that founded its r
     control.kill(other);
     heal();
     control.boot(absent);
-    await until(() => serving()[2]?.state!.underWay === null);
+    await until(() => serving()[2]?.state?.underWay === null);
     expect(await ask(({ add }) => add("x", 1))).toBe(1);
   }));
