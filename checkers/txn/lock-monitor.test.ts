@@ -35,6 +35,17 @@ const DEADLOCK = [wait("t", "k"), locker("t", { kind: "deadlock" })];
 const LOST = locker("s", { kind: "lost", key: null, isUnconfirmed: false });
 const WRITTEN = drop({ cause: "written", by: "t/1" });
 const CAUSE = "lost-lock-has-cause";
+const OWN: readonly Event[] = [
+  tenure("n"),
+  ["txn.lock-table", { kind: "granted", session: "s", number: 1 }],
+  locker("s", { kind: "granted", number: 1, txn: "", key: "k", mode: "share", isWrite: false, value: null }),
+];
+const ASKED = step("s", { kind: "commit", writes: [{ key: "j", value: "v" }] });
+const giveUp = (isUnconfirmed: boolean): Event[] => [
+  locker("s", { kind: "lost", key: "k", isUnconfirmed }),
+  locker("s", { kind: "released", numbers: [1] }),
+];
+const MOVED = [tenure("m"), ...giveUp(false)];
 
 const CASES: readonly (readonly [name: string, rule: string | null, events: readonly Event[]])[] = [
   [
@@ -68,6 +79,20 @@ const CASES: readonly (readonly [name: string, rule: string | null, events: read
   ["a write without a lock", null, [...HELD, ...commit("t", "k"), WRITTEN]],
   ["a write of another key", CAUSE, [...HELD, ...commit("t"), WRITTEN]],
   ["the loss of a lock that is there", CAUSE, [...HELD, tenure("n"), LOST]],
+  ["a commit during which a heartbeat finds a loss", null, [...OWN, ASKED, ...MOVED, LOST]],
+  ["a commit during which a lock goes unconfirmed", null, [...OWN, ASKED, ...giveUp(true), LOST]],
+  ["a commit during which a heartbeat invents a loss", CAUSE, [...OWN, ASKED, ...giveUp(false), LOST]],
+  ["a commit that fails for a lock given up before it", CAUSE, [...OWN, ...MOVED, ASKED, LOST]],
+  [
+    "a commit without writes that fails for a lock of its session",
+    CAUSE,
+    [...OWN, step("s", { kind: "commit", writes: [] }), ...MOVED, LOST],
+  ],
+  [
+    "a loss after the commit that had a cause",
+    CAUSE,
+    [...OWN, ASKED, ...MOVED, LOST, step("s", { kind: "outcome", outcome: "aborted", timestamp: 0 }), LOST],
+  ],
 ];
 
 function monitorAfter(events: readonly Event[]): LockMonitor {

@@ -12,7 +12,9 @@ import type { AppliedRecord, CoordinatorRecord, LockRecords, ModeRecord, TxnReco
 
 type Records = TxnRecords & LockRecords & Pick<RangeRecords, "ranges.tenure" | "ranges.step">;
 type Wait = { readonly key: string; readonly mode: ModeRecord | null; wasInCycle: boolean };
-type Session = { readonly host: string; readonly locks: Map<number, Lock>; wait: Wait | null };
+/** A commit under way. Its writes rely on the session's own locks on `keys`, also after the session gives them up. */
+type Commit = { readonly txn: string; readonly keys: readonly string[]; hasLostLock: boolean };
+type Session = { readonly host: string; readonly locks: Map<number, Lock>; wait: Wait | null; commit: Commit | null };
 
 export class LockMonitor implements Monitor<Records> {
   readonly name: string = "locks";
@@ -65,7 +67,7 @@ export class LockMonitor implements Monitor<Records> {
 
   #locker(record: LockRecords["txn.locker"], host: string): void {
     const { session: id } = record;
-    const session = this.#sessions.get(id) ?? { host, locks: new Map<number, Lock>(), wait: null };
+    const session = this.#sessions.get(id) ?? { host, locks: new Map<number, Lock>(), wait: null, commit: null };
     const held = [...session.locks.values()];
     this.#sessions.set(id, session);
     if (record.kind === "granted") {
@@ -89,6 +91,10 @@ export class LockMonitor implements Monitor<Records> {
     }
     if (record.kind !== "lost") return;
     this.#take(record.key === null ? "lost" : "session-lost");
+    const { commit } = session;
+    // The commit fails for a loss that a heartbeat has found first, and that was judged then.
+    if (record.key === null && commit?.hasLostLock) return;
+    if (record.key !== null && commit?.keys.includes(record.key)) commit.hasLostLock = true;
     if (!record.isUnconfirmed) this.#losses.reported(id, held, record.key);
   }
 
@@ -111,12 +117,16 @@ export class LockMonitor implements Monitor<Records> {
 
   #coordinator(record: CoordinatorRecord): void {
     const { txn } = record;
-    const held = [...(this.#sessions.get(txn.split("/")[0]!)?.locks.values() ?? [])];
+    const session = this.#sessions.get(txn.split("/")[0]!);
+    const held = [...(session?.locks.values() ?? [])];
     if (record.kind === "snapshot") for (const lock of held) lock.nextSnapshot ??= record.timestamp;
     if (record.kind === "commit") {
       this.#exclusion.ask(txn, record.writes, held);
       this.#losses.ask(txn, record.writes, held);
+      const keys = held.filter((lock) => lock.txn === "").map(({ key }) => key);
+      if (session !== undefined && record.writes.length > 0) session.commit = { txn, keys, hasLostLock: false };
     }
+    if (record.kind === "outcome" && session?.commit?.txn === txn) session.commit = null;
     if (record.kind === "outcome" && record.outcome === "committed") this.#commit(txn, record.timestamp);
   }
 
