@@ -5,6 +5,7 @@ import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { comesToRest } from "../../runtime/guests/index.ts";
+import { requirePostgres } from "../../runtime/guests/servers/postgres/program.ts";
 import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
@@ -39,6 +40,7 @@ const HERE = fileURLToPath(import.meta.url);
  */
 export function application(definition: Application): Scenario {
   requireApplication(definition);
+  if (Object.values(definition.hosts).some(hasInstalledEngine)) requirePostgres();
   const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
   const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
   const {

@@ -10,14 +10,26 @@ export type PostgresAnswer =
 
 const PROTOCOL_3_0 = 196_608;
 
-export function askPostgres(host: Host, to: Address, sql: string, database?: string): Promise<PostgresAnswer> {
-  const named = database === undefined ? "" : `database\0${database}\0`;
-  const startup = framed("", Buffer.concat([int32(PROTOCOL_3_0), Buffer.from(`user\0postgres\0${named}\0`)]));
-  return exchange(host, to, Buffer.concat([startup, framed("Q", Buffer.from(`${sql}\0`))]), parsePostgresAnswer);
+/** Default: the user `postgres`, and the database that the server chooses. */
+export type Login = { readonly user?: string; readonly database?: string };
+
+/** `sql` is the text of one query, or the messages of several. */
+export function askPostgres(
+  host: Host,
+  to: Address,
+  sql: string | readonly Buffer[],
+  { user = "postgres", database }: Login = {},
+): Promise<PostgresAnswer> {
+  const parameters = `user\0${user}\0${database === undefined ? "" : `database\0${database}\0`}\0`;
+  const startup = framed("", Buffer.concat([int32(PROTOCOL_3_0), Buffer.from(parameters)]));
+  const queries = typeof sql === "string" ? [framed("Q", Buffer.from(`${sql}\0`))] : sql;
+  return exchange(host, to, Buffer.concat([startup, ...queries]), (bytes) =>
+    parsePostgresAnswer(bytes, queries.length),
+  );
 }
 
-/** Undefined until the server is ready for the second time: once after the startup, and once after the query. */
-export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
+/** Undefined until the server has been ready after the startup, and after each query. */
+export function parsePostgresAnswer(bytes: Buffer, queries: number = 1): PostgresAnswer | undefined {
   const rows: (string | null)[][] = [];
   let columns: string[] = [];
   let ready = 0;
@@ -32,7 +44,7 @@ export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
       const fields = body.toString().split("\0");
       return { error: fields.find((field) => field.startsWith("M"))?.slice(1) ?? "unknown error" };
     }
-    if (type === "Z" && ++ready === 2) return { columns, rows };
+    if (type === "Z" && ++ready > queries) return { columns, rows };
     at = end;
   }
   return undefined;

@@ -16,7 +16,9 @@ export function selectOnPglite(host: Host, server: Address, sql: string): Promis
 
 /** Its plans must hold nothing that is measured in real time. */
 export function selectOnInstalled(host: Host, server: Address, sql: string, database?: string): Promise<Selected> {
-  return selectWithPlan(sql, "SUMMARY OFF, BUFFERS OFF, ", (text) => askPostgres(host, server, text, database));
+  return selectWithPlan(sql, "SUMMARY OFF, BUFFERS OFF, ", (text) =>
+    askPostgres(host, server, text, database === undefined ? {} : { database }),
+  );
 }
 
 /** Counts the rows in a plan with sequential scans. */

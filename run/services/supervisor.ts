@@ -13,9 +13,17 @@ import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
 import { Connections, hostWith } from "./connections.ts";
-import { fileOf, isServer, type ProgramHost, type ServerHost, type SetupStep } from "./definition.ts";
+import {
+  fileOf,
+  hasInstalledEngine,
+  isServer,
+  type ProgramHost,
+  type ServerHost,
+  type SetupStep,
+} from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
+import { loginOf, queriesOf } from "./sql-script.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
 
@@ -136,9 +144,17 @@ export class Supervisor {
         reordersFileCalls: true,
       });
     }
-    const sql = runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
+    const [sql, server] = [scriptIn(file), this.#layout.server("postgres")];
+    const isInstalled = hasInstalledEngine(this.#layout.replicasOf(server.host)[0]!.definition);
+    const scripts = (): string[] =>
+      this.#setup
+        .map(fileOf)
+        .filter((each) => each.endsWith(".sql"))
+        .map(scriptIn);
     return async (host) => {
-      const answer = await askPostgres(host, this.#layout.server("postgres"), sql);
+      const answer = await (isInstalled
+        ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
+        : askPostgres(host, server, sql));
       if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
       host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
     };
@@ -225,6 +241,10 @@ function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions,
   const { project, entry: real } = isTool ? programOf(entry, shared) : programOf(file, given.root);
   const folder = runAs(null, () => manifestFolder(path.dirname(real)));
   return { ...given, cwd: folder !== null && isWithin(folder, project.root) ? project.guestPath(folder)! : GUEST_ROOT };
+}
+
+function scriptIn(file: string): string {
+  return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
 }
 
 function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[], image?: string): Program {

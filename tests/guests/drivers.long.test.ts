@@ -86,7 +86,7 @@ test("try uses the installed Postgres, and explains a deadlock by its lock waits
   const { code, output } = await seedbed(cwd, "try --base a --seeds 2 -j 1");
   expect(output).toMatch(/Postgres is a private server of the installed version \d+.*It has no disk faults/s);
   const flat = output.replace(/\s+/g, " ");
-  expect(flat).toMatch(/server\.js:6\) to db: UPDATE accounts .*<- T\d waits[\d. s]* for the lock of T\d/);
+  expect(flat).toMatch(/server\.js:6\) to db: UPDATE accounts .*<- T\d waits[\d. ms]* for the lock of T\d/);
   expect(flat).toMatch(/ERROR 40P01: deadlock detected +<- T\d fails/);
   expect(code).toBe(EXIT.failed);
 
@@ -125,6 +125,22 @@ test("a template is made once, gives the same digest as when it was made, and fo
   expect([second.output.includes("migrating"), second.output.includes("noted")]).toEqual([false, true]);
   fs.writeFileSync(path.join(cwd, "changes/2.sql"), "UPDATE accounts SET n = 2");
   expect(await run()).toEqual({ code: EXIT.failed, output: expect.stringContaining('{"n":2}') });
+});
+
+test("a dump loads as the application's user, and without Postgres the scenario says how to install it", async () => {
+  const cwd = projectWith({
+    "schema.sql": `\\restrict key\nSET statement_timeout = 0;\nCREATE TABLE accounts (id int, n text);
+ALTER TABLE accounts OWNER TO app;\nCOPY accounts (id, n) FROM stdin;\n1\té;\n\\.
+CREATE INDEX CONCURRENTLY ON accounts (id);\nGRANT ALL ON DATABASE bank TO app;\n\\unrestrict key\n`,
+    "bank.scenario.mjs": scenarioWith(`setup: ["./schema.sql"],
+      invariants: [{ name: "loaded", sql: "SELECT n FROM accounts", holds: ({ rows }) => rows[0].n === "é;" }]`).replace(
+      "port: 80",
+      'port: 80, env: { URL: "postgres://app:x@localhost/bank" }',
+    ),
+  });
+  expect(await seedbed(cwd, "run bank.scenario.mjs --seed 1")).toMatchObject({ code: EXIT.held });
+  const { code, output } = await seedbed(cwd, "run bank.scenario.mjs", { SEEDBED_POSTGRES_BIN: "none" });
+  expect([code, output]).toEqual([EXIT.usage, expect.stringContaining("brew install postgresql")]);
 });
 
 test("a reply that differs between executions is reported with its statement", async () => {

@@ -10,6 +10,7 @@ type Wait = { readonly waiter: Exchange; readonly holder: Exchange; readonly sin
 const LOCK_ERROR = /\bERROR (?:40P01|55P03|57014)/;
 const LOCKING = /\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|advisory/i;
 const TABLE = /\b(?:UPDATE|INTO|FROM|TABLE)\s+([\w."]+)/i;
+const CONDITION = /\bWHERE .*?(?= FOR | RETURNING | LIMIT |$)/i;
 const WAITS_MAX = 3;
 
 /**
@@ -43,7 +44,7 @@ export function lockWaitMarks(
   const marks = new Map<number, string>();
   for (const { holder } of told) marks.set(holder.at, `${nameOf(holder)} takes a lock`);
   for (const { waiter, holder, sinceUs } of told) {
-    const time = waiter.respondedUs > endUs ? "" : ` ${((waiter.respondedUs - sinceUs) / 1e6).toFixed(3)} s`;
+    const time = waiter.respondedUs > endUs ? "" : ` ${((waiter.respondedUs - sinceUs) / 1e3).toFixed(3)} ms`;
     marks.set(waiter.at, `${nameOf(waiter)} waits${time} for the lock of ${nameOf(holder)}`);
   }
   if (failed !== undefined && !marks.has(failed.at) && names.has(firstOf(failed)))
@@ -71,7 +72,9 @@ function waitsIn(trace: readonly TraceRecord[], all: readonly Exchange[]): Wait[
     const locking = own.filter((each) => LOCKING.test(each.request) || (isWrite(each) && TABLE.test(each.request)));
     const done = locking.filter(({ respondedUs }) => respondedUs <= timeUs);
     const table = TABLE.exec(waiter.request)?.[1];
-    const holder = done.findLast(({ request }) => TABLE.exec(request)?.[1] === table) ?? locking.at(-1) ?? last;
+    const ofTable = done.filter(({ request }) => TABLE.exec(request)?.[1] === table);
+    const ofRows = ofTable.find(({ request }) => CONDITION.exec(request)?.[0] === CONDITION.exec(waiter.request)?.[0]);
+    const holder = ofRows ?? ofTable[0] ?? locking.at(-1) ?? last;
     return [{ waiter, holder, sinceUs: timeUs }];
   });
 }

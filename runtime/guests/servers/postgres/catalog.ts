@@ -59,11 +59,12 @@ const uuid = (version: number): string =>
   `overlay(overlay(pg_catalog.seedbed_hex() PLACING '${version}' FROM 13) PLACING '8' FROM 17)::uuid`;
 const rounded = (type: string): string => `pg_catalog."${type}"((${NOW})::${type}, $1)`;
 
-/** These extensions read the operating system's random source. */
+/** These extensions read the operating system's random source or clock. */
 const EXTENSIONS = `
 DECLARE
   crypto text := (SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pgcrypto');
   ossp text := (SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'uuid-ossp');
+  stamping text := (SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'moddatetime');
   replacing text := 'CREATE OR REPLACE FUNCTION %s.%s RETURNS %s LANGUAGE sql STRICT AS %L';
 BEGIN
   IF crypto IS NOT NULL THEN
@@ -73,6 +74,10 @@ BEGIN
     EXECUTE format(replacing, crypto, 'gen_salt(text, int)', 'text', 'SELECT seedbed_salt(seedbed_real_salt($1, $2))');
     EXECUTE format(replacing, crypto, 'gen_random_bytes(int)', 'bytea', 'SELECT seedbed_bytes($1)');
     EXECUTE format(replacing, crypto, 'gen_random_uuid()', 'uuid', 'SELECT pg_catalog.gen_random_uuid()');
+  END IF;
+  IF stamping IS NOT NULL THEN
+    EXECUTE format('CREATE OR REPLACE FUNCTION %s.moddatetime() RETURNS trigger LANGUAGE plpgsql AS %L', stamping,
+      'BEGIN RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], now())); END');
   END IF;
   IF ossp IS NOT NULL THEN
     EXECUTE format(replacing, ossp, 'uuid_generate_v4()', 'uuid', 'SELECT pg_catalog.gen_random_uuid()');

@@ -21,7 +21,16 @@ describe("time and randomness", () => {
     const readings = [
       ...["now()", "CURRENT_TIMESTAMP", "current_timestamp(0)", "LOCALTIMESTAMP", "localtimestamp (3)", "CURRENT_DATE"],
       ...["clock_timestamp()", "statement_timestamp()", "transaction_timestamp()", "pg_postmaster_start_time()"],
-      ...["'now'::timestamptz", "'today'::date", "timeofday()::timestamptz", "stamp()", "(SELECT at FROM d)"],
+      ...[
+        "'now'::timestamptz",
+        "'today'::date",
+        "timeofday()::timestamptz",
+        "stamp()",
+        "date 'today'",
+        "timestamp 'now'",
+        "(SELECT changed FROM d)",
+        "(SELECT at FROM d)",
+      ],
       ...[
         "current_date + current_time",
         "current_date + localtime(2)",
@@ -30,7 +39,9 @@ describe("time and randomness", () => {
     ];
     const days = await replayed(async ({ connect }) => {
       const client = await connect();
-      await client.query(`CREATE TABLE d (at timestamptz DEFAULT CURRENT_TIMESTAMP); INSERT INTO d DEFAULT VALUES;
+      await client.query(`CREATE TABLE d (at timestamptz DEFAULT CURRENT_TIMESTAMP, changed timestamp); CREATE EXTENSION moddatetime;
+        CREATE TRIGGER m BEFORE UPDATE ON d FOR EACH ROW EXECUTE FUNCTION moddatetime(changed);
+        INSERT INTO d DEFAULT VALUES; UPDATE d SET at = at;
         CREATE FUNCTION stamp() RETURNS timestamptz AS $$BEGIN RETURN current_timestamp; END$$ LANGUAGE plpgsql`);
       return client.query(readings.map((each) => `SELECT (${each})::date`).join(";"));
     });
@@ -161,7 +172,10 @@ describe("locks", () => {
       const ways = [
         () => waiter.cancel(),
         () => holder.query(`SELECT pg_cancel_backend(${waiter.key.readInt32BE()})`),
-        () => holder.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"),
+        () =>
+          holder.query(
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'app' AND pid <> pg_backend_pid()",
+          ),
       ];
       const codes = [];
       for (const way of ways) {
@@ -312,7 +326,7 @@ describe("faults and refusals", () => {
 
   test.each([
     ["COPY t TO PROGRAM 'true'", "refuses COPY with a file or a program"],
-    ["CREATE EXTENSION dblink", "refuses that extension"],
+    ["CREATE EXTENSION dblink", "refuses an extension for other servers"],
     ["BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE; SELECT 1", "a deferrable transaction waits"],
     ["SET lock_timeout = 'soon'", 'has set lock_timeout to "soon"'],
   ])("%s makes the run unknown", async (sql, cause) => {

@@ -14,6 +14,18 @@ test.each([
     "DO 'BEGIN SET lock_timeout = 1; x := localtime; END'",
     `DO 'BEGIN SET seedbed.lock_timeout = 1; x := "localtime"(); END'`,
   ],
+  [
+    "SELECT timestamp(3) with time zone 'now', CAST('NOW()' AS date), ('today'::text)::date",
+    `SELECT now()::timestamp ( 3 ) with time zone, CAST(now() AS date), ("current_date"()::text)::date`,
+  ],
+  [
+    "DO $$ BEGIN EXECUTE format('SELECT current_date, %L, ''localtime'' x', 'current_date'); END $$",
+    `DO $$ BEGIN EXECUTE format('SELECT "current_date"(), %L, ''localtime'' x', 'current_date'); END $$`,
+  ],
+  [
+    "SELECT 1 FROM pg_locks WHERE pid = pg_backend_pid()",
+    "SELECT 1 FROM pg_locks WHERE pid = seedbed_real_pg_backend_pid()",
+  ],
 ])("%s is rewritten", (sql, rewritten) => {
   expect(rewrite(sql, 15).rewritten).toBe(rewritten);
 });
@@ -22,6 +34,9 @@ test.each([
   "SELECT 1 AS current_date, t.localtime, \"current_time\", 'now', 'now'::text -- current_date",
   "INSERT INTO notes VALUES ('current_date', $a$ SET lock_timeout = 1; $$ current_date $a$, E'\\' current_date')",
   "UPDATE settings SET lock_timeout = 5",
+  "SELECT 1 current_date, pg_backend_pid()",
+  "CREATE FUNCTION f(a text DEFAULT 'localtime') RETURNS text AS 'SELECT ''the current_date''' LANGUAGE sql",
+  "DO $$ BEGIN UPDATE t SET lock_timeout = 1; RAISE 'after CURRENT_DATE'; EXECUTE q USING 'a' || 'localtime'; END $$",
   "SET transaction_timeout = 5",
   "COPY (SELECT substring(a FROM 'x') FROM t WHERE b SIMILAR TO 'y') TO STDOUT (NULL 'none')",
   "INSERT INTO help VALUES ('COPY t TO PROGRAM ''x''; ALTER SYSTEM')",

@@ -22,7 +22,7 @@ const SETTINGS = [...TIMEOUTS, ...Object.keys(ANNOUNCING)].join("|");
 /** Most statements have none of these, and need no lexing. */
 const TRIGGERS = new RegExp(
   `\\b(?:${KEYWORDS}|${SETTINGS}|listen|copy|reset|discard|extension|subscription|system|tablespace|lo_[ie][mx]port` +
-    "|pg_(?:cancel|terminate)_backend)\\b|'(?:now|today|tomorrow|yesterday)'",
+    "|pg_(?:cancel|terminate)_backend|pg_backend_pid)\\b|'(?:now|today|tomorrow|yesterday)",
   "i",
 );
 /** Only the start of a comment or a string: a pattern for all of a long one would overflow the stack. */
@@ -34,13 +34,27 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/^copy .*\b(?:from|to) (?:program )?'(?![^()]*\))/, "COPY with a file or a program"],
   [
     /^create extension (?:if not exists )?"?(?:dblink|\w+_fdw|pl(?:perlu|python3u|tclu)|pg_cron|pg_net|http)\b/,
-    "that extension",
+    "an extension for other servers or programs",
   ],
-  [/^(?:create subscription|create tablespace|alter system)\b/, "that statement"],
+  [/^(?:create subscription|create tablespace|alter system)\b/, "a subscription, a tablespace or ALTER SYSTEM"],
   [/\blo_(?:import|export) \(/, "large objects in files"],
 ];
-const DAYS: { readonly [literal: string]: string } = { "'today'": "", "'tomorrow'": " + 1", "'yesterday'": " - 1" };
-const TIME_TYPE = /^(?:timestamp|timestamptz|date|time|timetz)$/;
+const TIME_LITERALS: { readonly [literal: string]: string } = {
+  "'now'": "now()",
+  "'now()'": "now()",
+  "'today'": '"current_date"()',
+  "'tomorrow'": '("current_date"() + 1)',
+  "'yesterday'": '("current_date"() - 1)',
+};
+const TIME_TYPE = "(?:timestamp|timestamptz|date|time|timetz)";
+/** The words after a literal that is cast, and those before one that is typed. */
+const CAST = new RegExp(`^(?:(?::: text (?:\\) )?)?::|as) ${TIME_TYPE}\\b`);
+const TYPED = new RegExp(`(?<=^| )${TIME_TYPE}(?: \\( \\d \\))?(?: with(?:out)? time zone)?$`);
+const ROUTINE = /^(?:do|create (?:or replace )?(?:function|procedure))\b/;
+/** The words before a string that PL/pgSQL executes, or that continues one. */
+const EXECUTED = /\bexecute(?: format \(| (?:(?!\busing\b)[^,])*\| \|)?$/;
+/** These show real process ids, with which a statement can only compare the real one. */
+const PROCESS_VIEWS = /\bpg_(?:stat_\w+|locks|blocking_pids)\b/i;
 
 /** Without white space and comments. */
 export function tokensOf(sql: string): Token[] {
@@ -71,31 +85,67 @@ export function tokensOf(sql: string): Token[] {
 export function rewrite(text: string, major: number): Statement {
   if (!TRIGGERS.test(text)) return { text, rewritten: text };
   const tokens = tokensOf(text);
-  const words = tokens.map((token) => (isString(token.text) ? "'" : token.text.toLowerCase()));
-  const statements = words.join(" ").split(/ ?; ?/);
+  const statements = wordsOf(tokens).join(" ").split(/ ?; ?/);
   const refused = REFUSED.find(([pattern]) => statements.some((each) => pattern.test(each)))?.[1];
-  let timeouts: Timeouts | undefined = statements.some((each) => /^(?:reset|discard) all/.test(each)) ? {} : undefined;
-  let [rewritten, copied, start] = ["", 0, 0];
-  for (const [i, { text: token, at }] of tokens.entries()) {
-    if (words[i - 1] === ";") start = i;
-    const isRoutine = /^(?:do|create (?:or replace )?(?:function|procedure))\b/.test(
-      words.slice(start, start + 4).join(" "),
-    );
-    const setting = settingAt(tokens, words, i, major);
-    const replacement = setting ?? (isRoutine && words[i] === "'" ? inBody(token, major) : timeAt(token, words, i));
-    if (replacement === token) continue;
-    if (replacement.includes(INERT)) timeouts = { ...timeouts, ...(setting !== null && assignedAt(tokens, words, i)) };
-    rewritten += text.slice(copied, at) + replacement;
-    copied = at + token.length;
-  }
+  const timeouts = {};
+  const rewritten = rewriteTokens(text, tokens, major, timeouts);
+  const hasTimeouts = rewritten.includes(INERT) || statements.some((each) => /^(?:reset|discard) all/.test(each));
   return {
     text,
-    rewritten: rewritten + text.slice(copied),
+    rewritten,
     ...(refused === undefined ? {} : { refused }),
-    ...(timeouts === undefined ? {} : { timeouts }),
+    ...(hasTimeouts ? { timeouts } : {}),
     listens: /\blisten\b/i.test(text),
     signals: /pg_(?:cancel|terminate)_backend/i.test(text),
   };
+}
+
+/** Adds the values that are set to `timeouts`, which is null in the body of a routine. */
+function rewriteTokens(text: string, tokens: readonly Token[], major: number, timeouts: Timeouts | null): string {
+  const words = wordsOf(tokens);
+  const needsRealPid = PROCESS_VIEWS.test(text);
+  let [rewritten, copied, start] = ["", 0, 0];
+  const replace = (from: number, i: number, replacement: string): void => {
+    rewritten += text.slice(copied, tokens[from]!.at) + replacement;
+    copied = tokens[i]!.at + tokens[i]!.text.length;
+  };
+  const before = (i: number, count: number): string => words.slice(Math.max(start, i - count), i).join(" ");
+  const isCode = (i: number): boolean =>
+    (ROUTINE.test(words.slice(start, start + 4).join(" ")) && (words[start] === "do" || words[i - 1] === "as")) ||
+    (timeouts === null && EXECUTED.test(before(i, 100)));
+  for (const [i, word] of words.entries()) {
+    if (words[i - 1] === ";") start = i;
+    const token = tokens[i]!.text;
+    const setting = settingAt(tokens, words, i, major);
+    const time = word === "'" && token.length < 12 ? TIME_LITERALS[token.toLowerCase()] : undefined;
+    if (setting !== null) {
+      replace(i, i, setting);
+      if (timeouts !== null) Object.assign(timeouts, assignedAt(tokens, words, i));
+    } else if (time !== undefined) {
+      const type = TYPED.exec(before(i, 7))?.[0];
+      if (type !== undefined) replace(i - type.split(" ").length, i, `${time}::${type}`);
+      else if (CAST.test(words.slice(i + 1, i + 6).join(" "))) replace(i, i, time);
+    } else if (word === "'" && isCode(i)) replace(i, i, inString(token, major));
+    // A keyword becomes a call of the function of the same name, so that a column keeps its heading.
+    else if (Object.hasOwn(TIME_KEYWORDS, word) && !/^(?:\.|as|'|\d.*)$/.test(words[i - 1] ?? ""))
+      replace(i, i, `"${word}"${words[i + 1] === "(" ? "" : "()"}`);
+    else if (word === "pg_backend_pid" && words[i + 1] === "(" && needsRealPid) replace(i, i, `seedbed_real_${word}`);
+  }
+  return rewritten + text.slice(copied);
+}
+
+/** Rewrites a string that holds code. One with escapes stays as it is. */
+function inString(token: string, major: number): string {
+  const quote = /^(?:'|\$[^$]*\$)/.exec(token)?.[0];
+  if (quote === undefined || token.length < 2 * quote.length || !token.endsWith(quote)) return token;
+  const inside = token.slice(quote.length, -quote.length);
+  const code = quote === "'" ? inside.replaceAll("''", "'") : inside;
+  const rewritten = TRIGGERS.test(code) ? rewriteTokens(code, tokensOf(code), major, null) : code;
+  return rewritten === code ? token : quote + (quote === "'" ? rewritten.replaceAll("'", "''") : rewritten) + quote;
+}
+
+function wordsOf(tokens: readonly Token[]): string[] {
+  return tokens.map(({ text }) => (isString(text) ? "'" : text.toLowerCase()));
 }
 
 function isString(token: string): boolean {
@@ -110,10 +160,10 @@ function settingAt(tokens: readonly Token[], words: readonly string[], i: number
       : ["set", "reset", "show"].includes(words[i - (["local", "session"].includes(words[i - 1]!) ? 2 : 1)]!);
   if (!isNamed) return null;
   const { text } = tokens[i]!;
-  // UPDATE has SET too, for a column that may have such a name.
-  const first = words.lastIndexOf(";", i) + 1;
-  if (words[i] !== "'" && !/^(?:set|reset|show|alter|create)$/.test(words[first]!)) return null;
   const renamed = text.replace(/\w+/, (name) => storedName(name, major));
+  // UPDATE has SET too, for a column that may have such a name.
+  if (renamed !== text && words[i] !== "'" && words.slice(words.lastIndexOf(";", i) + 1, i).includes("update"))
+    return null;
   return renamed === text ? null : renamed;
 }
 
@@ -125,27 +175,4 @@ function assignedAt(tokens: readonly Token[], words: readonly string[], i: numbe
 
 function unquoted(token: string): string {
   return token.replace(/^['"]|['"]$/g, "");
-}
-
-/** A keyword becomes a call of the function of the same name, so that a column keeps its heading. */
-function timeAt(token: string, words: readonly string[], i: number): string {
-  const word = words[i]!;
-  if (Object.hasOwn(TIME_KEYWORDS, word) && words[i - 1] !== "." && words[i - 1] !== "as")
-    return `"${word}"${words[i + 1] === "(" ? "" : "()"}`;
-  const literal = word === "'" && token.length < 12 ? token.toLowerCase() : "";
-  const type = words[i + 1] === "::" ? words[words[i + 2] === "text" && words[i + 3] === "::" ? i + 4 : i + 2] : "";
-  if (!TIME_TYPE.test(type ?? "")) return token;
-  if (literal === "'now'") return "now()";
-  return Object.hasOwn(DAYS, literal) ? `("current_date"()${DAYS[literal]})` : token;
-}
-
-/** The body of a routine may be in any language, and may build statements in strings: it is searched as plain text. */
-function inBody(body: string, major: number): string {
-  const setting = `(?<=\\b(?:(?:re)?set\\s{1,9}(?:local\\s{1,9}|session\\s{1,9})?|set_config\\s?\\(\\s{0,9}'{1,2}))(?:${SETTINGS})\\b`;
-  return body
-    .replace(
-      new RegExp(`(?<![\\w$."]|\\bas\\s{1,9})(${KEYWORDS})(?![\\w$"])(\\s*\\()?`, "gi"),
-      (_all, word: string, open: string | undefined) => `"${word.toLowerCase()}"${open ?? "()"}`,
-    )
-    .replace(new RegExp(setting, "gi"), (name) => storedName(name, major));
 }

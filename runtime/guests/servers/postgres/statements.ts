@@ -77,7 +77,7 @@ export class Statements {
     if (refused !== undefined)
       throw new ServerError(
         `Seedbed refuses ${refused}, which would reach outside of the simulation (in: ${brief(text)})`,
-        "Leave it out of the scenario.",
+        "Turn it off in the program, for example by a variable.",
       );
     // A later statement of the same batch may block before the backend can be asked.
     if (timeouts !== undefined) [this.timeouts, this.#mayHaveChanged] = [{ ...this.timeouts, ...timeouts }, true];
