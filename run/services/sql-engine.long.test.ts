@@ -37,7 +37,7 @@ test("a query that the engine refuses makes the run unknown, with the feature an
 }, 120_000);
 
 test("options that the engine does not have are refused", () => {
-  expect(() => postgres({ engine: "mysql" })).toThrow('engine must be "pglite" or "seedbed"');
+  expect(() => postgres({ engine: "mysql" })).toThrow('engine must be "pglite", "seedbed" or "installed"');
   for (const argv of [
     ["--idle-ms", "5"],
     ["--port", "x"],

@@ -54,7 +54,9 @@ test("a statement that the engine refuses in a run restarts try on PGlite, thoug
   const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
   const command = `${TRY} --seeds 1 --setup schema.sql`;
   const missing = await folder.expect(command, 64);
-  expect(missing).toMatch(/does not support .*to_tsvector.*\nThe fallback to PGlite needs @electric-sql\/pglite/);
+  expect(missing).toMatch(
+    /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
+  );
   await project.follow(missing);
   const output = await folder.expect(command);
   expect(output).toMatch(
