@@ -84,7 +84,10 @@ async function measureRuns(
     seconds.push(
       await secondsOf(async () => {
         const { result } = await execute(scenario, { seed: `bench/${i}` });
-        if (result.verdict !== "held") throw new Error(`${name}, seed bench/${i}: the run is ${result.verdict}.`);
+        if (result.verdict !== "held")
+          throw new Error(
+            `${name}, seed bench/${i}: the run is ${result.verdict}: ${result.properties.find(({ verdict }) => verdict !== "valid")?.reason}`,
+          );
         operations.push(result.operations.ok);
         virtualUs.push(result.virtualUs);
       }),

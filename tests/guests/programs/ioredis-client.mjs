@@ -5,7 +5,7 @@ const redis = new Redis({ host: "n1", commandTimeout: 400, connectTimeout: 400, 
 redis.on("error", () => {});
 
 export async function invoke({ value }) {
-  await redis.set(hostname(), JSON.stringify(value));
-  const found = await redis.get(hostname());
+  // In one transaction: the server keeps nothing on disk, and may restart between two commands.
+  const [, [, found]] = await redis.multi().set(hostname(), JSON.stringify(value)).get(hostname()).exec();
   return { type: "ok", result: JSON.parse(found) };
 }
