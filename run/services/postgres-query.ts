@@ -1,4 +1,5 @@
 /** A minimal client for Postgres's simple query protocol, for invariants and setup files. */
+import { encoded, message, PROTOCOL_3_0 } from "../../runtime/guests/servers/postgres/wire.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { Fields } from "../traffic/postgres.ts";
 import { exchange } from "./exchange.ts";
@@ -7,8 +8,6 @@ import { exchange } from "./exchange.ts";
 export type PostgresAnswer =
   | { readonly columns: readonly string[]; readonly rows: readonly (readonly (string | null)[])[] }
   | { readonly error: string };
-
-const PROTOCOL_3_0 = 196_608;
 
 /** Default: the user `postgres`, and the database that the server chooses. */
 export type Login = { readonly user?: string; readonly database?: string };
@@ -20,9 +19,9 @@ export function askPostgres(
   sql: string | readonly Buffer[],
   { user = "postgres", database }: Login = {},
 ): Promise<PostgresAnswer> {
-  const parameters = `user\0${user}\0${database === undefined ? "" : `database\0${database}\0`}\0`;
-  const startup = framed("", Buffer.concat([int32(PROTOCOL_3_0), Buffer.from(parameters)]));
-  const queries = typeof sql === "string" ? [framed("Q", Buffer.from(`${sql}\0`))] : sql;
+  const parameters = ["user", user, ...(database === undefined ? [] : ["database", database]), ""];
+  const startup = message("", PROTOCOL_3_0, ...parameters.map(encoded));
+  const queries = typeof sql === "string" ? [message("Q", encoded(sql))] : sql;
   return exchange(host, to, Buffer.concat([startup, ...queries]), (bytes) =>
     parsePostgresAnswer(bytes, queries.length),
   );
@@ -48,14 +47,4 @@ export function parsePostgresAnswer(bytes: Buffer, queries: number = 1): Postgre
     at = end;
   }
   return undefined;
-}
-
-function framed(type: string, body: Buffer): Buffer {
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
-}
-
-function int32(value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return bytes;
 }
