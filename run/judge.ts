@@ -44,7 +44,7 @@ type Evidence = {
   readonly trouble: Trouble | null;
   /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
   readonly idlePlan: string | null;
-  /** The run stands alone, so it needs a successful write. A campaign asks that of all its runs together. */
+  /** A single run needs a successful write. A campaign requires one of all its runs together. */
   readonly mustWrite?: boolean;
   /** The only property that counts where nothing fails; null for all of them. */
   readonly soleProperty: string | null;
@@ -124,7 +124,7 @@ function troubled({ property, lines }: Trouble): NamedVerdict {
   return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
 }
 
-/** What would make a pass say nothing: no property at all, no successful write, or a plan without effect. */
+/** What makes a pass vacuous: no property at all, no successful write, or a plan without effect. */
 function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
   const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
   const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;

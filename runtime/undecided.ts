@@ -29,6 +29,6 @@ export const REPLY = "reply of Postgres";
 
 /**
  * The kind of an observation with which a host says that its data is on the real disk. Its record is the property that
- * is unknown if a fault strikes the simulated disk of that host.
+ * is unknown if a fault affects the simulated disk of that host.
  */
 export const WITHOUT_DISK = "seedbed.without-disk";

@@ -92,7 +92,7 @@ export class LockMonitor implements Monitor<Records> {
     if (record.kind !== "lost") return;
     this.#take(record.key === null ? "lost" : "session-lost");
     const { commit } = session;
-    // The commit fails for a loss that a heartbeat has found first, and that was judged then.
+    // The commit fails for a loss that a heartbeat has found first, and that was checked then.
     if (record.key === null && commit?.hasLostLock) return;
     if (record.key !== null && commit?.keys.includes(record.key)) commit.hasLostLock = true;
     if (!record.isUnconfirmed) this.#losses.reported(id, held, record.key);

@@ -469,7 +469,7 @@ export class RaftNode {
     const { index } = snapshot;
     // The entry that was in flight may not be in this node's durable log yet.
     if (index > this.#core.durableIndex) return;
-    // Waiting for room would hold up the log, and take the space that it has left.
+    // Waiting for free space would block the log, and take the space that it has left.
     if (!hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)) {
       this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
       return;

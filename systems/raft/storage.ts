@@ -243,7 +243,7 @@ export class Storage {
   }
 
   /**
-   * Continues the files of an earlier boot, which needs room for one segment at most. Only the last one can be in doubt:
+   * Continues the files of an earlier boot, which needs space for one segment at most. Only the last one can be in doubt:
    * a snapshot is synced before it gets its name, and a segment before the next begins.
    */
   static async resume(init: StorageInit, recovered: RecoveredLog, names: readonly string[]): Promise<Storage> {

@@ -69,7 +69,7 @@ export class ElectionRules {
       due.vote = 0;
       this.#follow(turn, 0);
     }
-    // A pre-vote shows that its sender has reached the term before, which deposes a leader that would never resign.
+    // A pre-vote shows that its sender has reached the term before, which deposes a leader that would not step down.
     if (
       message.kind === "pre-vote" &&
       due.role === "leader" &&

@@ -79,7 +79,7 @@ export class Keeper {
     return this.#ask(`run ${quote(argv)}`) === 0;
   }
 
-  /** Returns the process id. The log starts anew. */
+  /** Returns the process id. Truncates the log. */
   start(argv: readonly string[]): number {
     fs.ftruncateSync(this.#log);
     this.#logRead = 0;

@@ -1,5 +1,5 @@
 /**
- * A private Postgres server on a Unix socket. It starts anew from an image for each run, so that even object and
+ * A private Postgres server on a Unix socket. It restarts from an image for each run, so that even object and
  * transaction ids repeat.
  */
 import { createHash } from "node:crypto";
@@ -21,7 +21,7 @@ export type Block =
 export type Signal = { readonly signal: "cancel" | "terminate"; readonly pid: number };
 
 const INITDB = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"];
-/** Text sorts by bytes on every machine. The first of these that exists tells what a letter is. */
+/** Text sorts by bytes on every machine. The first of these that exists is used as LC_CTYPE. */
 const CHARACTER_TYPES = ["C.UTF-8", "en_US.UTF-8", "C"];
 /** Every database is a copy of template1 with the replaced functions. */
 const COPIES = [
