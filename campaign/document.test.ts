@@ -4,7 +4,7 @@ import * as path from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { demandUniqueKeys, parseJson, readTextFile } from "./document.ts";
-import { findJsonProblem } from "./json-syntax.ts";
+import { findJsonProblem } from "../runtime/json-syntax.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-document-"));
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));

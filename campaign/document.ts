@@ -5,7 +5,7 @@ import type { z } from "zod";
 import { describeIssue, formatPath, showValue, valueAt } from "../nemesis/issue.ts";
 import { shownPath, UsageError } from "../runtime/errors.ts";
 import { MIB, readTextFile as readText } from "../runtime/text-file.ts";
-import { findJsonProblem } from "./json-syntax.ts";
+import { findJsonProblem } from "../runtime/json-syntax.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 
 /** Deeper nesting would exhaust the stack of the code that walks the document. */

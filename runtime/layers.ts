@@ -112,6 +112,8 @@ export const LAYERS: readonly Layer[] = [
       "systems/mysql/node",
       "runtime/real/errors.ts",
       "run/services/look/looked.ts",
+      "run/services/flows/flow.ts",
+      "run/services/flows/file.ts",
       "cli/crash/messages.ts",
     ],
     ...TOOL,

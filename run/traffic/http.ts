@@ -22,10 +22,8 @@ export function http(): Protocol {
       if (!isRequest && !first.startsWith("HTTP/1.")) throw new RangeError("no status line");
       if (!isRequest && target === "100") return { length: end + 4 };
       const isEmpty = !isRequest && (methods[0] === "HEAD" || ["101", "204", "304"].includes(target));
-      const body =
-        /chunked/i.test(header(/^transfer-encoding:/i) ?? "") && !isEmpty
-          ? chunked(bytes, end + 4)
-          : sized(bytes, end + 4, isEmpty ? 0 : Number(header(/^content-length:/i) ?? 0));
+      const isChunked = /chunked/i.test(header(/^transfer-encoding:/i) ?? "");
+      const body = bodyOf(bytes, end + 4, isEmpty ? 0 : isChunked ? null : Number(header(/^content-length:/i) ?? 0));
       if (body === undefined) return undefined;
       if (isRequest) methods.push(method);
       else methods.shift();
@@ -39,6 +37,11 @@ export function http(): Protocol {
 }
 
 type Body = { readonly bytes: Buffer; readonly end: number };
+
+/** `length` is null for a chunked body. Undefined while it is incomplete. Throws RangeError for an invalid length. */
+export function bodyOf(bytes: Buffer, start: number, length: number | null): Body | undefined {
+  return length === null ? chunked(bytes, start) : sized(bytes, start, length);
+}
 
 function sized(bytes: Buffer, start: number, length: number): Body | undefined {
   if (!(length >= 0)) throw new RangeError("no length");

@@ -1,5 +1,5 @@
 /** Finds the line and the cause of a JSON syntax error. The engine's own message has neither in every version. */
-import { quoted } from "../runtime/errors.ts";
+import { quoted } from "./errors.ts";
 
 export type JsonProblem = { readonly line: number; readonly cause: string };
 

@@ -1,0 +1,20 @@
+/** What episodes need of each place that holds data. */
+import type { State } from "../../../checkers/states/state.ts";
+
+/** It may hold more than the state: whatever the store needs to restore it. */
+export type Snapshot = { readonly state: State };
+
+/** Its methods run on the client's host, one at a time. They throw StoreError. */
+export type Store<S extends Snapshot = Snapshot> = {
+  /** The committed data. A program's transaction may be open meanwhile; null if that keeps the data from being read. */
+  read(): Promise<S | null>;
+  /** Turns the data from `now`, which was just read, back into `wanted`. Counters of generated keys should go on. */
+  restore(wanted: S, now: S): Promise<void>;
+  /** Whether the programs must be down for that. They boot again afterwards. */
+  needsBoot?(wanted: S, now: S): boolean;
+  /** The locks that programs hold outside of transactions, as phrases such as "an advisory lock". */
+  locks?(): Promise<readonly string[]>;
+};
+
+/** The data cannot be read or restored. The message says why, and the run is unknown. */
+export class StoreError extends Error {}
