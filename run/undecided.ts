@@ -1,7 +1,7 @@
 /** Follows what the servers of a run say that they cannot do. */
 import { injectedFaults } from "../nemesis/injected.ts";
 import { type FaultKind, familyOf } from "../nemesis/kinds/registry.ts";
-import { UNDECIDED, type Undecided, WITHOUT_DISK } from "../runtime/undecided.ts";
+import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../runtime/undecided.ts";
 import type { Control } from "../sim/control.ts";
 
 export function needsDisk(kind: FaultKind): boolean {
@@ -23,7 +23,7 @@ export function watchUndecided(control: Control, stop: () => void): () => Undeci
         first ??= {
           property: properties.get(host)!,
           cause: `the fault ${kind} cannot apply to ${host}, whose data is not on the simulated disk`,
-          remedy: "Leave that fault out, or use another engine for this server.",
+          remedy: `Leave that fault out${properties.get(host) === POSTGRES ? ", or use another engine for this server" : ""}.`,
         };
     return first;
   };

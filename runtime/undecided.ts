@@ -18,14 +18,24 @@ export const SQL_ENGINE = "sql-engine";
 /** The property of a run that the installed Postgres could not serve. */
 export const POSTGRES = "postgres";
 
-/** The name under which results record the version of the installed Postgres, among their programs. */
-export const POSTGRES_VERSION = "Postgres";
+/**
+ * The real servers. A key is the property of a run that the server could not serve. Its value is the name under which
+ * results record the server's version, among their programs.
+ */
+export const REAL_SERVERS = { postgres: "Postgres", mongodb: "MongoDB", mysql: "MySQL" } as const;
 
-/** The mark, and the message in the trace, of a statement that waits for a lock of the installed Postgres. */
+export type RealKind = keyof typeof REAL_SERVERS;
+
+/** Whether one of a result's programs is a real server. */
+export function isRealServer(program: string): boolean {
+  return Object.values<string>(REAL_SERVERS).includes(program);
+}
+
+/** The mark, and the message in the trace, of a statement that waits for a lock of a real server. */
 export const LOCK_WAIT = "lock wait";
 
-/** The message in the trace that has the checksum of a reply of the installed Postgres, and its statement. */
-export const REPLY = "reply of Postgres";
+/** With a server's name: the message in the trace that has the checksum of its reply, and the statement. */
+export const REPLY_OF = "reply of ";
 
 /**
  * The kind of an observation with which a host says that its data is on the real disk. Its record is the property that

@@ -1,8 +1,14 @@
 /** What the probe has found, as the user sees it. */
-import { isWrite, type Known, type Looked, type Missing, type Spoken } from "../../run/services/look/looked.ts";
+import {
+  isWrite,
+  type Known,
+  type Looked,
+  type Missing,
+  SERVERS,
+  type Spoken,
+} from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 
-const SERVER_NAMES = { postgres: "Postgres", redis: "Redis", etcd: "etcd" };
 const RESPONSE_CHARS_MAX = 60;
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
@@ -34,7 +40,7 @@ export function responseOf({ text }: Known): string {
 
 export function foundLines({ hosts, spoken, missing, timeoutsMs }: Looked): readonly string[] {
   const lines = Object.entries(hosts).flatMap(([name, host]) => {
-    if ("server" in host) return [`${name}: simulated ${SERVER_NAMES[host.server]} at ${host.at?.join(", ") ?? name}`];
+    if ("server" in host) return [`${name}: simulated ${SERVERS[host.server].title} at ${host.at?.join(", ") ?? name}`];
     if (host.port === undefined)
       return [`${name}: ${missing.length === 0 ? "a worker, without a port" : "listens on no port"}`];
     return portLines(`${name}: port ${host.port}`, spoken[name]);
@@ -130,10 +136,11 @@ export function unservedLines(looked: Looked): readonly string[] {
   const isServing = trouble === null && Object.values(hosts).some((host) => "port" in host);
   const needed = missing.filter(({ protocol }) => !isServing || (protocol !== null && protocol !== "HTTP"));
   if (needed.length === 0) return [];
+  const titles = Object.values(SERVERS).map(({ title }) => title);
   return [
     ...troubleLines(looked),
     `${trouble === null ? "The application" : "It"} could not connect to ${addressesOf({ missing: needed })}.`,
-    `try provides only Postgres, Redis and etcd, and cannot test it without ${needed.length === 1 ? "that server" : "those servers"}.`,
+    `try provides only ${titles.slice(0, -1).join(", ")} and ${titles.at(-1)}, and cannot test it without ${needed.length === 1 ? "that server" : "those servers"}.`,
   ];
 }
 

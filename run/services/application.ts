@@ -5,24 +5,17 @@ import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { comesToRest } from "../../runtime/guests/index.ts";
-import { requirePostgres } from "../../runtime/guests/servers/postgres/program.ts";
 import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import {
-  type Application,
-  DEFAULT_FAULTS,
-  hasInstalledEngine,
-  hasOwnEngine,
-  isServer,
-  withFile,
-} from "./definition.ts";
+import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer, withFile } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
+import { isReal, realServerOf } from "./real-servers.ts";
 import { Supervisor } from "./supervisor.ts";
 import { templateOf } from "./template.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
@@ -40,7 +33,7 @@ const HERE = fileURLToPath(import.meta.url);
  */
 export function application(definition: Application): Scenario {
   requireApplication(definition);
-  if (Object.values(definition.hosts).some(hasInstalledEngine)) requirePostgres();
+  for (const host of Object.values(definition.hosts)) realServerOf(host)?.require();
   const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
   const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
   const {
@@ -67,7 +60,7 @@ export function application(definition: Application): Scenario {
   };
   const client = clientOf(whole, layout, { startupUs, settleUs });
   const hasServers = programs.length < layout.nodes.length;
-  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !hasInstalledEngine(host));
+  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host));
   return scenario({
     name,
     title,

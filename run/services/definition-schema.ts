@@ -14,8 +14,10 @@ import {
   type ProgramHost,
   REPLICAS_MAX,
   routeOf,
+  SERVERS,
   type ServerHost,
 } from "./definition.ts";
+import { isReal } from "./real-servers.ts";
 
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
@@ -32,7 +34,7 @@ const anyFunction = z.custom((value) => typeof value === "function", "expected a
 const strings = z.record(text, z.string());
 
 const server = z.strictObject({
-  server: z.enum(["postgres", "redis", "etcd"]),
+  server: z.enum(Object.keys(SERVERS)),
   engine: z.enum(["pglite", "seedbed", "installed"]).optional(),
   at: at.optional(),
   argv: texts.optional(),
@@ -136,8 +138,13 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
   if (findsLostUpdates === true && !Object.values(hosts).some(hasOwnEngine))
     complain("findsLostUpdates", 'needs a postgres server with engine: "seedbed".');
   const ofDisks = faults.find(needsDisk);
-  if (ofDisks !== undefined && Object.values(hosts).some(hasInstalledEngine))
-    complain("faults", `${ofDisks} cannot apply to an installed Postgres.`, 'Leave it out, or use engine: "seedbed".');
+  const real = Object.values(hosts).filter(isServer).find(isReal);
+  if (ofDisks !== undefined && real !== undefined)
+    complain(
+      "faults",
+      `${ofDisks} cannot apply to an installed ${SERVERS[real.server].title}.`,
+      real.server === "postgres" ? 'Leave it out, or use engine: "seedbed".' : "Leave it out.",
+    );
   const addresses = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {
     if (path.includes(name)) complain(`hosts.${name}.after`, `${[...path, name].join(" waits for ")}.`);

@@ -13,7 +13,16 @@ export const DEFAULT_FAULTS: readonly FaultKind[] = [
 /** Such as "500ms", "30s" or "2m". */
 export type Duration = string;
 
-/** One of Seedbed's emulators. */
+/** The kinds of server: the name in messages, the usual port, and the name that `try` gives its host. */
+export const SERVERS: {
+  readonly [server in ServerHost["server"]]: { readonly title: string; readonly port: number; readonly host: string };
+} = {
+  postgres: { title: "Postgres", port: 5432, host: "db" },
+  redis: { title: "Redis", port: 6379, host: "redis" },
+  etcd: { title: "etcd", port: 2379, host: "etcd" },
+};
+
+/** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
 export type ServerHost = {
   readonly server: "postgres" | "redis" | "etcd";
   /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */

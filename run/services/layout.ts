@@ -1,7 +1,7 @@
 /** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
 import { isLoopback } from "../../runtime/guests/addresses.ts";
 import type { Address } from "../../sim/host.ts";
-import { type Application, isServer, type ProgramHost, type ServerHost } from "./definition.ts";
+import { type Application, isServer, type ProgramHost, SERVERS, type ServerHost } from "./definition.ts";
 
 export type Node = {
   readonly name: string;
@@ -11,11 +11,6 @@ export type Node = {
   readonly port: number | null;
 };
 
-export const SERVER_PORTS: { readonly [server in ServerHost["server"]]: number } = {
-  postgres: 5432,
-  redis: 6379,
-  etcd: 2379,
-};
 /** Begins the name of a stand-in. No node can have such a name. */
 export const STAND_IN = "at ";
 const LOOPBACK = "localhost";
@@ -28,7 +23,7 @@ export class Layout {
 
   constructor(hosts: Application["hosts"]) {
     this.nodes = Object.entries(hosts).flatMap(([group, definition]): Node[] => {
-      if (isServer(definition)) return [{ name: group, group, definition, port: SERVER_PORTS[definition.server] }];
+      if (isServer(definition)) return [{ name: group, group, definition, port: SERVERS[definition.server].port }];
       const { replicas = 1, port = null } = definition;
       const names = Array.from({ length: replicas }, (_, i) =>
         group === "n" ? `n${i + 1}` : replicas === 1 ? group : `${group}-${i + 1}`,
@@ -60,7 +55,7 @@ export class Layout {
   /** The server of this kind that `preferred` names, or else the first one. */
   server(kind: ServerHost["server"], preferred?: string): Address {
     const all = this.nodes.filter(({ definition }) => isServer(definition) && definition.server === kind);
-    return { host: (all.find(({ name }) => name === preferred) ?? all[0]!).name, port: SERVER_PORTS[kind] };
+    return { host: (all.find(({ name }) => name === preferred) ?? all[0]!).name, port: SERVERS[kind].port };
   }
 
   /** Where a connection of the host `from` goes. A client reaches every program on loopback, as on a laptop. */

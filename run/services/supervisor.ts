@@ -8,7 +8,6 @@ import { runAs } from "../../runtime/guards.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
-import { installedEngine } from "../../runtime/guests/servers/postgres/program.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
@@ -23,6 +22,7 @@ import {
 } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { askPostgres } from "./postgres-query.ts";
+import { realServerOf } from "./real-servers.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
@@ -247,8 +247,10 @@ function scriptIn(file: string): string {
   return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
 }
 
-function serverOf({ server, engine, argv = [] }: ServerHost, channels: readonly string[], image?: string): Program {
-  if (engine === "installed") return installedEngine({ argv }, image);
+function serverOf(definition: ServerHost, channels: readonly string[], image?: string): Program {
+  const { server, engine, argv = [] } = definition;
+  const real = realServerOf(definition);
+  if (real !== undefined) return real.program(argv, image);
   if (engine === "seedbed") return postgres({ engine, argv, channels });
   if (server === "postgres") return postgres({ argv });
   if (server === "etcd") return etcd({ argv });

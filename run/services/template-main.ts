@@ -1,5 +1,5 @@
 /**
- * The process that makes a template: reads a TemplateRequest as JSON on stdin. It writes no manifest if Postgres could
+ * The process that makes a template: reads a TemplateRequest as JSON on stdin. It writes no manifest if a server could
  * not serve the setup, which a run then reports.
  */
 import * as fs from "node:fs";
@@ -8,13 +8,13 @@ import { withNodeEngine } from "../../runtime/engine.ts";
 import { runAs } from "../../runtime/guards.ts";
 import { ancestorsOf, isInPackages } from "../../runtime/guests/project/project.ts";
 import { touchedPaths } from "../../runtime/guests/project/touched.ts";
-import { saveImage } from "../../runtime/guests/servers/postgres/program.ts";
-import { POSTGRES_VERSION, UNDECIDED } from "../../runtime/undecided.ts";
+import { isRealServer, UNDECIDED } from "../../runtime/undecided.ts";
 import { Control, EPOCH_US } from "../../sim/control.ts";
 import type { Net, Program } from "../../sim/host.ts";
 import { hostWith } from "./connections.ts";
-import { fileOf, hasInstalledEngine, isServer } from "./definition.ts";
+import { fileOf, isServer } from "./definition.ts";
 import { Layout } from "./layout.ts";
+import { isReal, realServerOf } from "./real-servers.ts";
 import { Supervisor } from "./supervisor.ts";
 import { hashOfPaths, MANIFEST, type Manifest, SETUP_HOST, type TemplateRequest } from "./template.ts";
 
@@ -26,9 +26,9 @@ const EVENTS_MAX = 20_000_000;
 
 const { hosts, setup, folder } = JSON.parse(fs.readFileSync(0, "utf8")) as TemplateRequest;
 const layout = new Layout(hosts);
-const installed = layout.nodes.filter(({ definition }) => hasInstalledEngine(definition)).map(({ name }) => name);
+const installed = layout.nodes.filter(({ definition }) => isReal(definition)).map(({ name }) => name);
 
-/** Runs up to `count` steps, and saves the images if all of them belong in a template. Null if Postgres refused. */
+/** Runs up to `count` steps, and saves the images if all of them belong in a template. Null if a server refused. */
 function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> | null> {
   return withNodeEngine({}, async (engine) => {
     const clocks = { epochUs: EPOCH_US - EARLIER_US };
@@ -60,8 +60,10 @@ function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> |
     while (!isOver && !isRefused && control.nowUs < SETUP_US_MAX)
       if ((await control.run(control.nowUs + STEP_US)) === "events-max") break;
     if (isRefused) return null;
-    if (steps === count) for (const name of installed) runAs(null, () => saveImage(name, path.join(folder, name)));
-    const programs = [...control.world.programs].filter(([name]) => name !== POSTGRES_VERSION);
+    if (steps === count)
+      for (const { name, definition } of layout.nodes)
+        runAs(null, () => realServerOf(definition)?.saveImage(name, path.join(folder, name)));
+    const programs = [...control.world.programs].filter(([name]) => !isRealServer(name));
     const scripts = setup
       .slice(0, count)
       .map(fileOf)

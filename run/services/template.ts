@@ -1,5 +1,5 @@
 /**
- * Templates: the data of an application's installed Postgres servers after its setup. The setup runs once, in a
+ * Templates: the data of an application's real servers after its setup. The setup runs once, in a
  * simulation of its own, so a run is the same whether it made the template or found it.
  */
 import { spawnSync } from "node:child_process";
@@ -9,12 +9,11 @@ import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
 import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
 import { madeOnce } from "../../runtime/guests/servers/image.ts";
-import { imageName } from "../../runtime/guests/servers/postgres/cluster.ts";
-import { requirePostgres } from "../../runtime/guests/servers/postgres/program.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { type Application, hasInstalledEngine, isServer, type ProgramHost, type SetupStep } from "./definition.ts";
+import { type Application, isServer, type ProgramHost, type SetupStep } from "./definition.ts";
 import type { Layout } from "./layout.ts";
+import { isReal, realServerOf } from "./real-servers.ts";
 
 export type Template = {
   /** How many of the first steps it holds. A step that fails or changes anything else runs in every run, as do later ones. */
@@ -47,7 +46,7 @@ const known = new Map<string, Template | undefined>();
 
 /** Undefined if no step belongs in one. File names are absolute. */
 export function templateOf(layout: Layout, setup: readonly SetupStep[]): Template | undefined {
-  if (setup.length === 0 || !layout.nodes.some(({ definition }) => hasInstalledEngine(definition))) return undefined;
+  if (setup.length === 0 || !layout.nodes.some(({ definition }) => isReal(definition))) return undefined;
   const hosts = hostsForSetup(layout);
   const key = JSON.stringify([hosts, setup]);
   const first = layout.programs[0]!.definition as ProgramHost;
@@ -87,7 +86,8 @@ function findOrBuild(
   setup: readonly SetupStep[],
   { entry }: ProgramHost,
 ): Template | undefined {
-  const key = JSON.stringify([FORMAT, toolVersion(), process.version, imageName(requirePostgres()), hosts, setup]);
+  const images = Object.values(hosts).flatMap((host) => realServerOf(host)?.imageName() ?? []);
+  const key = JSON.stringify([FORMAT, toolVersion(), process.version, ...images, hosts, setup]);
   const all = path.join(writableCacheOf(path.dirname(entry)), "templates");
   const home = path.join(all, createHash("sha256").update(key).digest("hex").slice(0, 16));
   const folder = path.join(home, "data");

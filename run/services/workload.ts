@@ -1,11 +1,12 @@
 /** The operations of an application: bursts of requests, and after healing the invariants and one of each request. */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../scenario.ts";
-import { type Application, hasInstalledEngine, hasOwnEngine, routeOf } from "./definition.ts";
+import { type Application, hasOwnEngine, routeOf } from "./definition.ts";
 import type { ClientRequest } from "./http-client.ts";
 import { wordOf } from "./http-request.ts";
 import { QUERY } from "./invariants.ts";
 import type { Layout, Node } from "./layout.ts";
+import { isReal } from "./real-servers.ts";
 
 /** The `f` of the operation that waits until the application has started and settled. */
 export const SETTLE = "settle";
@@ -40,7 +41,7 @@ export function drawOperations(
   if (names.length === 0) return [];
   const reads = names.filter((f) => routeOf(f)?.method === "GET");
   const writes = names.filter((f) => !reads.includes(f));
-  const overlaps = Object.values(hosts).some((host) => hasOwnEngine(host) || hasInstalledEngine(host));
+  const overlaps = Object.values(hosts).some((host) => hasOwnEngine(host) || isReal(host));
   const contended = writes.length > 0 && overlaps ? random.pick(writes) : null;
   const bursts = Math.ceil(count / (2 * clients.length));
   const gapUsMax = Math.max(1, Math.floor((3 * Math.max(0, settings.chaosUs - startupUs)) / (2 * bursts)));

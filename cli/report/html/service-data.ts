@@ -1,6 +1,6 @@
 /** The run of a service as its page shows it: requests with their responses, log lines and faults. */
 import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
-import { REPLY, WITHOUT_DISK } from "../../../runtime/undecided.ts";
+import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, exchangesOf } from "../story/exchanges.ts";
 import { NOT_SYNCED } from "../story/lost-data.ts";
@@ -68,7 +68,8 @@ export function serviceOf(
     return [row];
   });
   const others = trace.slice(from, to).flatMap((record, i) => {
-    const text = TOLD.test(record.action) && record.data?.["message"] !== REPLY ? textOf(record) : "";
+    const isChecksum = String(record.data?.["message"]).startsWith(REPLY_OF);
+    const text = TOLD.test(record.action) && !isChecksum ? textOf(record) : "";
     return told.get(from + i) ?? (text === "" ? [] : [rowAt(from + i, text)]);
   });
   const activity = [...exchanges.map((each) => told.get(each) ?? rowOf(each)), ...others]

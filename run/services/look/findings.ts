@@ -3,13 +3,11 @@ import * as path from "node:path";
 import { programOf } from "../../../runtime/guests/project/program.ts";
 import { isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../node-names.ts";
-import type { Application, ProgramHost, ServerHost } from "../definition.ts";
-import { SERVER_PORTS } from "../layout.ts";
+import { type Application, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
 import type { LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
-const DEFAULT_NAMES = { postgres: "db", redis: "redis", etcd: "etcd" };
 /** Those of PGlite that applications use. */
 const EXTENSIONS = /^(?:uuid-ossp|pgcrypto|citext|pg_trgm|unaccent|hstore|ltree|fuzzystrmatch|btree_gi(?:n|st))$/;
 const TIMEOUTS_MAX = 4;
@@ -46,7 +44,7 @@ export class Findings {
       stray,
       protocol: protocolOf(stray.port, stray.sent),
     }));
-    const servers = found.filter(({ protocol }) => Object.hasOwn(SERVER_PORTS, protocol ?? ""));
+    const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
     for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
     if (servers.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
@@ -80,12 +78,12 @@ export class Findings {
     }
     const label = address.split(/[.:]/)[0]!;
     const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
-    const fallbacks = [DEFAULT_NAMES[server], `${server}-${this.#servers.size + 1}`];
+    const fallbacks = [SERVERS[server].host, `${server}-${this.#servers.size + 1}`];
     const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
     this.#servers.set(name, {
       server,
       ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
-      ...(address === `${name}:${SERVER_PORTS[server]}` ? {} : { at: [address] }),
+      ...(address === `${name}:${SERVERS[server].port}` ? {} : { at: [address] }),
     });
   }
 

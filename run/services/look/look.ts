@@ -9,6 +9,7 @@ import { UsageError } from "../../../runtime/errors.ts";
 import { guest } from "../../../runtime/guests/guest.ts";
 import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
+import { POSTGRES, SQL_ENGINE } from "../../../runtime/undecided.ts";
 import type { Program } from "../../../sim/host.ts";
 import { fileOf, isServer, type ProgramHost } from "../definition.ts";
 import { candidatesOf } from "./candidates.ts";
@@ -35,7 +36,11 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     const looked = await withNodeEngine({}, async (engine) => {
       const probe = new Probe(engine, hosts, setup, findings.unserved);
       const found = await lookOnce(probe, findings, request);
-      return probe.refusal === null ? found : { refusal: probe.refusal };
+      if (probe.refusal === null) return found;
+      const { property, cause, remedy } = probe.refusal;
+      // Only Postgres has other engines to fall back on.
+      if (property !== POSTGRES && property !== SQL_ENGINE) throw new UsageError(`${cause}.\n${remedy}`);
+      return { refusal: cause };
     });
     if (looked !== null && "refusal" in looked) return looked;
     if (looked?.trouble === null && setup.length < request.setup.length)

@@ -5,7 +5,7 @@ import type { Application, ProgramHost, SetupStep } from "../definition.ts";
 
 export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
 export type { PostgresEngine };
-export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, withFile } from "../definition.ts";
+export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, SERVERS, withFile } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";

@@ -43,8 +43,8 @@ export class Probe {
   readonly tables: TableCensus = new TableCensus();
   /** When the last program started, or first listened. */
   readyUs = 0;
-  /** Why the engine of Postgres could not serve the application. The world stops then. */
-  refusal: string | null = null;
+  /** Why a server could not serve the application. The world stops then. */
+  refusal: Undecided | null = null;
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
   readonly #stepCount: number;
@@ -63,7 +63,7 @@ export class Probe {
     this.#missing = missing;
     this.#stepCount = setup.length;
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
-      this.refusal ??= (record as Undecided).cause;
+      this.refusal ??= record as Undecided;
     });
     this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
       const { file, exports } = record as { readonly file: string; readonly exports: unknown };

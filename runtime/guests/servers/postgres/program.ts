@@ -2,15 +2,13 @@
 import { parseArgs } from "node:util";
 import type { Program } from "../../../../sim/host.ts";
 import { quoted, UsageError } from "../../../errors.ts";
-import { eventHooks } from "../../../event-hooks.ts";
 import { runAs } from "../../../guards.ts";
 import { INSTALL_POSTGRES, type Installed, installedPostgres } from "../../../installed.ts";
-import { POSTGRES, POSTGRES_VERSION, WITHOUT_DISK } from "../../../undecided.ts";
 import type { GuestOptions } from "../../boot.ts";
 import { writableCacheOf } from "../../project/cache.ts";
 import { withTls } from "../../tls-terminator.ts";
-import { ServerError } from "../channel.ts";
-import { Cluster } from "./cluster.ts";
+import { Instances, LockStep, type RealServer } from "../real-server.ts";
+import { Cluster, imageName } from "./cluster.ts";
 import { rewrite } from "./rewrite.ts";
 import { Server } from "./server.ts";
 import { FIXED, TIMEOUTS, timeoutUs } from "./settings.ts";
@@ -30,10 +28,14 @@ const PORT_MAX = 65_535;
 /** These would lead the server to other files. */
 const PLACES = /^(?:include\w*|\w+_(?:file|directory|command)|unix_socket_\w+)$/;
 
-/** Those of this process that no run uses now. */
-const spare: Cluster[] = [];
-/** The latest boot of each host of the present run. */
-const servers = new Map<string, Server>();
+const clusters = new Instances<Cluster>();
+
+export const installedPostgresServer: RealServer = {
+  require: requirePostgres,
+  imageName: () => imageName(requirePostgres()),
+  program: (argv, image) => installedEngine({ argv }, image),
+  saveImage: (hostName, image) => clusters.released(hostName).save(image),
+};
 
 /** Throws UsageError if there is none. */
 export function requirePostgres(): Installed {
@@ -49,45 +51,16 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
   const installed = requirePostgres();
   const { port, sql, settings } = flagsOf(argv, installed);
   return (host) => {
-    const earlier = servers.get(host.name);
-    host.identify(POSTGRES_VERSION, installed.version);
-    host.observe(WITHOUT_DISK, () => POSTGRES);
-    const server = new Server(withTls(host, "postgres"), () => earlier?.cluster ?? spareCluster(installed));
-    if (earlier === undefined) eventHooks().afterRun.push(() => finish(host.name));
-    server.act(() => {
-      const { cluster } = server;
-      servers.set(host.name, server);
-      if (earlier === undefined) cluster.start(image ?? cluster.emptyImage(writableCacheOf(process.cwd())), settings);
-      else earlier.release();
+    const lockStep = new LockStep(host, "postgres", installed);
+    lockStep.act(() => {
+      const server = clusters.boot(lockStep, {
+        create: () => new Cluster(installed),
+        start: (cluster) => cluster.start(image ?? cluster.emptyImage(writableCacheOf(process.cwd())), settings),
+        boot: (cluster) => new Server(withTls(host, "postgres"), lockStep, cluster),
+      });
       server.listen(port, sql);
     });
   };
-}
-
-/** Shuts down the server of a host in the present run, and copies its data to a new directory. */
-export function saveImage(hostName: string, image: string): void {
-  const server = servers.get(hostName);
-  if (server === undefined) throw new ServerError(`${hostName} has not started`, "");
-  server.release();
-  server.cluster.save(image);
-}
-
-function spareCluster(installed: Installed): Cluster {
-  const at = spare.findIndex((each) => each.installed === installed);
-  return at < 0 ? new Cluster(installed) : spare.splice(at, 1)[0]!;
-}
-
-function finish(hostName: string): void {
-  const cluster = servers.get(hostName)?.cluster;
-  servers.delete(hostName);
-  if (cluster === undefined) return;
-  try {
-    cluster.stop();
-    spare.unshift(cluster);
-  } catch (error) {
-    // Its keeper is gone, and has cleaned up. The next run gets a new one.
-    if (!(error instanceof ServerError)) throw error;
-  }
 }
 
 function flagsOf(argv: readonly string[], { major }: Installed): Flags {

@@ -3,9 +3,9 @@
  * virtual time stands still until that has replied or is blocked.
  */
 import type { Connection, ConnectionHandlers, Host } from "../../../../sim/host.ts";
-import { current, runAs } from "../../../guards/kit.ts";
-import { LOCK_WAIT, POSTGRES, UNDECIDED, type Undecided } from "../../../undecided.ts";
+import { LOCK_WAIT } from "../../../undecided.ts";
 import { ServerError } from "../channel.ts";
+import type { LockStep } from "../real-server.ts";
 import type { Cluster } from "./cluster.ts";
 import { Logins, parametersOf } from "./login.ts";
 import { Session } from "./session.ts";
@@ -23,38 +23,17 @@ const WAKE_US = { min: 5, max: 100 };
 export class Server {
   readonly host: Host;
   readonly sessions: Set<Session> = new Set();
-  /** Mixes a word into the digest. */
-  readonly note: (word: number) => void = current()!.note!;
+  readonly lockStep: LockStep;
+  readonly cluster: Cluster;
   readonly #bootUs: number;
-  readonly #makeCluster: () => Cluster;
-  #cluster: Cluster | null = null;
   #logins: Logins | null = null;
   #connections = 0;
-  #isBroken = false;
 
-  /** `cluster` is first called inside `act`, since it may fail. */
-  constructor(host: Host, cluster: () => Cluster) {
+  constructor(host: Host, lockStep: LockStep, cluster: Cluster) {
     this.host = host;
-    this.#makeCluster = cluster;
+    this.lockStep = lockStep;
+    this.cluster = cluster;
     this.#bootUs = host.clock.wallUs();
-  }
-
-  get cluster(): Cluster {
-    this.#cluster ??= this.#makeCluster();
-    return this.#cluster;
-  }
-
-  /** Does something with the real server. If that cannot serve the run, the run stops and is unknown. */
-  act(work: () => void): void {
-    if (this.#isBroken) return;
-    try {
-      runAs(null, work);
-    } catch (error) {
-      this.#isBroken = true;
-      const remedy =
-        error instanceof ServerError ? error.remedy : "This is a bug in Seedbed, or the machine has failed.";
-      this.host.observe(UNDECIDED, (): Undecided => ({ property: POSTGRES, cause: (error as Error).message, remedy }));
-    }
   }
 
   /** `sql` runs first. */
@@ -70,7 +49,7 @@ export class Server {
     }
     this.host.net.listen(port, (connection) => this.#accept(connection));
     this.host.onStop(() => {
-      this.act(() => this.#endSessions());
+      this.lockStep.act(() => this.#endSessions());
       return false;
     });
   }
@@ -97,7 +76,7 @@ export class Server {
     for (const target of this.sessions)
       for (const { signal } of signals.filter(({ pid }) => pid === target.pid || pid === target.backend.pid))
         this.host.timers.after(0, () =>
-          this.act(() => (signal === "cancel" ? target.cancel() : target.end("terminate"))),
+          this.lockStep.act(() => (signal === "cancel" ? target.cancel() : target.end("terminate"))),
         );
   }
 
@@ -138,9 +117,9 @@ export class Server {
       if (session === null) connection.end();
       else for (let next = framer.next(); next !== null; next = framer.next()) session.onMessage(next);
     };
-    const onGone = (): void => this.act(() => (session === null ? connection.end() : session.onClientGone()));
+    const onGone = (): void => this.lockStep.act(() => (session === null ? connection.end() : session.onClientGone()));
     const onData = (bytes: Uint8Array): void =>
-      this.act(() => {
+      this.lockStep.act(() => {
         framer.add(bytes);
         try {
           read();

@@ -1,7 +1,5 @@
 /** One client's session: runs its batches on its backend, one turn at a time, and keeps its timeouts in virtual time. */
-import { crc32 } from "node:zlib";
 import type { Connection, Timer } from "../../../../sim/host.ts";
-import { REPLY } from "../../../undecided.ts";
 import { ServerError } from "../channel.ts";
 import type { Backend } from "./backend.ts";
 import { type Batch, Batches } from "./batches.ts";
@@ -208,16 +206,13 @@ export class Session {
   #reply(replies: readonly Buffer[], why: Interruption | null): void {
     const bytes = Buffer.concat(replies.flatMap((reply) => shown(reply, this, this.#server.sessions, why) ?? []));
     if (bytes.length === 0) return;
-    const checksum = crc32(bytes);
-    this.#server.note(checksum);
-    // Where two executions differ, this is the first record that does.
-    this.#server.host.log(REPLY, () => ({ checksum, statement: this.statement }));
+    this.#server.lockStep.noteReply(bytes, () => this.statement);
     this.connection.write(bytes);
   }
 
   #after(delayUs: number, act: () => void): void {
     const server = this.#server;
-    this.#timers.push(server.host.timers.after(Math.max(0, delayUs), () => server.act(act), { sync: true }));
+    this.#timers.push(server.host.timers.after(Math.max(0, delayUs), () => server.lockStep.act(act), { sync: true }));
   }
 
   #cancelTimers(): void {
