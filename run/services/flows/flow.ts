@@ -32,7 +32,7 @@ export type Flow = {
 };
 
 /** The groups are the step, the part of its response, and the path in that part with a leading dot. */
-export const REFERENCE = /\{\{([\w-]+)\.(body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
+export const REFERENCE: RegExp = /\{\{([\w-]+)\.(body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
 
 export function methodOf({ request }: Step): string {
   return request.slice(0, request.indexOf(" "));
