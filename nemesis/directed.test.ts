@@ -21,8 +21,8 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
   });
 }
 
-// The chatter has no streams; reader-stall.test.ts runs that plan.
-test.each(EVERY_KIND.filter((kind) => kind !== "reader-stall"))(
+// The chatter has no streams; reader-stall.test.ts runs that plan, and the tests of the outside host run its own.
+test.each(EVERY_KIND.filter((kind) => kind !== "reader-stall" && !kind.startsWith("http-")))(
   "the directed plan of %s shows its effect",
   async (kind) => {
     for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);

@@ -51,6 +51,10 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   "disk-short-read": { hosts: ["n1"], perMillion: 1_000_000 },
   "disk-stall": { hosts: ["n1"] },
   "disk-slow": { hosts: ["n1"], factor: 1_000 },
+  "http-429": { perMillion: 1_000_000 },
+  "http-5xx": { perMillion: 1_000_000 },
+  "http-slow": { perMillion: 1_000_000, delayUs: 1_000 },
+  "http-lost-reply": { perMillion: 1_000_000 },
 };
 
 function faultOf(kind: FaultKind, parameters: object): Fault {

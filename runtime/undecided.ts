@@ -15,6 +15,9 @@ export type Undecided = {
 /** The property of a run in which Seedbed's SQL engine refused a statement, or failed. */
 export const SQL_ENGINE = "sql-engine";
 
+/** The property of a run with a call that the host of outside services cannot answer. */
+export const OUTSIDE = "outside";
+
 /** The property of a run that the installed Postgres could not serve. */
 export const POSTGRES = "postgres";
 

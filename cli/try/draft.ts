@@ -8,6 +8,7 @@ import {
   type LookRequest,
   type Request,
   withFile,
+  withOutsideFiles,
 } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { isFailing, isWorking, responseOf } from "./found.ts";
@@ -30,7 +31,7 @@ const STARTUP_MS_MAX = 2_500;
 export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }: DraftOptions): Draft {
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
-    if ("server" in host) return [name, host] as const;
+    if ("server" in host) return [name, withOutsideFiles(host, (file) => relative(folder, file))] as const;
     const { entry, root, ...others } = host;
     return [
       name,

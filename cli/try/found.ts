@@ -8,6 +8,7 @@ import {
   type Spoken,
 } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
+import { guessAdvice, outsideLines } from "./outside.ts";
 
 const RESPONSE_CHARS_MAX = 60;
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
@@ -38,8 +39,9 @@ export function responseOf({ text }: Known): string {
   return text.replace(/\s+/g, " ").trim().slice(0, RESPONSE_CHARS_MAX);
 }
 
-export function foundLines({ hosts, spoken, missing, timeoutsMs }: Looked): readonly string[] {
+export function foundLines({ hosts, spoken, missing, timeoutsMs, outside }: Looked): readonly string[] {
   const lines = Object.entries(hosts).flatMap(([name, host]) => {
+    if ("server" in host && host.server === "http") return outsideLines(name, outside);
     if ("server" in host) return [`${name}: simulated ${SERVERS[host.server].title} at ${host.at?.join(", ") ?? name}`];
     if (host.port === undefined)
       return [`${name}: ${missing.length === 0 ? "a worker, without a port" : "listens on no port"}`];
@@ -110,19 +112,24 @@ export function lacksWrites(looked: Looked): boolean {
 export function failingAdvice(looked: Looked, scenario: string): string {
   const failing = requestsOf(looked).filter(isFailing);
   if (looked.missing.length > 0) return `check whether the service needs ${addressesOf(looked)} for this`;
+  const guessed = guessAdvice(looked);
+  if (guessed !== null) return guessed;
   const isGuess = ({ status, body, hasParameters }: Known): boolean =>
     status !== null && (body !== undefined || hasParameters === true);
   if (failing.every(isGuess)) return `the values in the request are guessed: correct them in ${scenario}`;
   return `fix the service, or correct the request in ${scenario}`;
 }
 
-export function troubleLines({ trouble, printed }: Looked): readonly string[] {
+export function troubleLines(looked: Looked): readonly string[] {
+  const { trouble, printed } = looked;
+  const guessed = guessAdvice(looked);
   if (trouble === null) return [];
   const lines = [trouble, ...printed];
   const hint = HINTS.find(([patterns]) => lines.some((line) => patterns.some((each) => each.test(line))))?.[1];
   return [
     trouble,
     ...(printed.length === 0 ? [] : ["It printed:", ...printed.map((line) => `  ${line}`)]),
+    ...(guessed === null ? [] : [`If that is the cause, ${guessed}.`]),
     ...(hint === undefined || REFUSAL.test(trouble) ? [] : [hint]),
   ];
 }

@@ -22,6 +22,7 @@ import {
 } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
+import { outsideFilesOf } from "./outside.ts";
 import { programsOf, relative } from "./programs.ts";
 import { existingFile, projectOf } from "./project.ts";
 import { scenarioText } from "./scenario-text.ts";
@@ -78,7 +79,7 @@ export function prepare(
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
   const look = (setup: Setup): Looked => {
-    const request = { programs, ...setup, client: given, engine: choice.engine };
+    const request = { programs, ...setup, client: given, engine: choice.engine, outside: outsideFilesOf(project.root) };
     const found = (isNumbered ? lookAtNumbered : lookAt)(request);
     if (!("refusal" in found)) return found;
     choice.fallBack(found.refusal);

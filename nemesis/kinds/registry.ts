@@ -5,6 +5,7 @@ import { type ClockFaults, clockKinds } from "./clock.ts";
 import { type DiskFaults, diskKinds } from "./disk.ts";
 import type { CommonFields } from "./fields.ts";
 import { type LinkFaults, linkKinds } from "./links.ts";
+import { type OutsideFaults, outsideKinds } from "./outside.ts";
 import { type PartitionFaults, partitionKind } from "./partition.ts";
 import { type ProcessFaults, processKinds } from "./process.ts";
 import type {
@@ -20,7 +21,7 @@ import type {
   Where,
 } from "./record.ts";
 
-type FieldsOfKinds = PartitionFaults & LinkFaults & ProcessFaults & ClockFaults & DiskFaults;
+type FieldsOfKinds = PartitionFaults & LinkFaults & ProcessFaults & ClockFaults & DiskFaults & OutsideFaults;
 
 export type FaultKind = keyof FieldsOfKinds;
 
@@ -34,6 +35,7 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...processKinds,
   ...clockKinds,
   ...diskKinds,
+  ...outsideKinds,
 };
 
 export const EVERY_KIND: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists

@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
+import { OUTSIDE_KINDS } from "../../nemesis/kinds/outside.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { comesToRest } from "../../runtime/guests/index.ts";
@@ -9,12 +10,21 @@ import { linkOf } from "../phases.ts";
 import { SETUP_US } from "../resolve.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
-import { type Application, DEFAULT_FAULTS, hasOwnEngine, isServer, withFile } from "./definition.ts";
+import {
+  type Application,
+  DEFAULT_FAULTS,
+  hasOwnEngine,
+  isOutside,
+  isServer,
+  withFile,
+  withOutsideFiles,
+} from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
+import { responderOf } from "./outside/responder.ts";
 import { isReal, realServerOf } from "./real-servers.ts";
 import { Supervisor } from "./supervisor.ts";
 import { templateOf } from "./template.ts";
@@ -39,12 +49,13 @@ export function application(definition: Application): Scenario {
   const {
     name,
     title = `${name} under faults`,
-    faults: kinds = DEFAULT_FAULTS,
+    faults: kinds = [...DEFAULT_FAULTS, ...(Object.values(whole.hosts).some(isOutside) ? OUTSIDE_KINDS : [])],
     setup = [],
     timeouts = ["30s"],
     longOutages: hasLongOutages = false,
   } = whole;
   const layout = new Layout(whole.hosts);
+  for (const host of Object.values(whole.hosts)) if (isServer(host) && isOutside(host)) responderOf(host);
   const programs = layout.programs.map((node) => node.name);
   const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
   const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
@@ -60,7 +71,7 @@ export function application(definition: Application): Scenario {
   };
   const client = clientOf(whole, layout, { startupUs, settleUs });
   const hasServers = programs.length < layout.nodes.length;
-  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host));
+  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
   return scenario({
     name,
     title,
@@ -135,7 +146,7 @@ function withAbsolutePaths(definition: Application, folder: string): Application
   const placed = Object.entries(hosts).map(([name, host]) => [
     name,
     isServer(host)
-      ? host
+      ? withOutsideFiles(host, (file) => path.resolve(folder, file))
       : {
           ...host,
           entry: path.resolve(folder, host.entry),

@@ -46,7 +46,7 @@ export function clientOf(
         return { type: "ok" };
       }
       const invariant = operation.f === QUERY ? invariants.find(({ name }) => name === operation.key) : undefined;
-      if (invariant !== undefined) return { type: "ok", result: await query(host, layout, invariant) };
+      if (invariant !== undefined) return { type: "ok", result: await query(host, layout, invariant, supervisor) };
       while (!supervisor.isReady && host.clock.monotonicUs() < bootUs + startupUs) await host.timers.sleep(POLL_US);
       return sender?.invoke(operation) ?? { type: "fail", error: "the scenario has no such request" };
     };

@@ -1,6 +1,7 @@
 /** Validates the short form. Objects are strict, because plain JavaScript has no compiler that finds a misspelt field. */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
+import { OUTSIDE_KINDS } from "../../nemesis/kinds/outside.ts";
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
@@ -10,6 +11,7 @@ import {
   fileOf,
   hasInstalledEngine,
   hasOwnEngine,
+  isOutside,
   isServer,
   type ProgramHost,
   REPLICAS_MAX,
@@ -17,6 +19,7 @@ import {
   SERVERS,
   type ServerHost,
 } from "./definition.ts";
+import { CALL_PATTERN } from "./outside/call.ts";
 import { isReal } from "./real-servers.ts";
 
 const HOSTS_MAX = 20;
@@ -38,6 +41,11 @@ const server = z.strictObject({
   engine: z.enum(["pglite", "seedbed", "installed"]).optional(),
   at: at.optional(),
   argv: texts.optional(),
+});
+const outside = server.pick({ server: true, at: true }).extend({
+  handler: anyFunction.optional(),
+  recorded: text.optional(),
+  guesses: z.boolean().optional(),
 });
 const program = z.strictObject({
   entry: text,
@@ -67,6 +75,10 @@ const invariant = z.strictObject({
   name: text,
   sql: text.optional(),
   redis: z.array(z.string()).min(1).optional(),
+  calls: z
+    .string()
+    .refine((given) => CALL_PATTERN.test(given), 'expected a call such as "POST api.stripe.com/v1/charges"')
+    .optional(),
   database: z.int().min(0).optional(),
   inDatabase: text.optional(),
   on: text.optional(),
@@ -122,7 +134,7 @@ export function requireApplication(definition: Application): void {
   };
   conform(application, []);
   for (const [key, host] of Object.entries(definition.hosts))
-    conform(isServer(host) ? server : program, ["hosts", key]);
+    conform(isOutside(host) ? outside : isServer(host) ? server : program, ["hosts", key]);
   for (const [i, each] of (definition.setup ?? []).entries()) if (typeof each !== "string") conform(step, ["setup", i]);
   for (const key of Object.keys(definition.requests ?? {})) conform(request, ["requests", key]);
   for (const i of (definition.invariants ?? []).keys()) conform(invariant, ["invariants", i]);
@@ -145,6 +157,11 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
       `${ofDisks} cannot apply to an installed ${SERVERS[real.server].title}.`,
       real.server === "postgres" ? 'Leave it out, or use engine: "seedbed".' : "Leave it out.",
     );
+  const [first, second] = names.filter((name) => isOutside(hosts[name]!));
+  if (second !== undefined) complain(`hosts.${second}`, `${first} already answers for all outside services.`);
+  const ofCalls = faults.find((kind) => OUTSIDE_KINDS.some((each) => each === kind));
+  if (ofCalls !== undefined && first === undefined)
+    complain("faults", `${ofCalls} needs outside services.`, 'Add a host with { server: "http" }.');
   const addresses = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {
     if (path.includes(name)) complain(`hosts.${name}.after`, `${[...path, name].join(" waits for ")}.`);
@@ -202,10 +219,13 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
     if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
     demand("setup", "postgres");
   }
-  invariants.forEach(({ sql, redis, database, inDatabase, on, holds }, i) => {
+  invariants.forEach(({ sql, redis, calls, database, inDatabase, on, holds }, i) => {
     const path = `invariants[${i}]`;
     const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];
-    if (kinds.length === 0) complain(path, "needs sql or redis.");
+    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, redis or calls.");
+    if (calls !== undefined && !Object.values(hosts).some(isOutside))
+      complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
+    if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
     for (const kind of kinds) demand(path, kind);
     if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
     const asked = Object.entries(hosts).filter(([name]) => kindOf(name) === "postgres");

@@ -3,6 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import type { PostgresEngine } from "../../runtime/guests/index.ts";
 import type { Check } from "../scenario.ts";
+import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
 
 export const REPLICAS_MAX = 9;
 export const DEFAULT_FAULTS: readonly FaultKind[] = [
@@ -20,11 +21,12 @@ export const SERVERS: {
   postgres: { title: "Postgres", port: 5432, host: "db" },
   redis: { title: "Redis", port: 6379, host: "redis" },
   etcd: { title: "etcd", port: 2379, host: "etcd" },
+  http: { title: "outside HTTP services", port: 443, host: "outside" },
 };
 
 /** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
-export type ServerHost = {
-  readonly server: "postgres" | "redis" | "etcd";
+export type ServerHost = OutsideOptions & {
+  readonly server: "postgres" | "redis" | "etcd" | "http";
   /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
@@ -82,17 +84,21 @@ export type FinalState = {
   readonly rows: readonly Row[];
   /** The reply to the invariant's `redis` command. */
   readonly reply: PlainJson;
+  /** With `calls` in the invariant: the outside calls that match, in the order in which they were carried out. */
+  readonly calls?: readonly OutsideCall[];
   /** The requests that had succeeded, each with its `$id` or `value`. */
   readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
 };
 
-/** A condition on the data after the faults have ended. It needs `sql`, `redis` or both. */
+/** A condition on the data after the faults have ended. It needs at least one of `sql`, `redis` and `calls`. */
 export type Invariant = {
   readonly name: string;
   /** One query. Without `holds`, it must return no rows. */
   readonly sql?: string;
   /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
   readonly redis?: readonly string[];
+  /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
+  readonly calls?: string;
   /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
   readonly database?: number;
   /** The database of an installed Postgres. Default: the first one that the programs have connected to. */
@@ -157,12 +163,20 @@ export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
   return "server" in host;
 }
 
+export function isOutside(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.server === "http";
+}
+
 export function fileOf(step: SetupStep): string {
   return typeof step === "string" ? step : step.entry;
 }
 
 export function withFile(step: SetupStep, change: (file: string) => string): SetupStep {
   return typeof step === "string" ? change(step) : { ...step, entry: change(step.entry) };
+}
+
+export function withOutsideFiles(host: ServerHost, change: (file: string) => string): ServerHost {
+  return { ...host, ...(host.recorded && { recorded: change(host.recorded) }) };
 }
 
 /** Whether the host runs Seedbed's own SQL engine. */

@@ -10,3 +10,4 @@ export type {
   ServerHost,
   SetupStep,
 } from "./definition.ts";
+export type { OutsideCall, OutsideContext, OutsideRequest, OutsideResponse } from "./outside/call.ts";

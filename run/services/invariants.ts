@@ -8,14 +8,16 @@ import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
 import type { FinalState, Invariant, ProgramHost, Row, ServerHost } from "./definition.ts";
 import type { Layout } from "./layout.ts";
+import { matchesCall, type OutsideCall } from "./outside/call.ts";
 import { askRedis } from "./redis-query.ts";
 import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
+import type { Supervisor } from "./supervisor.ts";
 
 /** The `f` of the operation; its `key` is the invariant's name. */
 export const QUERY = "invariant";
 
 /** `seen` counts the rows and values that the queries read. */
-type Queried = { rows: readonly Row[]; reply: PlainJson; seen: number; error?: string };
+type Queried = { rows: readonly Row[]; reply: PlainJson; calls?: readonly OutsideCall[]; seen: number; error?: string };
 
 const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
 const ROWS_SHOWN = 5;
@@ -24,7 +26,8 @@ const LINE_MAX = 300;
 export async function query(
   host: Host,
   layout: Layout,
-  { sql, redis, on, database, inDatabase }: Invariant,
+  { sql, redis, calls, on, database, inDatabase }: Invariant,
+  { outside }: Supervisor,
 ): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
   if (sql !== undefined) {
@@ -40,6 +43,10 @@ export async function query(
     if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
     const { reply } = answer;
     Object.assign(found, { reply, seen: found.seen + [reply].flat().filter((value) => value !== null).length });
+  }
+  if (calls !== undefined) {
+    found.calls = outside!.calls.filter((call) => matchesCall(calls, call)); // the definition is valid
+    found.seen += found.calls.length;
   }
   return found;
 }
@@ -60,12 +67,12 @@ export function checkOf(invariant: Invariant, requests: readonly string[]): Chec
       const asked = done.find(({ f, key }) => f === QUERY && key === name);
       // Another property has failed and ended the run before the query.
       if (asked === undefined) return validVerdict(name, 0);
-      const { rows, reply, seen, error } = asked.output as Queried;
+      const { rows, reply, calls, seen, error } = asked.output as Queried;
       if (error !== undefined) throw new ScenarioError(`invariant ${showValue(name)}`, error);
       const acknowledged = done
         .filter((each) => requests.includes(each.f) && each.return < asked.call)
         .map(({ f, input }) => ({ f, value: input }));
-      const state = { rows, reply, acknowledged };
+      const state = { rows, reply, ...(calls && { calls }), acknowledged };
       const complaint = complaintOf(invariant, structuredClone(state));
       return complaint === null ? validVerdict(name, seen) : violation(invariant, state, complaint, asked, seen);
     },
@@ -96,7 +103,7 @@ function violation(
   asked: Operation,
   seen: number,
 ): Verdict {
-  const { name, sql, redis } = invariant;
+  const { name, sql, redis, calls } = invariant;
   const { rows, reply } = state;
   const shown = rows.slice(0, ROWS_SHOWN).map((row) => JSON.stringify(row));
   const more = rows.length > ROWS_SHOWN ? ` and ${rows.length - ROWS_SHOWN} more` : "";
@@ -104,6 +111,7 @@ function violation(
     ...(complaint === "" ? [] : [complaint]),
     ...(sql === undefined ? [] : [`the query returned ${rows.length === 0 ? "no rows" : shown.join(", ")}${more}`]),
     ...(redis === undefined ? [] : [`${redis.join(" ")} returned ${JSON.stringify(reply)}`]),
+    ...(calls === undefined ? [] : [`${calls} was carried out ${state.calls!.length} times`]),
   ].map((line) => {
     const flat = line.replace(/\s+/g, " ");
     return flat.length > LINE_MAX ? `${flat.slice(0, LINE_MAX - 1)}…` : flat;

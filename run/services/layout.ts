@@ -1,7 +1,8 @@
 /** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
 import { isLoopback } from "../../runtime/guests/addresses.ts";
 import type { Address } from "../../sim/host.ts";
-import { type Application, isServer, type ProgramHost, SERVERS, type ServerHost } from "./definition.ts";
+import { type Application, isOutside, isServer, type ProgramHost, SERVERS, type ServerHost } from "./definition.ts";
+import { isOutsideName } from "./outside/call.ts";
 
 export type Node = {
   readonly name: string;
@@ -14,11 +15,15 @@ export type Node = {
 /** Begins the name of a stand-in. No node can have such a name. */
 export const STAND_IN = "at ";
 const LOOPBACK = "localhost";
+/** On these ports, every public name leads to the host of outside services. */
+export const WEB_PORTS: readonly number[] = [80, 443];
 
 export class Layout {
   readonly nodes: readonly Node[];
   /** For the `dns` option of guests. A name that is no node leads to a stand-in, which `route` resolves by its port. */
   readonly dns: { [name: string]: string } = {};
+  /** The host of outside services. */
+  readonly outside: Node | undefined;
   readonly #routes: Map<string, Address> = new Map();
 
   constructor(hosts: Application["hosts"]) {
@@ -37,6 +42,12 @@ export class Layout {
       const { name, port, definition } = this.replicasOf(group)[0]!;
       for (const address of definition.at ?? []) this.#routes.set(this.#keyOf(address), { host: name, port: port! });
     }
+    this.outside = this.nodes.find(({ definition }) => isOutside(definition));
+    if (this.outside === undefined) return;
+    this.dns = new Proxy(this.dns, {
+      get: (known, name) =>
+        Reflect.get(known, name) ?? (typeof name === "string" && isOutsideName(name) ? STAND_IN + name : undefined),
+    });
   }
 
   get programs(): readonly Node[] {
@@ -60,11 +71,17 @@ export class Layout {
 
   /** Where a connection of the host `from` goes. A client reaches every program on loopback, as on a laptop. */
   route(from: string, to: Address): Address {
-    if (to.host !== from) return this.#routes.get(`${to.host}:${to.port}`) ?? to;
+    if (to.host !== from) return this.#routes.get(`${to.host}:${to.port}`) ?? this.#outsideAt(to) ?? to;
     const own = this.nodes.find(({ name }) => name === from);
     if (own?.port === to.port) return to;
     const program = own === undefined ? this.programs.find(({ port }) => port === to.port) : undefined;
     return this.#routes.get(`${LOOPBACK}:${to.port}`) ?? { host: program?.name ?? to.host, port: to.port };
+  }
+
+  #outsideAt({ host, port }: Address): Address | undefined {
+    const isPublic = host.startsWith(STAND_IN) && isOutsideName(host.slice(STAND_IN.length));
+    if (this.outside === undefined || !isPublic || !WEB_PORTS.includes(port)) return undefined;
+    return { host: this.outside.name, port: SERVERS.http.port };
   }
 
   #keyOf(address: string): string {

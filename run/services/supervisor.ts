@@ -21,6 +21,7 @@ import {
   type SetupStep,
 } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
+import { OutsideService } from "./outside/service.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { realServerOf } from "./real-servers.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
@@ -47,6 +48,8 @@ const REDIS_FLAGS = {
 export class Supervisor {
   /** Null where no faults are injected. */
   startup: StartupRules | null = null;
+  /** Null without a host of outside services. */
+  readonly outside: OutsideService | null;
   readonly #layout: Layout;
   readonly #setup: readonly SetupStep[];
   /** The nodes that have been ready. */
@@ -72,6 +75,8 @@ export class Supervisor {
     this.#programChannels = channels.programs ?? [];
     this.#layout = layout;
     this.#setup = setup;
+    const outside = layout.outside?.definition as ServerHost | undefined;
+    this.outside = outside === undefined ? null : new OutsideService(outside, () => this.startup?.control);
   }
 
   get isReady(): boolean {
@@ -96,7 +101,10 @@ export class Supervisor {
     const { definition, name } = node;
     if (isServer(definition)) {
       const { folder, programs = {} } = this.#template ?? {};
-      const server = serverOf(definition, this.#channels, folder && path.join(folder, name));
+      const server =
+        node === this.#layout.outside
+          ? this.outside!.program
+          : serverOf(definition, this.#channels, folder && path.join(folder, name));
       return (host) => {
         for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);
         return server(hostWith(host, { net: this.#listening(node, host.net) }));

@@ -11,7 +11,7 @@ import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
 import { madeOnce } from "../../runtime/guests/servers/image.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { type Application, isServer, type ProgramHost, type SetupStep } from "./definition.ts";
+import { type Application, isOutside, isServer, type ProgramHost, type SetupStep } from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { isReal, realServerOf } from "./real-servers.ts";
 
@@ -72,6 +72,8 @@ export function hashOfPaths(files: readonly string[]): string {
 /** Without what the setup cannot see, which `try` learns bit by bit. */
 function hostsForSetup({ nodes, programs }: Layout): Application["hosts"] {
   const entries = nodes.flatMap(({ group, definition }): [string, Application["hosts"][string]][] => {
+    // A step that calls an outside service belongs in no template, whatever the response.
+    if (isOutside(definition)) return [[group, { server: "http", guesses: true, at: definition.at ?? [] }]];
     if (isServer(definition)) return [[group, definition]];
     const { entry, env = {}, files = [], root, at, port } = definition;
     const address = at === undefined ? {} : { at, port: port! }; // `at` needs a port

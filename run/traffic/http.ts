@@ -30,7 +30,9 @@ export function http(): Protocol {
       isUpgraded = !isRequest && target === "101";
       // Other headers are left out: they are alike in all requests, and may hold credentials.
       const key = isRequest ? header(/^(?:x-)?idempotency-key:/i) : undefined;
-      const start = isRequest ? `${method} ${target}${key === undefined ? "" : ` (key ${key})`}` : target;
+      // Only the name tells one outside service from another.
+      const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host:/i) ?? "")?.[0] ?? "";
+      const start = isRequest ? `${method} ${service}${target}${key === undefined ? "" : ` (key ${key})`}` : target;
       return { length: body.end, text: `${start} ${readable(body.bytes)}` };
     };
   return { name: "http", request: parser(true), response: parser(false) };

@@ -19,10 +19,13 @@ export function faultWindowsOf(trace: readonly TraceRecord[]): FaultWindow[] {
 }
 
 /** The first fault on either end just after a request, or else the last one that was in force when it was sent. */
-export function nearestFault(windows: readonly FaultWindow[], { record }: Exchange): TraceRecord | undefined {
+export function nearestFault(windows: readonly FaultWindow[], { record, request }: Exchange): TraceRecord | undefined {
   const { host, timeUs, data } = record;
-  const own = windows.filter(({ strike }) =>
-    [strike.data!["hosts"]].flat().some((name) => name === host || name === data!["to"]),
+  const isOutside = data!["protocol"] === "http" && /^\S+ [^/]/.test(request);
+  const own = windows.filter(
+    ({ strike }) =>
+      (isOutside && String(strike.data!["kind"]).startsWith("http-")) ||
+      [strike.data!["hosts"]].flat().some((name) => name === host || name === data!["to"]),
   );
   const next = own.find(({ strike }) => strike.timeUs >= timeUs && strike.timeUs <= timeUs + NEAR_US);
   return (next ?? own.findLast(({ strike, endUs }) => strike.timeUs <= timeUs && timeUs <= endUs))?.strike;

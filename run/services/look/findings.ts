@@ -4,6 +4,8 @@ import { programOf } from "../../../runtime/guests/project/program.ts";
 import { isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../node-names.ts";
 import { type Application, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
+import { WEB_PORTS } from "../layout.ts";
+import { isOutsideName } from "../outside/call.ts";
 import type { LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
@@ -22,9 +24,11 @@ export class Findings {
   readonly #servers: Map<string, ServerHost> = new Map();
   readonly #programs: Map<string, ProgramHost>;
   readonly #engine: LookRequest["engine"];
+  readonly #outside: LookRequest["outside"];
 
-  constructor({ programs, engine, postgresAt }: LookRequest) {
+  constructor({ programs, engine, postgresAt, outside }: LookRequest) {
     this.#engine = engine;
+    this.#outside = outside;
     this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
     if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
   }
@@ -44,9 +48,11 @@ export class Findings {
       stray,
       protocol: protocolOf(stray.port, stray.sent),
     }));
+    const calls = found.filter(({ address, protocol }) => protocol === "HTTP" && isOutsideName(address.split(":")[0]!));
+    for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
     for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
-    if (servers.length > 0 || this.#addExtensions(tables.extensions)) return true;
+    if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
       const isInternal = !/\.[a-z]+:/.test(address) || /\.(?:local|internal):/.test(address);
@@ -67,6 +73,14 @@ export class Findings {
     const logged = control.world.prints.filter(({ host }) => this.#servers.has(host ?? ""));
     const expiries = logged.map(({ text }) => Number(/^A key expires after (\d+) ms/.exec(text)?.[1]));
     return [...new Set([...within(expiries, EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(0, TIMEOUTS_MAX);
+  }
+
+  /** One host answers for all of them. */
+  #addOutside(addresses: readonly string[]): void {
+    const free = [SERVERS.http.host, "outside-services"].find((name) => !this.#programs.has(name))!;
+    const [name, known] = [...this.#servers].find(([, { server }]) => server === "http") ?? [free];
+    const at = [...(known?.at ?? []), ...addresses];
+    this.#servers.set(name, { server: "http", ...this.#outside, guesses: true, ...(at.length === 0 ? {} : { at }) });
   }
 
   #addServer(address: string, server: ServerHost["server"]): void {

@@ -73,6 +73,7 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
     hosts: findings.hosts(),
     spoken,
     missing: findings.missing,
+    outside: Object.fromEntries(probe.outside?.sources ?? []),
     tables: probe.tables.found,
     stepsDone: probe.stepsDone,
     timeoutsMs,

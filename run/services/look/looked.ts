@@ -2,10 +2,12 @@
 import type { PlainJson } from "../../../checkers/history.ts";
 import type { PostgresEngine } from "../../../runtime/guests/index.ts";
 import type { Application, ProgramHost, SetupStep } from "../definition.ts";
+import type { OutsideOptions } from "../outside/call.ts";
+import type { Source } from "../outside/responder.ts";
 
 export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
 export type { PostgresEngine };
-export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, SERVERS, withFile } from "../definition.ts";
+export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, SERVERS, withFile, withOutsideFiles } from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
@@ -51,6 +53,8 @@ export type LookRequest = {
   /** A program that uses the service, where there is one: then nothing is guessed. */
   readonly client: string | null;
   readonly engine: PostgresEngine;
+  /** The files from which outside services answer. */
+  readonly outside?: Omit<OutsideOptions, "handler" | "guesses">;
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
@@ -73,6 +77,8 @@ export type Looked = {
   /** What the port of each program speaks; absent for a worker, or where nothing was asked. */
   readonly spoken: { readonly [program: string]: Spoken };
   readonly missing: readonly Missing[];
+  /** The calls to outside services, each with the source of its response. */
+  readonly outside?: { readonly [call: string]: Source };
   readonly tables: Tables;
   /** How many steps of the setup have succeeded. */
   readonly stepsDone: number;

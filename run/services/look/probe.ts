@@ -90,6 +90,10 @@ export class Probe {
     for (const { name } of this.control.hosts) this.control.boot(name, true);
   }
 
+  get outside(): Supervisor["outside"] {
+    return this.#supervisor.outside;
+  }
+
   get stepsDone(): number {
     return this.#supervisor.stepsDone;
   }

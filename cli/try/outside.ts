@@ -1,0 +1,34 @@
+/** What `try` finds and says about the outside HTTP services of a project. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Looked, LookRequest } from "../../run/services/look/looked.ts";
+
+const SOURCES = { handler: "from the handler", recorded: "recorded response", guess: "guessed response" };
+const CALLS_SHOWN = 20;
+
+export function outsideFilesOf(root: string): NonNullable<LookRequest["outside"]> {
+  const names = fs.readdirSync(root).sort();
+  const recorded = names.find((name) => name.endsWith(".outside.json"));
+  return recorded === undefined ? {} : { recorded: path.join(root, recorded) };
+}
+
+export function outsideLines(name: string, outside: Looked["outside"] = {}): readonly string[] {
+  const calls = Object.entries(outside).slice(0, CALLS_SHOWN);
+  const more = Object.keys(outside).length - calls.length;
+  const width = Math.max(...calls.map(([call]) => call.length));
+  return [
+    `${name}: answers for all outside HTTP services; no call reaches a real host`,
+    ...calls.map(([call, source]) => `  ${call.padEnd(width)}  ${SOURCES[source]}`),
+    ...(more === 0 ? [] : [`  and ${more} more`]),
+    ...(Object.values(outside).includes("guess")
+      ? ["  A guess repeats the request's fields, with an id. seedbed record captures real responses."]
+      : []),
+  ];
+}
+
+/** What to do if a program fails and has received a guess; null if none has. */
+export function guessAdvice({ outside = {} }: Looked): string | null {
+  const guessed = Object.keys(outside).filter((call) => outside[call] === "guess");
+  if (guessed.length === 0) return null;
+  return `replace the guessed response to ${guessed.slice(0, 3).join(", ")} by a real one (docs/outside.md)`;
+}
