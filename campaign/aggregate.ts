@@ -1,5 +1,7 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
+import { episodeNumber } from "../run/episodes.ts";
 import type { FaultCounts } from "../run/result.ts";
+import { episodesOf, type EpisodesReport } from "./episodes.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
 import type { RunLine } from "./run-line.ts";
@@ -70,6 +72,8 @@ export type ScenarioReport = {
   readonly failedWrites?: number;
   /** How often each host exited or crashed by itself; absent if none did. */
   readonly restarts?: { readonly [host: string]: number };
+  /** Only if it had runs of episodes. */
+  readonly episodes?: EpisodesReport;
   /** Only where runs were validated against a specification. */
   readonly specification?: SpecificationReport;
 };
@@ -141,6 +145,7 @@ type Sum = {
   unknownRuns: FailureReport[];
   readonly novelty: Novelty;
   readonly untested: Untested;
+  readonly ofEpisodes: RunLine[];
 };
 
 const REASON_MAX = 2000;
@@ -185,6 +190,7 @@ export class Aggregate {
     this.reachability.add(line);
     sum.novelty.add(line);
     sum.untested.add(line);
+    if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
     if (line.verdict !== "held") addFailure(sum, line);
   }
 
@@ -198,7 +204,10 @@ export class Aggregate {
    * In order of scenario names as given; failures by seed. `notRun`: by scenario, how many runs were planned and not
    * run.
    */
-  scenarios(notRun: ReadonlyMap<string, number> = new Map()): ScenarioReport[] {
+  scenarios(
+    notRun: ReadonlyMap<string, number> = new Map(),
+    episodesPlanned: (name: string) => number = () => 0,
+  ): ScenarioReport[] {
     return [...this.#sums].map(([name, sum]) => ({
       name,
       runs: sum.lines,
@@ -220,6 +229,7 @@ export class Aggregate {
       marks: sorted(sum.marks),
       novelty: sum.novelty.report(),
       ...sum.untested.report(),
+      ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
     }));
   }
@@ -357,6 +367,7 @@ function emptySum(): Sum {
     unknownRuns: [],
     novelty: new Novelty(),
     untested: new Untested(),
+    ofEpisodes: [],
   };
 }
 

@@ -3,6 +3,7 @@ import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
+import { episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import { mostlyUntested } from "./untested.ts";
@@ -68,7 +69,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   for (const [name, planned] of plan.counts)
     notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - aggregate.done(name)));
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
-  const scenarios = aggregate.scenarios(notRun);
+  const scenarios = aggregate.scenarios(notRun, (name) => episodesPlanned(plan, name));
   const totals = aggregate.totals(conclusion.wallMs, missing);
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();

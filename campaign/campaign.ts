@@ -113,7 +113,7 @@ export class Campaign {
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
-      const isWanted = line.verdict === "failed" && this.#wantsTrace(index);
+      const isWanted = line.verdict === "failed" && this.#wantsTrace(index, line);
       const input = isWanted ? this.#records.inputWithoutTrace(line) : null;
       if (input !== null) this.#trace(this.#task(index), input, line.digest);
       this.#count(index, line);
@@ -202,7 +202,7 @@ export class Campaign {
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
-      if (this.#wantsTrace(task.index)) this.#trace(task, details.result.input, line.digest);
+      if (this.#wantsTrace(task.index, line)) this.#trace(task, details.result.input, line.digest);
     }
     if (this.#failed >= (this.#options.failuresMax ?? Number.POSITIVE_INFINITY)) this.#stop("failures");
   }
@@ -229,7 +229,9 @@ export class Campaign {
   }
 
   /** The first failures of the plan, whichever come first in time. */
-  #wantsTrace(index: number): boolean {
+  #wantsTrace(index: number, { episodes }: RunLine): boolean {
+    // Findings say more than the trace of hundreds of episodes.
+    if (episodes !== undefined && episodes.findings.length > 0) return false;
     return this.#traces.length < TRACES_MAX || index < this.#traces.at(-1)!.index;
   }
 

@@ -12,11 +12,20 @@ import { quoted, UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import { corpusRuns } from "./corpus.ts";
+import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
 import { lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { readRepro } from "./repro.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
-import { listedRuns, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
+import {
+  listedRuns,
+  listedSeeds,
+  numberedSeeds,
+  type PlannedRun,
+  planRuns,
+  type RunPlan,
+  type SeedList,
+} from "./run-plan.ts";
 import type { GuidedSelection } from "./search/guided-plan.ts";
 import { type GuidedStrategy, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
 import type { Shard } from "./shard.ts";
@@ -54,6 +63,8 @@ export type RunChoice = {
   readonly strategy?: SearchStrategy;
   /** Only these kinds of faults are drawn; null for all that a scenario has. */
   readonly kinds: readonly FaultKind[] | null;
+  /** Default: the runs of episodes, and then the seeds. */
+  readonly episodes?: EpisodeChoice;
   /** Only the runs of this shard. */
   readonly shard?: Shard;
 };
@@ -77,6 +88,8 @@ type Notice = (message: string) => void;
 export async function chooseRuns(choice: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
   const { plan, kinds, strategy } = choice;
   const selected = narrowed(await select(choice), kinds, notice);
+  if (choice.episodes === "only" && selected.every(({ scenario }) => scenario.episodes === undefined))
+    throw new UsageError("--episodes only: no selected scenario has episodes: true.");
   const isDefault = choice.seeds === null && choice.scenarios.length === 0;
   const count = isDefault ? sharedCount(selected.length) : SEEDS_DEFAULT;
   const seeds: Seeds = choice.seeds ?? { kind: "counted", count };
@@ -90,14 +103,22 @@ export async function chooseRuns(choice: RunChoice, base: string | null, notice:
   const hasSettings = Object.keys(choice.settings).length > 0;
   if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null) {
     first.push(...corpusRuns(selected, { notice }));
+    if (choice.episodes !== "skip") first.push(...episodeRuns(selected));
     // What a newcomer sees first: each kind of fault at work, one by one.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }
   const shard = choice.shard === undefined ? {} : { shard: choice.shard };
   const runs = isGuided(strategy)
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
-    : planRuns({ first, seeds: seedList, scenarios: selected, inputOf: input, ...shard });
-  const text = seeds.text ?? String((seeds as { readonly count: number }).count);
+    : planRuns({
+        first,
+        seeds: choice.episodes === "only" ? listedSeeds([]) : seedList,
+        scenarios: selected,
+        inputOf: input,
+        ...shard,
+      });
+  const text =
+    choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
   const isEndless = seeds.kind === "counted" && seeds.isEndless === true;
   return { selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact" };
 }

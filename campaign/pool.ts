@@ -4,6 +4,7 @@
  *
  * Wall time and memory are a backstop, never a verdict about the system: such a run is unknown.
  */
+import { episodeNumber } from "../run/episodes.ts";
 import type { ChildProcess } from "node:child_process";
 import { residentBytes, spawnRunner } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
@@ -14,6 +15,9 @@ export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
   | { readonly type: "killed"; readonly id: number; readonly reason: KillReason };
+
+/** A run of episodes does the work of many others. */
+const EPISODES_TIME_FACTOR = 10;
 
 export type PoolOptions = {
   readonly workers: number;
@@ -237,7 +241,8 @@ export class Pool {
       if (runner.sent.length === 0 || runner.killing !== null) continue;
       const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
       if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
-      if (nowMs - runner.startedMs > (runner.isReady ? this.#options.runMsMax : BOOT_MS_MAX))
+      const factor = episodeNumber(runner.sent[0]!.input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
+      if (nowMs - runner.startedMs > (runner.isReady ? factor * this.#options.runMsMax : BOOT_MS_MAX))
         runner.killing = "killed: time";
       else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) runner.killing = "killed: memory";
       if (runner.killing !== null) runner.process.kill("SIGKILL");

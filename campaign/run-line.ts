@@ -11,9 +11,11 @@ import { demandDocument, parseJson } from "./document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import type { EpisodeReport } from "../run/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../run/result.ts";
 import type { StateVisit } from "../run/states.ts";
 import type { ValidationResult } from "../run/validation.ts";
+import { episodesSchema } from "./stored-schemas.ts";
 
 /** The result of one run: a line of results.jsonl. */
 export type RunLine = {
@@ -36,6 +38,7 @@ export type RunLine = {
   readonly restarts?: NonNullable<RunResult["restarts"]>;
   readonly untested?: NonNullable<RunResult["untested"]>;
   readonly failedWrites?: number;
+  readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
   readonly states?: readonly StateVisit[];
@@ -79,6 +82,7 @@ const lineSchema = z.looseObject({
   restarts: counts.optional(),
   untested: z.looseObject({ reasons: z.array(z.string()), isStrict: z.boolean() }).optional(),
   failedWrites: count.optional(),
+  episodes: episodesSchema.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),
   properties: z.array(

@@ -32,6 +32,7 @@ export type StoredFlags = {
   readonly shard?: string | undefined;
   readonly strategy?: string | undefined;
   readonly until?: string | undefined;
+  readonly episodes?: string | undefined;
   readonly [flag: string]: unknown;
 };
 

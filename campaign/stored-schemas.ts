@@ -22,8 +22,27 @@ export const configSchema: z.ZodType = z.looseObject({
     shard: z.string().optional(),
     strategy: z.string().optional(),
     until: z.string().optional(),
+    episodes: z.string().optional(),
   }),
   sources: z.record(z.string(), z.string()),
+});
+
+const texts = z.array(z.string());
+
+export const episodesSchema: z.ZodType = z.looseObject({
+  routes: texts,
+  episodes: count,
+  schedules: count,
+  gaps: texts,
+  notes: texts,
+  findings: z.array(
+    z.looseObject({
+      accept: z.string(),
+      requests: z.array(z.looseObject({})),
+      steps: z.array(z.looseObject({})),
+      rows: z.array(z.looseObject({ lines: texts })),
+    }),
+  ),
 });
 
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };
@@ -46,6 +65,7 @@ const scenario = z.looseObject({
     infoPerCent: count,
     effectiveFaultsMedian: count,
   }),
+  episodes: episodesSchema.optional(),
   failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),
   unknowns: z.array(z.looseObject({ ...run, reason: z.string(), runs: count })).optional(),
 });

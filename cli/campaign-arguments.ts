@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import type { RunningOptions } from "../campaign/campaign-options.ts";
 import type { RunChoice, Seeds } from "../campaign/choose.ts";
+import { EPISODE_CHOICES } from "../campaign/episodes.ts";
 import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/shard.ts";
 import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
@@ -39,6 +40,7 @@ export type CampaignArguments = ShrinkFlags & {
   readonly lastFailed: boolean;
   readonly grep?: string | undefined;
   readonly nemesis?: string | undefined;
+  readonly episodes?: string | undefined;
   readonly shard?: string | undefined;
   readonly plan?: string | undefined;
   readonly strategy?: string | undefined;
@@ -62,7 +64,19 @@ export type CampaignArguments = ShrinkFlags & {
 
 type ChoiceFlags = Pick<
   CampaignArguments,
-  "scenarios" | "seed" | "seeds" | "base" | "set" | "grep" | "nemesis" | "shard" | "plan" | "strategy" | "until" | "all"
+  | "scenarios"
+  | "seed"
+  | "seeds"
+  | "base"
+  | "set"
+  | "grep"
+  | "nemesis"
+  | "shard"
+  | "plan"
+  | "strategy"
+  | "until"
+  | "all"
+  | "episodes"
 >;
 
 /** As good as without an end: --until ends it. */
@@ -79,6 +93,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     settings: pairs("--set", args.set),
     ...searchStrategyOf(args),
     kinds: args.nemesis === undefined ? null : (words("--nemesis", args.nemesis, EVERY_KIND) as FaultKind[]),
+    ...episodesOf(args),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
     ...(args.base === undefined ? {} : { base: args.base }),
     ...(args.shard === undefined ? {} : { shard: shardOf(args.shard) }),
@@ -86,10 +101,34 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
   };
 }
 
+function episodesOf(args: ChoiceFlags): Pick<RunChoice, "episodes"> {
+  if (args.episodes === undefined) return {};
+  const episodes = EPISODE_CHOICES.find((each) => each === args.episodes);
+  if (episodes === undefined) throw new UsageError(`--episodes must be only or skip, not ${quoted(args.episodes)}.`);
+  const ofSeeds = [...args.seed, ...args.set, args.seeds, args.nemesis, args.plan, args.strategy, args.until];
+  if (episodes === "only" && ofSeeds.some((each) => each !== undefined))
+    throw new UsageError(
+      "--episodes only runs no seeds. Remove --seed, --seeds, --set, --nemesis, --plan, --strategy and --until.",
+    );
+  return { episodes };
+}
+
 /** The choice of a campaign in one piece, from what its shards have on record (`flagsOf`). */
 export function storedChoice({ flags }: CampaignConfig): RunChoice {
-  const { scenarios = [], seed = [], seeds, set = [], grep, nemesis, all = false, plan, strategy, until } = flags;
-  const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until });
+  const {
+    scenarios = [],
+    seed = [],
+    seeds,
+    set = [],
+    grep,
+    nemesis,
+    all = false,
+    plan,
+    strategy,
+    until,
+    episodes,
+  } = flags;
+  const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until, episodes });
   return plan === undefined
     ? choice
     : { ...choice, plan: { file: `${CAMPAIGN_FILES.config}: flags: plan`, value: plan } };
@@ -116,6 +155,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
     monitors,
     validation,
     shard,
+    episodes: args.episodes,
   };
 }
 

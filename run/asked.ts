@@ -186,5 +186,6 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
       () => watch.witness?.(),
       (found) => found,
     ),
+    ...(watch.episodes === undefined ? {} : { episodes: guard("watch().episodes()", watch.episodes) }),
   };
 }

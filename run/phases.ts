@@ -263,7 +263,10 @@ export class Run {
     if (!this.#goesOn) return;
     this.#workload.assign(this.#input.workload, { mustSucceed: false });
     this.#nemesis.start();
-    await this.#runUntil(chaosEndUs(this.#context.settings));
+    const endsWhenIdle = this.#watch.episodes !== undefined;
+    if (endsWhenIdle) this.#workload.onIdle = () => this.#control.world.pause();
+    if (!endsWhenIdle || !this.#workload.isIdle) await this.#runUntil(chaosEndUs(this.#context.settings));
+    this.#workload.onIdle = null;
     if (this.#scenario.floors?.catchUpUsMax !== undefined)
       this.#remaining = remainingOperations(this.#input.workload, this.#workload.history, this.#context.clients.length);
   }
@@ -469,6 +472,7 @@ export class Run {
         windows,
         verdicts: judged.verdicts,
       }),
+      ...(this.#watch.episodes === undefined ? {} : { episodes: this.#watch.episodes() }),
       marks: Object.fromEntries(world.properties.marks),
       sometimes: judged.sometimes,
       ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),

@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Plan, Strategy, Unstruck } from "../nemesis/index.ts";
+import type { EpisodeReport } from "./episodes.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
 import type { FileSize } from "../sim/disk/file-sizes.ts";
@@ -82,6 +83,8 @@ export type RunResult = {
   readonly untested?: { readonly reasons: readonly string[]; readonly isStrict: boolean };
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
+  /** Only for a run of episodes: what it covered and found. */
+  readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
   /** Reachability properties: whether each was true at some time in this run. */
   readonly sometimes: { readonly [name: string]: boolean };

@@ -89,6 +89,7 @@ const scenarioSchema = z.strictObject({
   checks: z.array(check),
   specification: specification.optional(),
   plan: anyFunction.optional(),
+  episodes: z.strictObject({ count: z.int().min(0), scenarioOf: anyFunction }).optional(),
   floors: z
     .strictObject({
       operationsMin: count,

@@ -15,6 +15,7 @@ import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
+import type { EpisodeReport, EpisodeRuns } from "./episodes.ts";
 import { rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
@@ -122,6 +123,8 @@ export type Watch = {
   readonly witness?: () => unknown;
   /** Maps observations to abstract states, for guided search (docs/strategies.md). */
   readonly states?: StateReaders;
+  /** Set by `application` in a run of episodes, which ends with its workload. Called once, at the end. */
+  readonly episodes?: () => EpisodeReport;
 };
 
 export type WatchOptions = {
@@ -234,6 +237,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly specification?: Specification<S>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
+  /** Set by `application`: runs that a campaign has before its seeds (docs/episodes.md). */
+  readonly episodes?: EpisodeRuns;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */

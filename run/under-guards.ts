@@ -7,6 +7,7 @@
  */
 import { printable } from "../runtime/printable.ts";
 import { GuardError, runAs } from "../runtime/guards.ts";
+import { scenarioFor } from "./episodes.ts";
 import type { Scenario } from "./scenario.ts";
 import { EPOCH_US } from "../sim/control.ts";
 import type { HostGlobals } from "../sim/engine.ts";
@@ -27,10 +28,11 @@ const FUNCTIONS = [
 ] as const;
 
 /**
- * The same scenario with guarded functions, for a caller who holds the guards. Each draws from a stream of its own
+ * The scenario of this seed with guarded functions, for a caller who holds the guards. Each draws from a stream of its own
  * name.
  */
-export function underGuards(scenario: Scenario, seed: string): Scenario {
+export function underGuards(given: Scenario, seed: string): Scenario {
+  const scenario = scenarioFor(given, seed);
   const guarded: { [name: string]: unknown } = {};
   for (const name of FUNCTIONS) {
     const real = scenario[name] as ((...args: unknown[]) => unknown) | undefined;

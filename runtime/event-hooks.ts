@@ -17,6 +17,8 @@ export type EventHooks = {
   needsTurn: boolean;
   /** The line of the guest's own code that is running. */
   callSite?: () => string | undefined;
+  /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
+  followsCallSites?: () => boolean;
 };
 
 /** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */

@@ -245,7 +245,25 @@ const schedules = removing(
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
 );
 
+/** Episodes are independent, and each finding names its own. The first of each check makes its signature. */
+const ownEpisodes = replacing(
+  "operations",
+  () => 1,
+  ({ input, details }) => {
+    const { findings = [] } = details.result.episodes ?? {};
+    const first = findings.filter((each) => findings.find(({ check }) => check === each.check) === each);
+    const wanted = first.map(({ operation }) => JSON.stringify(operation));
+    const workload = input.workload.filter((each) => wanted.includes(JSON.stringify(each)));
+    return workload.length < input.workload.length ? [{ ...input, workload }] : [];
+  },
+);
+
 export function everyPass(scenario: Scenario): Pass {
+  const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
+  return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
+}
+
+function passesOfFaults(scenario: Scenario): Pass {
   const least = leastSettings(scenario);
   const isLarge = (input: WholeInput): boolean => !isSmall(input);
   const hosts = [clients, mergedClients, fewerNodes(least)];

@@ -1,17 +1,19 @@
 /**
- * `seedbed try`: tests an application that has no scenario yet. Probes it, generates a scenario, runs a campaign and
- * explains the first failure.
+ * `seedbed try`: tests an application that has no scenario yet. Probes it, generates a scenario and runs its
+ * episodes. If those find nothing, it injects random faults and explains the first failure.
  */
 import * as path from "node:path";
+import type { CampaignResult } from "../../campaign/conduct.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
 import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT, worstExit } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 import { counted } from "../report/style.ts";
 import { restartLines, untestedLines } from "../report/untested.ts";
 import { makeTerminal } from "../terminal.ts";
+import { runEpisodes } from "../try/episodes.ts";
 import { EngineChoice, refusalIn } from "../try/engine.ts";
 import { memoryLines } from "../try/found.ts";
 import { type PrepareArguments, prepare } from "../try/prepare.ts";
@@ -48,27 +50,30 @@ async function tryOnce(
   const { scenario, retention, isFailing, lacksWrites } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
-  terminal.err("injecting faults …\n");
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
-  const more = {
-    seed: [],
-    set: [],
-    maxFailures: FAILURES_MAX,
-    shrink: true,
-    shrinkBudget: SHRINK_BUDGET,
-    monitors: true,
-    all: false,
-  };
-  const campaign = { ...flags, ...more, scenarios: [scenario], seeds, base, workers, color };
-  const wanted = args.durable ? { failuresOf: DURABLE } : {};
+  const shared = { ...flags, seed: [], set: [], monitors: true, all: false, scenarios: [scenario], workers, color };
   const kinds = new FailureKinds();
   let refusal = null as string | null;
   const endsAt = (properties: readonly PropertyResult[]): boolean => {
     if (choice.canFallBack) refusal ??= refusalIn(properties);
     return refusal !== null;
   };
-  const reporter = briefly(terminal, kinds, () => refusal !== null);
-  const { exitCode, shrunk } = await campaignWithShrinking(campaign, [reporter], { ...wanted, endsAt });
+  const isAbandoned = (): boolean => refusal !== null;
+  const ofEpisodes = await runEpisodes(shared, terminal, endsAt, isAbandoned);
+  // --durable asks for a check that only random faults have.
+  if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
+    const go = terminal.command(`campaign ${shellPath(scenario)}`);
+    if (ofEpisodes === EXIT.failed) terminal.out(`\nnext: fix or accept the findings. Then run them again, with random faults too:\n  ${go}\n`);
+    return ofEpisodes;
+  }
+  const limits = { maxFailures: FAILURES_MAX, shrink: true, shrinkBudget: SHRINK_BUDGET };
+  const wanted = args.durable ? { failuresOf: DURABLE } : {};
+  const withFaults = (): Promise<CampaignResult> => {
+    terminal.err("injecting faults …\n");
+    const campaign = { ...shared, ...limits, seeds, base, episodes: "skip" };
+    return campaignWithShrinking(campaign, [briefly(terminal, kinds, isAbandoned)], { ...wanted, endsAt });
+  };
+  const { exitCode, shrunk } = refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [] };
   if (refusal !== null) {
     const { name, engine } = choice;
     choice.fallBack(refusal);
@@ -84,7 +89,7 @@ async function tryOnce(
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   const step = lacksWrites ? "correct the skipped requests in" : "add your own invariants to";
   terminal.out(`\nnext: ${step} ${scenario}, then run\n  ${go}\n`);
-  return exitCode;
+  return worstExit([exitCode, ofEpisodes]);
 }
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */

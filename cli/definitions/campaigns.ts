@@ -40,6 +40,7 @@ const campaign = command({
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
     nemesis: text("inject only these kinds of faults: partition,kill"),
+    episodes: text("only: run nothing but a service's episodes; skip: only random faults"),
     plan: PLAN,
     strategy: STRATEGY,
     queue: queue("distribute the runs to `seedbed work` processes through Redis"),

@@ -1,6 +1,7 @@
 /** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
 import type { Explanation } from "../../campaign/explain/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
@@ -39,12 +40,15 @@ export async function explainRepro(target: string, options: ReproOptions = {}): 
   // Only the first violation is explained, so a run that was recorded past it now ends there.
   const { isValidating = false, soleProperty } = recordedOptions(opened);
   const how = { isValidating, ...(soleProperty === undefined ? {} : { soleProperty }) };
-  const outcome = await opened.execute(scenario, opened.repro.input, { ...how, isTracing: true }).catch((error) => {
+  const isTracing = episodeNumber(opened.repro.input.seed) === null;
+  const outcome = await opened.execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
   const { verdict } = outcome.result;
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
+  const { findings = [] } = outcome.result.episodes ?? {};
+  if (findings.length > 0) return explanationOfFindings(findings);
   const run = {
     outcome,
     scenario,
@@ -55,4 +59,12 @@ export async function explainRepro(target: string, options: ReproOptions = {}): 
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
   if (explanation === null) throw signal.reason;
   return { kind: "explained", explanation, lines: explanationLines(explanation, outcome) };
+}
+
+/** An episode fixes its schedule, so there is nothing to measure. */
+function explanationOfFindings(findings: readonly Finding[]): ExplainResult {
+  const lines = findings.flatMap((finding, i) => [...(i === 0 ? [] : [""]), ...findingLines(finding)]);
+  const story = lines.map((text) => ({ part: "note" as const, text, step: null }));
+  const measured = { whole: { failed: 1, of: 1 }, faults: [], redundant: null, curve: [], decision: null, wrong: null };
+  return { kind: "explained", explanation: { ...measured, story }, lines };
 }

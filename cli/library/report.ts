@@ -4,12 +4,14 @@ import { z } from "zod";
 import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import { episodeNumber } from "../../run/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { nearestHolding } from "../report/comparison.ts";
+import { episodesPage } from "../report/html/campaign-data.ts";
 import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
 import type { PageExplanation } from "../report/html/page-data.ts";
 import { runPage } from "../report/html/run-data.ts";
@@ -71,6 +73,11 @@ export async function writeReport(target: string, options: ReportOptions = {}): 
 export async function writeRunReport(traced: TracedRun, file: string, options: ReportOptions): Promise<ReportResult> {
   const { outcome, replay, run } = traced;
   const { scenario, seed, verdict } = outcome.result;
+  const { episodes } = outcome.result;
+  if (episodes !== undefined && (episodes.findings.length > 0 || outcome.trace.length === 0)) {
+    writeOut(file, await formatPage({ page: episodesPage(outcome.result, episodes, replay) }));
+    return { scenario, seed, verdict, file };
+  }
   const comparison = verdict === "failed" ? await nearestHolding(outcome, run) : null;
   const explanation = options.hasExplanation === false ? null : await explanationOf(traced, options);
   options.signal?.throwIfAborted();
@@ -94,8 +101,9 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
   const opened = await openReproFile(target, options);
   const { entry, repro, runnerEntry } = opened;
   const recorded = recordedOptions(opened);
+  const isTracing = episodeNumber(repro.input.seed) === null;
   const run = (input: RunInput): Promise<RunOutcome> =>
-    opened.execute(entry.scenario, input, { ...recorded, isTracing: true, isTracingContents: true });
+    opened.execute(entry.scenario, input, { ...recorded, isTracing, isTracingContents: isTracing });
   const outcome = await run(repro.input).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });

@@ -66,6 +66,8 @@ function reasonsOf({ result, verdicts }: FailureText): string[] {
     result.properties.find(({ verdict }) => verdict === "invalid") ??
     result.properties.find(({ verdict }) => verdict === "unknown");
   if (property === undefined) return [];
+  const { findings = [] } = result.episodes ?? {};
+  if (findings.length > 0) return findings.map(({ title }) => title);
   const evidence = verdicts.find(({ name }) => name === property.name)?.verdict;
   const lines = property.reason.split("\n");
   if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0) return lines;

@@ -145,7 +145,8 @@ function failurePrinter(terminal: Terminal, before: () => void): (event: Campaig
         event.difference,
       ]);
     }
-    if (event.type !== "failure") return;
+    // The summary has the findings of episodes, each cause once.
+    if (event.type !== "failure" || (event.line.episodes?.findings.length ?? 0) > 0) return;
     shown++;
     if (shown === FAILURES_SHOWN_MAX + 1) say(["Further failures are stored with the results, but not printed."]);
     if (shown > FAILURES_SHOWN_MAX) return;

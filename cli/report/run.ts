@@ -5,6 +5,7 @@
 import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
+import { episodeLines } from "./episodes.ts";
 import { formatFailure } from "./failure.ts";
 import type { Terminal } from "./reporters.ts";
 import { counted } from "./style.ts";
@@ -34,6 +35,8 @@ export function printRun(terminal: Terminal, { outcome, wallMs, warnings, replay
 /** "held" and what there is to say of it, or the failure. */
 export function printVerdict(terminal: Terminal, outcome: RunOutcome, held: string, replay: string): void {
   const { result, verdicts, faultWindows } = outcome;
+  for (const line of result.episodes === undefined ? [] : episodeLines(result.episodes, terminal))
+    terminal.out(`${line}\n`);
   if (result.verdict === "held") terminal.out(`${terminal.style.green.bold("held")}${held}\n`);
   else
     for (const line of formatFailure({ result, verdicts, faultWindows, replay }, terminal.style))
@@ -74,6 +77,8 @@ export function printTrace(terminal: Terminal, outcome: RunOutcome): void {
  */
 export function printStory(terminal: Terminal, outcome: RunOutcome): void {
   const { result, history, prints, faultWindows } = outcome;
+  // Hundreds of episodes print the same lines.
+  if (result.episodes !== undefined && !terminal.isVerbose) return;
   const settings = Object.entries(result.input.settings).map(([name, value]) => `${name}=${value}`);
   terminal.out(`settings ${settings.join(" ")}\n`);
   type Line = { timeUs: number; text: string };

@@ -6,8 +6,10 @@
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignFinding } from "../../campaign/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
+import { episodeLines } from "./episodes.ts";
 import { noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
@@ -28,6 +30,10 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
   const lines = codeCoverageLines(report.codeCoverage, wish.isVerbose);
+  for (const { name, episodes } of scenarios) {
+    const replay = ({ repro, seed }: CampaignFinding): string => wish.replayCommand(repro, name, seed);
+    if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, isVerbose: wish.isVerbose, replay }));
+  }
   lines.push("", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND));
   if (isDetailed) {
     lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines), ...scenarios.flatMap(restartLines));

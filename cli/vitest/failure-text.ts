@@ -1,6 +1,7 @@
 /** What a person reads when a simulation fails in a test: one screen. */
 import * as path from "node:path";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { episodeNumber } from "../../run/episodes.ts";
 import { runTool, type ToolContext } from "./tool.ts";
 import { shellPath } from "../../runtime/shell.ts";
 
@@ -48,7 +49,9 @@ async function detailsOf(
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
-  const told = code === 1 ? withinOneScreen(stdout.trimEnd(), smallest) : `seed ${JSON.stringify(seed)}: ${reason}`;
+  // A finding of an episode is short, and needs all its lines.
+  const explanation = episodeNumber(seed) === null ? withinOneScreen(stdout.trimEnd(), smallest) : stdout.trimEnd();
+  const told = code === 1 ? explanation : `seed ${JSON.stringify(seed)}: ${reason}`;
   return [
     told,
     "",

@@ -20,6 +20,9 @@ import {
   withOutsideFiles,
 } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
+import { episodeRuns } from "./episodes/scenario.ts";
+import { type Flow, routeOfStep } from "./flows/flow.ts";
+import { flowOfRequests, flowsOf, identifyFlows } from "./flows/of-application.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
@@ -35,6 +38,8 @@ import { writeFloors } from "./writes.ts";
 const SHORT_US = 15_000_000;
 /** Linux backs off to two minutes between retransmissions, so a connection may need that long after a partition. */
 const RECOVERY_US = 180_000_000;
+/** Longer than a worker takes to notice a stalled job. */
+const EPISODE_TIMEOUT_US = 30_000_000;
 const HERE = fileURLToPath(import.meta.url);
 
 /**
@@ -65,14 +70,15 @@ export function application(definition: Application): Scenario {
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context)) {
       const supervisor = new Supervisor(layout, setup, { servers: channels }, templateOf(layout, setup));
-      states.set(context, { supervisor, busyClients: new Set() });
+      states.set(context, { supervisor, busyClients: new Set(), executions: { current: new Map(), count: 0 } });
     }
     return states.get(context)!;
   };
-  const client = clientOf(whole, layout, { startupUs, settleUs });
+  const flows = flowsOf(whole, layout);
+  const client = clientOf(whole, layout, flows, { startupUs, settleUs });
   const hasServers = programs.length < layout.nodes.length;
   const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
-  return scenario({
+  const random = scenario({
     name,
     title,
     settings: {
@@ -92,9 +98,12 @@ export function application(definition: Application): Scenario {
     network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } }),
     nodeNames: layout.nodes.map((node) => node.name),
     node: (node, context) => stateOf(context).supervisor.programOf(layout.nodes.find((each) => each.name === node)!),
-    client: (host, context) => client(host, stateOf(context)),
-    operations: (random, context) => drawOperations(whole, layout, random, context, startupUs),
-    livenessOperations: (process) => (process === 0 ? afterHealing(whole, layout) : []),
+    client: (host, context) => {
+      identifyFlows(host, flows);
+      return client(host, stateOf(context));
+    },
+    operations: (random, context) => drawOperations(whole, layout, flows, random, context, startupUs),
+    livenessOperations: (process) => (process === 0 ? afterHealing(whole, layout, flows) : []),
     faults: {
       kinds,
       killsClients: true,
@@ -107,12 +116,20 @@ export function application(definition: Application): Scenario {
       stateOf(context).supervisor.startup = { control, durationUs: startupUs };
       const rest: Watch = whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {};
       if (!findsLostUpdates || !hasMonitors) return rest;
-      return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout)] };
+      return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout, flows)] };
     },
-    checks: checksOf(whole),
-    floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole) },
+    checks: checksOf(whole, flows),
+    floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
   });
+  if (whole.episodes !== true) return random;
+  const { ignore = [], accept = [] } = whole;
+  const episodes = episodeRuns({
+    ...{ random, layout, ignore, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
+    flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
+    makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
+  });
+  return scenario({ ...random, episodes });
 }
 
 /** Half of the runs are short. The others have room to outlast one of the long timeouts. */
@@ -122,7 +139,7 @@ function chaosLengths(timeoutsUs: readonly number[], startupUs: number): number[
   return spans.map((us) => us + Math.max(0, startupUs - SETUP_US));
 }
 
-function checksOf({ requests = {}, invariants = [], checks = [] }: Application): Check[] {
+function checksOf({ requests = {}, invariants = [], checks = [] }: Application, flows: readonly Flow[]): Check[] {
   const names = Object.keys(requests);
   const repeatable = names.filter((f) => requests[f]!.idempotent === true);
   const ofRequests = (given: Check): Check => ({
@@ -131,10 +148,10 @@ function checksOf({ requests = {}, invariants = [], checks = [] }: Application):
   });
   return [
     ...invariants.map((invariant) =>
-      checkOf(
-        invariant,
-        names.map((f) => requests[f]!.f ?? f),
-      ),
+      checkOf(invariant, [
+        ...names.map((f) => requests[f]!.f ?? f),
+        ...flows.flatMap(({ steps }) => steps.map(routeOfStep)),
+      ]),
     ),
     ...(repeatable.length === 0 ? [] : [idempotent(repeatable)]),
     ...checks.map(ofRequests),
@@ -142,7 +159,7 @@ function checksOf({ requests = {}, invariants = [], checks = [] }: Application):
 }
 
 function withAbsolutePaths(definition: Application, folder: string): Application {
-  const { hosts, setup, client } = definition;
+  const { hosts, setup, client, flows } = definition;
   const placed = Object.entries(hosts).map(([name, host]) => [
     name,
     isServer(host)
@@ -159,6 +176,7 @@ function withAbsolutePaths(definition: Application, folder: string): Application
     ...(setup === undefined
       ? {}
       : { setup: setup.map((step) => withFile(step, (file) => path.resolve(folder, file))) }),
+    ...(flows === undefined ? {} : { flows: path.resolve(folder, flows) }),
     ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
   };
 }

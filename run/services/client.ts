@@ -4,6 +4,8 @@ import type { Host } from "../../sim/host.ts";
 import type { Client, Outcome, PlannedOperation } from "../scenario.ts";
 import { Connections, hostWith } from "./connections.ts";
 import type { Application } from "./definition.ts";
+import { type Executions, flowOf, performFlow } from "./flows/client.ts";
+import type { Flow } from "./flows/flow.ts";
 import type { ClientOptions } from "./http-client.ts";
 import { QUERY, query } from "./invariants.ts";
 import type { Layout } from "./layout.ts";
@@ -16,11 +18,16 @@ const POLL_US = 50_000;
 const AFTER_ERROR_US = 250_000;
 
 /** What the hosts of one run share. */
-export type RunState = { readonly supervisor: Supervisor; readonly busyClients: Set<string> };
+export type RunState = {
+  readonly supervisor: Supervisor;
+  readonly busyClients: Set<string>;
+  readonly executions: Executions;
+};
 
 export function clientOf(
   application: Application,
   layout: Layout,
+  flows: readonly Flow[],
   { startupUs, settleUs }: { readonly startupUs: number; readonly settleUs: number },
 ): (host: Host, state: RunState) => Client {
   const { client, invariants = [], requests = {} } = application;
@@ -33,7 +40,7 @@ export function clientOf(
     client === undefined
       ? guestClient(HTTP_CLIENT, { dns, argv: [JSON.stringify(options())] })
       : guestClient(client, { dns });
-  return (host, { supervisor, busyClients }) => {
+  return (host, { supervisor, busyClients, executions }) => {
     busyClients.delete(host.name);
     const bootUs = host.clock.monotonicUs();
     const { net } = new Connections(host, layout);
@@ -48,6 +55,8 @@ export function clientOf(
       const invariant = operation.f === QUERY ? invariants.find(({ name }) => name === operation.key) : undefined;
       if (invariant !== undefined) return { type: "ok", result: await query(host, layout, invariant, supervisor) };
       while (!supervisor.isReady && host.clock.monotonicUs() < bootUs + startupUs) await host.timers.sleep(POLL_US);
+      const flow = flowOf(flows, operation);
+      if (flow !== undefined) return performFlow(host, layout, flow, executions, operation, CLIENT_TIMEOUT_MS * 1000);
       return sender?.invoke(operation) ?? { type: "fail", error: "the scenario has no such request" };
     };
     return {

@@ -97,6 +97,10 @@ const application = z.strictObject({
     )
     .optional(),
   requests: z.record(text, z.looseObject({})).optional(),
+  flows: text.optional(),
+  episodes: z.boolean().optional(),
+  ignore: texts.optional(),
+  accept: texts.optional(),
   client: text.optional(),
   operations: z.int().min(1).max(10_000).optional(),
   invariants: z.array(z.looseObject({})).optional(),
@@ -140,6 +144,7 @@ export function requireApplication(definition: Application): void {
   for (const i of (definition.invariants ?? []).keys()) conform(invariant, ["invariants", i]);
   requireHosts(definition, complain);
   requireRequests(definition, complain);
+  requireEpisodes(definition, complain);
   requireQueries(definition, complain);
 }
 
@@ -206,6 +211,18 @@ function requireRequests({ hosts, requests = {}, client, mustWrite, skipped }: A
     if (listening.length === 0) complain(path, "no program has a port to send it to.", "Add port: 3000 to its host.");
     if (given.idempotent === true && given.retry === false) complain(path, "idempotent needs retries to compare.");
   }
+}
+
+function requireEpisodes(
+  { hosts, flows, episodes, ignore, accept, requests = {}, client }: Application,
+  complain: Complain,
+): void {
+  for (const [field, given] of Object.entries({ ignore, accept }))
+    if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
+  if (flows !== undefined && Object.values(hosts).every((host) => (host as ProgramHost).port === undefined))
+    complain("flows", "no program has a port to send them to.", "Add port: 3000 to its host.");
+  if (episodes === true && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))
+    complain("episodes", "needs flows, or requests without a client file.");
 }
 
 function requireQueries({ hosts, invariants = [], setup = [] }: Application, complain: Complain): void {

@@ -126,6 +126,14 @@ export type Application = {
   readonly setup?: readonly SetupStep[];
   /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
   readonly requests?: { readonly [request: string]: Request };
+  /** A file of flows: requests that refer to earlier responses, such as those behind a login (docs/flows.md). */
+  readonly flows?: string;
+  /** Adds runs that check races, crashes and errors of each write systematically, without invariants (docs/episodes.md). */
+  readonly episodes?: boolean;
+  /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
+  readonly ignore?: readonly string[];
+  /** With `episodes`: the findings that do not fail a run, as their reports name them. */
+  readonly accept?: readonly string[];
   /** A file that exports `invoke(operation)`. Default: an HTTP client. */
   readonly client?: string;
   /** The number of requests in a run. Default: 60. */

@@ -8,6 +8,8 @@ import type { Control } from "../../sim/control.ts";
 import { listenTo } from "../monitors.ts";
 import type { Watch } from "../scenario.ts";
 import type { Application } from "./definition.ts";
+import { type FlowValue, flowOf } from "./flows/client.ts";
+import type { Flow } from "./flows/flow.ts";
 import { filled, numberOf } from "./http-request.ts";
 import type { Layout } from "./layout.ts";
 import { clientRequests } from "./workload.ts";
@@ -16,6 +18,7 @@ export function watchLostUpdates(
   control: Control,
   application: Application,
   layout: Layout,
+  flows: readonly Flow[],
 ): NonNullable<Watch["monitors"]>[number] {
   const check = new LostUpdates();
   listenTo<AccessRecords>(control, {
@@ -27,16 +30,23 @@ export function watchLostUpdates(
       );
     },
   });
-  return { name: NO_LOST_UPDATE, verdict: ({ history }) => check.verdict(requestWords(history, application, layout)) };
+  return {
+    name: NO_LOST_UPDATE,
+    verdict: ({ history }) => check.verdict(requestWords(history, application, layout, flows)),
+  };
 }
 
 function requestWords(
   history: readonly HistoryEvent[],
   application: Application,
   layout: Layout,
+  flows: readonly Flow[],
 ): (timeUs: number) => ReadonlySet<string> {
   const templates = application.client === undefined ? clientRequests(application, layout) : {};
   const contentOf = ({ f, input }: Operation): unknown => {
+    const { step, n } = (input ?? {}) as FlowValue;
+    const ofFlow = flowOf(flows, { value: input })?.steps[step!];
+    if (ofFlow !== undefined) return filled([ofFlow.request, ofFlow.body ?? null], n);
     const template = templates[f];
     return template === undefined ? input : filled([template.path, template.body ?? null], numberOf(input));
   };

@@ -7,8 +7,8 @@ export type RedisAnswer = { readonly reply: PlainJson } | { readonly error: stri
 
 const SELECTED = "+OK\r\n";
 
-function commandOf(words: readonly string[]): string {
-  return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
+export function commandOf(words: readonly string[], encoding: BufferEncoding = "utf8"): string {
+  return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word, encoding)}\r\n${word}\r\n`).join("")}`;
 }
 
 export function askRedis(
@@ -29,7 +29,15 @@ export function askRedis(
 
 /** Undefined while the reply is incomplete. */
 export function parseRedisAnswer(bytes: Buffer): RedisAnswer | undefined {
-  let at = 0;
+  return redisAnswerAt(bytes, 0, "utf8")?.answer;
+}
+
+export function redisAnswerAt(
+  bytes: Buffer,
+  start: number,
+  encoding: BufferEncoding,
+): { readonly answer: RedisAnswer; readonly end: number } | undefined {
+  let at = start;
   const next = (): PlainJson | undefined => {
     const end = bytes.indexOf("\r\n", at);
     if (end < 0) return undefined;
@@ -41,7 +49,7 @@ export function parseRedisAnswer(bytes: Buffer): RedisAnswer | undefined {
     if (count < 0) return null;
     if (type === "$") {
       at += count + 2;
-      return at > bytes.length ? undefined : bytes.toString("utf8", end + 2, at - 2);
+      return at > bytes.length ? undefined : bytes.toString(encoding, end + 2, at - 2);
     }
     const items: PlainJson[] = [];
     while (items.length < count) {
@@ -53,5 +61,5 @@ export function parseRedisAnswer(bytes: Buffer): RedisAnswer | undefined {
   };
   const reply = next();
   if (reply === undefined) return undefined;
-  return bytes.toString("latin1", 0, 1) === "-" ? { error: String(reply) } : { reply };
+  return { answer: bytes.toString("latin1", start, start + 1) === "-" ? { error: String(reply) } : { reply }, end: at };
 }

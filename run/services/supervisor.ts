@@ -50,6 +50,8 @@ export class Supervisor {
   startup: StartupRules | null = null;
   /** Null without a host of outside services. */
   readonly outside: OutsideService | null;
+  /** If set, a program that ends by itself is restarted and reported here, and does not fail the run. */
+  onEnd: ((name: string, reason: string) => void) | null = null;
   readonly #layout: Layout;
   readonly #setup: readonly SetupStep[];
   /** The nodes that have been ready. */
@@ -217,7 +219,8 @@ export class Supervisor {
       onUncaught: (handler) =>
         host.onUncaught((error, rejected) => {
           if (handler(error, rejected)) return true;
-          if (!connections.explains(awaitsPort && isStartDisturbed(), error)) return false;
+          if (this.onEnd !== null) this.onEnd(node.name, `uncaught ${String(error)}`);
+          else if (!connections.explains(awaitsPort && isStartDisturbed(), error)) return false;
           process.stderr.write(`Uncaught ${String(error)}\n`);
           restartLater("it could not reach its server");
           return true;
@@ -230,7 +233,8 @@ export class Supervisor {
         }
         const what = isSetup ? "The setup" : node.name;
         const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
-        host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
+        if (this.onEnd !== null && mustRun) this.onEnd(node.name, reason);
+        else host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
         restartLater(reason);
       },
     });

@@ -2,6 +2,8 @@
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../scenario.ts";
 import { type Application, hasOwnEngine, routeOf } from "./definition.ts";
+import { flowChoices, flowOperation, flowProbes } from "./flows/client.ts";
+import { type Flow, methodOf } from "./flows/flow.ts";
 import type { ClientRequest } from "./http-client.ts";
 import { wordOf } from "./http-request.ts";
 import { QUERY } from "./invariants.ts";
@@ -15,6 +17,9 @@ const OPERATIONS = 60;
 /** These are sent as soon as the application is ready, usually before the first fault. */
 const CALM_BURSTS = 2;
 const GAP_US = { min: 200, max: 30_000 };
+
+/** The name of a request, or a step of a flow. */
+type Choice = string | ReturnType<typeof flowChoices>[number];
 
 function targetsOf({ requests = {} }: Application, layout: Layout, f: string): readonly Node[] {
   const to = requests[f]?.to;
@@ -32,14 +37,19 @@ function targetsOf({ requests = {} }: Application, layout: Layout, f: string): r
 export function drawOperations(
   application: Application,
   layout: Layout,
+  flows: readonly Flow[],
   random: Random,
   { clients, settings }: ScenarioContext,
   startupUs: number,
 ): PlannedOperation[] {
   const { hosts, requests = {}, operations: count = OPERATIONS } = application;
-  const names = Object.keys(requests).flatMap((f) => (routeOf(f)?.method === "GET" ? [f] : [f, f]));
+  const methodOfChoice = (choice: Choice): string | undefined =>
+    typeof choice === "string" ? routeOf(choice)?.method : methodOf(choice.flow.steps[choice.step]!);
+  const names = [...Object.keys(requests), ...flowChoices(flows)].flatMap((f) =>
+    methodOfChoice(f) === "GET" ? [f] : [f, f],
+  );
   if (names.length === 0) return [];
-  const reads = names.filter((f) => routeOf(f)?.method === "GET");
+  const reads = names.filter((f) => methodOfChoice(f) === "GET");
   const writes = names.filter((f) => !reads.includes(f));
   const overlaps = Object.values(hosts).some((host) => hasOwnEngine(host) || isReal(host));
   const contended = writes.length > 0 && overlaps ? random.pick(writes) : null;
@@ -56,9 +66,13 @@ export function drawOperations(
       operations.push({
         process: i % clients.length,
         afterUs: isContended ? GAP_US.min : waitUs + random.logarithmic(GAP_US.min, GAP_US.max),
-        f: requests[f]!.f ?? f,
-        key: random.pick(targetsOf(application, layout, f)).name,
-        value: argumentOf(application, f, operations.length + 1),
+        ...(typeof f === "string"
+          ? {
+              f: requests[f]!.f ?? f,
+              key: random.pick(targetsOf(application, layout, f)).name,
+              value: argumentOf(application, f, operations.length + 1),
+            }
+          : flowOperation(layout, random, f, operations.length + 1)),
       });
     }
   }
@@ -66,7 +80,7 @@ export function drawOperations(
 }
 
 /** The invariants and reads come first, because a new write could repair what they are to find. */
-export function afterHealing(application: Application, layout: Layout): PlannedOperation[] {
+export function afterHealing(application: Application, layout: Layout, flows: readonly Flow[]): PlannedOperation[] {
   const { requests = {}, invariants = [], client, operations: count = OPERATIONS } = application;
   const isRead = (f: string): boolean => routeOf(f)?.method === "GET";
   const names = Object.keys(requests).sort((x, y) => Number(isRead(y)) - Number(isRead(x)));
@@ -82,6 +96,7 @@ export function afterHealing(application: Application, layout: Layout): PlannedO
       key,
       value: argumentOf(application, f, count + 1 + i),
     })),
+    ...flowProbes(flows).map((probe) => ({ ...own, ...probe })),
   ];
 }
 

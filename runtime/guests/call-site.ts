@@ -21,7 +21,7 @@ const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+
 const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(?!fixtures\/))/;
 
 /** Call it in the first event of the boot, before the program's code runs. */
-export function followCallSites(process: Internal, globals: Internal): void {
+export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {
   let current: Origin | null = null;
   let promised: Origin | null = null;
   const here = (): Origin => {
@@ -35,7 +35,7 @@ export function followCallSites(process: Internal, globals: Internal): void {
   const remembering = (schedule: AnyFunction): AnyFunction =>
     new Proxy(schedule, {
       apply: (target, self, [callback, ...args]) => {
-        if (typeof callback !== "function") return Reflect.apply(target, self, [callback, ...args]);
+        if (typeof callback !== "function" || !isFollowing()) return Reflect.apply(target, self, [callback, ...args]);
         const origin = shortened(here(), HOPS_MAX);
         function later(this: unknown, ...values: unknown[]): unknown {
           current = origin;
@@ -57,7 +57,8 @@ export function followCallSites(process: Internal, globals: Internal): void {
   const origins = new WeakMap<object, Origin>();
   const hooks = {
     init: (promise: object) => {
-      if (currentHost() === host) origins.set(promise, Object.assign(here(), { earlier: null, promised: null }));
+      if (currentHost() === host && isFollowing())
+        origins.set(promise, Object.assign(here(), { earlier: null, promised: null }));
     },
     before: (promise: object) => {
       promised = origins.get(promise) ?? null;

@@ -1,6 +1,6 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
-import { finishEarlierBoots, scrutiny } from "../event-hooks.ts";
+import { eventHooks, finishEarlierBoots, scrutiny } from "../event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { type GuestOptions, makeBoot } from "./boot.ts";
 import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
@@ -98,7 +98,8 @@ export function bootGuest(
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
   startCensus(boot, library.load("internal/timers"));
   completeGlobals(globals, library);
-  if (scrutiny().isTracingContents) followCallSites(process, globals);
+  const isFollowing = scrutiny().isTracingContents ? () => true : eventHooks().followsCallSites;
+  if (isFollowing !== undefined) followCallSites(process, globals, isFollowing);
   for (const name of options.channels ?? [])
     library.load("diagnostics_channel")["subscribe"](name, (message: unknown) => host.observe(name, () => message));
   Object.defineProperty(process, "getBuiltinModule", {

@@ -1,7 +1,11 @@
 /** The data of a campaign's page, from its report. */
+import type { EpisodesReport } from "../../../campaign/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
+import type { EpisodeReport } from "../../../run/episodes.ts";
+import type { RunResult } from "../../../run/result.ts";
+import { coverageText } from "../episodes.ts";
 import { failureKinds } from "../kinds.ts";
-import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "./page-data.ts";
+import type { CampaignPage, CampaignPageFinding, CampaignPageScenario, PageEpisodes } from "./page-data.ts";
 
 const SEEDS_MAX = 20;
 
@@ -11,6 +15,7 @@ export type StoredFailures = {
   readonly pageOf: (repro: string | null) => string | null;
   /** What the run with this repro was shrunk to. */
   readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
+  readonly replayOf?: (repro: string) => string;
 };
 
 export function campaignPage(report: StoredReport, stored: StoredFailures): CampaignPage {
@@ -24,8 +29,41 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
     eventsPerSecond: totals.eventsPerSecond,
     scenarios: scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0).map(rowOf),
     findings: scenarios.flatMap((scenario) => [...failuresOf(scenario, stored), ...unknownsOf(scenario, stored)]),
+    episodes: scenarios.flatMap(({ name, episodes }) =>
+      episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
+    ),
     missed: sometimesMissed,
   };
+}
+
+/** The page of one run of episodes: its findings, without a trace. */
+export function episodesPage({ scenario, verdict }: RunResult, report: EpisodeReport, replay: string): CampaignPage {
+  const part = episodesPart(scenario, report, undefined);
+  const episodes = [{ ...part, findings: part.findings.map((each) => ({ ...each, replay })) }];
+  return {
+    page: "campaign",
+    verdict,
+    base: null,
+    runs: 1,
+    wallMs: 0,
+    eventsPerSecond: 0,
+    scenarios: [],
+    findings: [],
+    episodes,
+    missed: [],
+  };
+}
+
+function episodesPart(
+  scenario: string,
+  report: EpisodeReport | EpisodesReport,
+  replayOf: StoredFailures["replayOf"],
+): PageEpisodes {
+  const findings = report.findings.map((each) => {
+    const repro = "repro" in each ? each.repro : null;
+    return { ...each, replay: repro === null ? null : (replayOf?.(repro) ?? null) };
+  });
+  return { scenario, coverage: coverageText(report), gaps: report.gaps, notes: report.notes, findings };
 }
 
 function rowOf(scenario: StoredScenario): CampaignPageScenario {
@@ -49,7 +87,10 @@ function rowOf(scenario: StoredScenario): CampaignPageScenario {
 }
 
 /** One finding for each kind of failure: runs with one signature. */
-function failuresOf({ name, failures }: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
+function failuresOf({ name, episodes, ...scenario }: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
+  const failures = scenario.failures.filter(
+    ({ property }) => !episodes?.findings.some(({ check }) => check === property),
+  );
   return failureKinds({ failures }).map((of) => {
     const { property, reason } = of[0];
     return {

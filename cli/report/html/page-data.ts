@@ -203,6 +203,29 @@ export type CampaignPageFinding = {
   readonly smallest: { readonly faults: number; readonly operations: number; readonly replay: string } | null;
 };
 
+/** The episodes of one scenario. `Finding` of run/episodes.ts describes the fields of a finding. */
+export type PageEpisodes = {
+  readonly scenario: string;
+  readonly coverage: string;
+  readonly gaps: readonly string[];
+  readonly notes: readonly string[];
+  readonly findings: readonly {
+    readonly check: string;
+    readonly title: string;
+    readonly requests: readonly { readonly text: string; readonly response: string }[];
+    readonly steps: readonly {
+      readonly who?: string;
+      readonly text: string;
+      readonly reply?: string;
+      readonly site?: string;
+    }[];
+    readonly rows: readonly { readonly label: string; readonly lines: readonly string[] }[];
+    readonly remedy: string;
+    readonly accept: string;
+    readonly replay: string | null;
+  }[];
+};
+
 export type CampaignPage = {
   readonly page: "campaign";
   readonly verdict: PageVerdict;
@@ -212,6 +235,7 @@ export type CampaignPage = {
   readonly eventsPerSecond: number;
   readonly scenarios: readonly CampaignPageScenario[];
   readonly findings: readonly CampaignPageFinding[];
+  readonly episodes: readonly PageEpisodes[];
   /** Reachability properties that no run reached. */
   readonly missed: readonly string[];
 };

@@ -39,6 +39,7 @@ export async function writePages(folder: string, report: StoredReport, replayOf:
   }
   const page = campaignPage(report, {
     pageOf: (repro) => links.get(repro) ?? null,
+    replayOf,
     smallestOf: (repro) => (repro === null ? null : smallestOf(stored.failureOf(repro), repro, replayOf)),
   });
   writePage(stored.path("page"), await formatPage({ page }));

@@ -1,5 +1,8 @@
 /** What episodes need of each place that holds data. */
+import type { PlainJson } from "../../../checkers/history.ts";
 import type { State } from "../../../checkers/states/state.ts";
+import type { Host } from "../../../sim/host.ts";
+import { jsonOrText } from "../flows/session.ts";
 
 /** It may hold more than the state: whatever the store needs to restore it. */
 export type Snapshot = { readonly state: State };
@@ -18,3 +21,17 @@ export type Store<S extends Snapshot = Snapshot> = {
 
 /** The data cannot be read or restored. The message says why, and the run is unknown. */
 export class StoreError extends Error {}
+
+export type StoreContext = {
+  /** The client's host. */
+  readonly host: Host;
+  /** Whether any program has a transaction open. */
+  readonly hasOpenTransaction: () => boolean;
+  /** Reports data that episodes do not cover. */
+  readonly onGap: (reason: string) => void;
+};
+
+/** A JSON object or list in a text is compared by its parts, since some of them may be noise. */
+export function valueIn(text: string | null): PlainJson {
+  return text !== null && /^\s*[[{]/.test(text) ? jsonOrText(text) : text;
+}

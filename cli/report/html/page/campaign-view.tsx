@@ -4,25 +4,29 @@
 import type { JSX } from "preact";
 import { counted, grouped } from "../../numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
+import { EpisodesView } from "./episodes-view.tsx";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
-  const { verdict, base, runs, wallMs, eventsPerSecond, findings, missed } = page;
+  const { verdict, base, runs, wallMs, eventsPerSecond, findings, episodes, missed, scenarios } = page;
   return (
     <>
       <header>
         <h1>
-          <span class={`verdict ${verdict}`}>{verdict}</span> {grouped(runs)} runs{" "}
-          <small>
+          <span class={`verdict ${verdict}`}>{verdict}</span> {counted(runs, "run")}{" "}
+          <small hidden={scenarios.length === 0}>
             {base === null ? "" : `base seed ${base}, `}
             {(wallMs / 1000).toFixed(0)} s, {grouped(eventsPerSecond)} events/s
           </small>
         </h1>
+        {episodes.map((each) => (
+          <EpisodesView key={each.scenario} episodes={each} />
+        ))}
         {findings.map((finding) => (
           <Finding key={`${finding.scenario} ${finding.property} ${finding.reason}`} finding={finding} />
         ))}
         {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
-      <Scenarios page={page} />
+      {scenarios.length > 0 && <Scenarios page={page} />}
       <Faults page={page} />
       <Marks page={page} />
     </>
@@ -118,9 +122,9 @@ function cellsOf({
 }
 
 /** The share of strikes that made an observable difference. */
-function Faults({ page }: { readonly page: CampaignPage }): JSX.Element {
+function Faults({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   const kinds = [...new Set(page.scenarios.flatMap(({ faults }) => Object.keys(faults)))].sort();
-  if (kinds.length === 0) return <p>No fault was injected.</p>;
+  if (kinds.length === 0) return page.episodes.length > 0 ? null : <p>No fault was injected.</p>;
   return (
     <Matrix
       title="Injected faults (darker: a larger share had an effect)"

@@ -1,0 +1,66 @@
+/** The runs of episodes in a campaign, and what they add up to. */
+import { type EpisodeReport, episodeSeed, type Finding } from "../run/episodes.ts";
+import type { Cataloged } from "./catalog.ts";
+import type { RunLine } from "./run-line.ts";
+import type { PlannedRun, RunPlan } from "./run-plan.ts";
+import { compareSeeds } from "./seed-order.ts";
+
+/** `only`: no run with random faults. `skip`: no run of episodes. */
+export const EPISODE_CHOICES = ["only", "skip"] as const;
+export type EpisodeChoice = (typeof EPISODE_CHOICES)[number];
+
+/** A finding with the first run that has it. `runs` counts all that do. */
+export type CampaignFinding = Finding & { readonly seed: string; readonly repro: string | null; readonly runs: number };
+
+/** One finding for each cause. */
+export type EpisodesReport = Omit<EpisodeReport, "findings"> & {
+  readonly runs: number;
+  readonly wallMs: number;
+  readonly findings: readonly CampaignFinding[];
+};
+
+export function episodeRuns(selected: readonly Cataloged[]): PlannedRun[] {
+  return selected.flatMap((entry) =>
+    Array.from({ length: entry.scenario.episodes?.count ?? 0 }, (_, i) => ({
+      entry,
+      input: { seed: episodeSeed(i + 1) },
+      isCorpus: false,
+    })),
+  );
+}
+
+/** How many runs of episodes of this scenario a plan has. */
+export function episodesPlanned(plan: RunPlan, scenario: string): number {
+  let count = 0;
+  while (plan.indexOf({ scenario, seed: episodeSeed(count + 1) }) >= 0) count++;
+  return count;
+}
+
+/** `lines` are those of runs of episodes, in any order. The campaign had `planned` of them. */
+export function episodesOf(lines: readonly RunLine[], planned: number): EpisodesReport {
+  const sorted = lines.toSorted((x, y) => Number(x.isCorpus) - Number(y.isCorpus) || compareSeeds(x.seed, y.seed));
+  const own = sorted.filter(({ isCorpus }) => !isCorpus);
+  const all = <T>(pick: (report: EpisodeReport) => readonly T[]): T[] =>
+    own.flatMap(({ episodes }) => (episodes ? pick(episodes) : []));
+  const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+  const findings = new Map<string, CampaignFinding>();
+  for (const { episodes, seed, repro } of sorted)
+    for (const finding of episodes?.findings ?? []) {
+      const first = findings.get(finding.accept) ?? { ...finding, seed, repro, runs: 0 };
+      findings.set(finding.accept, { ...first, runs: first.runs + 1 });
+    }
+  const missing = Math.max(0, planned - own.length);
+  const undecided =
+    missing + own.filter(({ properties }) => properties.some(({ verdict }) => verdict === "unknown")).length;
+  const unfinished = undecided === 0 ? [] : [`${undecided} of ${own.length + missing} runs of episodes did not finish`];
+  return {
+    runs: own.length,
+    wallMs: Math.round(sum(own.map(({ wallMs }) => wallMs))),
+    routes: [...new Set(all(({ routes }) => routes))],
+    episodes: sum(all(({ episodes }) => [episodes])),
+    schedules: sum(all(({ schedules }) => [schedules])),
+    gaps: [...unfinished, ...new Set(all(({ gaps }) => gaps))],
+    findings: [...findings.values()],
+    notes: [...new Set(all(({ notes }) => notes))],
+  };
+}

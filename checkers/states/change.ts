@@ -1,0 +1,46 @@
+/** The rows that differ between two states. A row that was updated is both removed and added. */
+import type { Collection, Row, State } from "./state.ts";
+
+export type Changed = {
+  readonly collection: Collection;
+  readonly added: readonly Row[];
+  readonly removed: readonly Row[];
+};
+
+export type Change = { readonly before: State; readonly after: State; readonly changed: readonly Changed[] };
+
+const texts = new WeakMap<Row, string>();
+
+export function changeOf(before: State, after: State): Change {
+  const [old, now] = [byName(before), byName(after)];
+  const changed = [...new Set([...old.keys(), ...now.keys()])].flatMap((name): Changed[] => {
+    const [was, is] = [old.get(name), now.get(name)];
+    if (was === is) return [];
+    const [added, removed] = unmatched(is?.rows ?? [], was?.rows ?? [], textOf);
+    return added.length + removed.length === 0 ? [] : [{ collection: (is ?? was)!, added, removed }];
+  });
+  return { before, after, changed };
+}
+
+export function byName(state: State): ReadonlyMap<string, Collection> {
+  return new Map(state.map((collection) => [collection.name, collection]));
+}
+
+/** What each list has that the other lacks, counting repetitions. */
+export function unmatched<T>(left: readonly T[], right: readonly T[], keyOf: (item: T) => string): [T[], T[]] {
+  const without = (all: readonly T[], others: readonly T[]): T[] => {
+    const counts = new Map<string, number>();
+    for (const key of others.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
+    return all.filter((item) => {
+      const count = counts.get(keyOf(item)) ?? 0;
+      counts.set(keyOf(item), count - 1);
+      return count <= 0;
+    });
+  };
+  return [without(left, right), without(right, left)];
+}
+
+function textOf(row: Row): string {
+  if (!texts.has(row)) texts.set(row, JSON.stringify(row));
+  return texts.get(row)!;
+}

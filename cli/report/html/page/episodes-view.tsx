@@ -1,0 +1,77 @@
+/** The findings of episodes. The messages of the two requests stand side by side, in the order in which they left. */
+import type { JSX } from "preact";
+import type { PageEpisodes } from "../page-data.ts";
+
+type Finding = PageEpisodes["findings"][number];
+
+export function EpisodesView({ episodes }: { readonly episodes: PageEpisodes }): JSX.Element {
+  const { scenario, coverage, findings, gaps, notes } = episodes;
+  return (
+    <>
+      <p>
+        {scenario}: {coverage}
+      </p>
+      {gaps.map((gap) => (
+        <p key={gap}>Not covered: {gap}</p>
+      ))}
+      {findings.map((finding) => (
+        <FindingView key={finding.accept} finding={finding} />
+      ))}
+      {notes.length > 0 && (
+        <details>
+          <summary>Differences that fail no check ({notes.length})</summary>
+          {notes.map((note) => (
+            <p key={note}>{note}</p>
+          ))}
+        </details>
+      )}
+    </>
+  );
+}
+
+function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
+  const { check, title, requests, steps, rows, remedy, accept, replay } = finding;
+  const columnOf = (who: string | undefined): string =>
+    who === undefined ? "remark" : requests.length === 1 ? "wide" : who === "A" ? "a" : "b";
+  return (
+    <section class="broken finding">
+      <h2>
+        {title} <small>{check}</small>
+      </h2>
+      <div class="lanes">
+        {requests.map(({ text, response }, i) => (
+          <div key={"AB"[i]} class={`request ${columnOf("AB"[i])}`}>
+            <b>{"AB"[i]}</b> {text}
+            <small>{response}</small>
+          </div>
+        ))}
+        {[...steps.entries()].map(([i, { who, text, reply, site }]) => (
+          <div key={i} class={columnOf(who)} style={{ gridRow: i + 2 }}>
+            {site !== undefined && <span class="site">{site}</span>}
+            {text}
+            {reply !== undefined && <small class={reply.startsWith("ERROR") ? "error" : ""}>{reply}</small>}
+          </div>
+        ))}
+      </div>
+      <div class="outcomes">
+        {rows.map(({ label, lines }) => (
+          <div key={label}>
+            <h3>{label}</h3>
+            <pre>{lines.join("\n")}</pre>
+          </div>
+        ))}
+      </div>
+      <p>
+        <b>Remedy:</b> {remedy}
+      </p>
+      <p class="hint">
+        Or accept it in the scenario: <code>accept: [{JSON.stringify(accept)}]</code>
+      </p>
+      {replay !== null && (
+        <p class="hint">
+          Replay: <code>{replay}</code>
+        </p>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,53 @@
+/** The episodes of `try`: runs all of them, and prints one finding for each cause. */
+import * as path from "node:path";
+import { selectScenarios } from "../../campaign/catalog.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignFinding } from "../../campaign/episodes.ts";
+import { EXIT } from "../../runtime/errors.ts";
+import type { CampaignArguments } from "../campaign-arguments.ts";
+import { type CampaignExtras, campaignWithShrinking } from "../commands/campaign.ts";
+import { writeReport } from "../library/report.ts";
+import { episodeLines } from "../report/episodes.ts";
+import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
+
+/** Returns the exit code; that of a pass if the scenario has no episodes. */
+export async function runEpisodes(
+  campaign: Omit<CampaignArguments, "shrink">,
+  terminal: Terminal,
+  endsAt: NonNullable<CampaignExtras["endsAt"]>,
+  isAbandoned: () => boolean,
+): Promise<number> {
+  const [entry] = await selectScenarios({ arguments: campaign.scenarios, isAll: false });
+  if (!entry?.scenario.episodes?.count) return EXIT.held;
+  terminal.err("running episodes: races, crashes and errors of each write …\n");
+  const progress = progressReporter({ ...terminal, out: () => {} });
+  const announced = new Set<string>();
+  const reporter: Reporter = {
+    onEvent: (event) => {
+      for (const { accept, title } of event.type === "run" ? (event.line.episodes?.findings ?? []) : []) {
+        if (terminal.isLive) terminal.status("");
+        if (!announced.has(accept)) terminal.err(`found: ${title}\n`);
+        announced.add(accept);
+      }
+      progress.onEvent(event);
+    },
+    onEnd: (report) => {
+      progress.onEnd(report);
+      if (!isAbandoned()) for (const line of linesOf(report, terminal)) terminal.out(`${line}\n`);
+    },
+  };
+  const { exitCode, stored } = await campaignWithShrinking({ ...campaign, episodes: "only", shrink: false }, [reporter], { endsAt });
+  if (exitCode === EXIT.failed && stored !== undefined && announced.size > 0)
+    terminal.out(`report: ${path.relative(process.cwd(), (await writeReport(stored.folder)).file)}\n`);
+  return exitCode;
+}
+
+function linesOf({ scenarios }: CampaignReport, { style, replayCommand }: Terminal): string[] {
+  return scenarios.flatMap(({ name, episodes, unknowns }) => {
+    if (episodes === undefined) return [];
+    const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
+    // `try` has no --verbose.
+    const lines = episodeLines({ ...episodes, notes: [] }, { style, isVerbose: false, replay });
+    return [...(episodes.findings.length === 0 ? [] : [""]), ...lines, ...unknowns.map(({ reason }) => `unknown: ${reason}`)];
+  });
+}

@@ -1,0 +1,79 @@
+/** What a run of episodes reports, and how a seed selects one (docs/episodes.md). */
+import type { PlannedOperation, Scenario } from "./scenario.ts";
+
+/** A bug that an episode has shown twice, the second time in a fresh boot. */
+export type Finding = {
+  /** The property, such as "as-if-serial". */
+  readonly check: string;
+  /** Findings with the same check and cause need the same fix. */
+  readonly cause: string;
+  readonly title: string;
+  /** A, and B if there are two. */
+  readonly requests: readonly { readonly text: string; readonly response: string }[];
+  readonly steps: readonly FindingStep[];
+  /** The rows that differ: those found, and then those of each reference. */
+  readonly rows: readonly { readonly label: string; readonly lines: readonly string[] }[];
+  readonly remedy: string;
+  /** The entry of the scenario's `accept` that turns it into a note. */
+  readonly accept: string;
+  /** The episode that shows it. */
+  readonly operation: PlannedOperation;
+};
+
+/** A message of a program, or without `who` something that Seedbed did. */
+export type FindingStep = {
+  readonly who?: "A" | "B";
+  readonly text: string;
+  readonly reply?: string;
+  /** The line of the program that sent it. */
+  readonly site?: string;
+};
+
+export type EpisodeReport = {
+  /** The write routes that were tested. */
+  readonly routes: readonly string[];
+  /** The executions of requests from a restored state, serial references included. */
+  readonly episodes: number;
+  /** The interleavings, crash points and failures that were checked. */
+  readonly schedules: number;
+  /** Why those were not all; empty if they were. */
+  readonly gaps: readonly string[];
+  readonly findings: readonly Finding[];
+  /** Differences that fail no check. */
+  readonly notes: readonly string[];
+};
+
+/** The runs that a campaign has before its seeds. They are numbered from 1, and have the settings of the scenario. */
+export type EpisodeRuns = { readonly count: number; readonly scenarioOf: (number: number) => Scenario };
+
+export function episodeSeed(number: number): string {
+  return `episodes/${number}`;
+}
+
+/** Null for the seed of a run with random faults. */
+export function episodeNumber(seed: string): number | null {
+  return /^episodes\/[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.indexOf("/") + 1)) : null;
+}
+
+export function findingLines({ check, title, requests, steps, rows, remedy, accept }: Finding): string[] {
+  const stepLine = ({ who, text, reply, site }: FindingStep): string =>
+    who === undefined
+      ? `     (${text})`
+      : `  ${who}: ${site === undefined ? "" : `${site}  `}${text}${reply === undefined ? "" : ` -> ${reply}`}`;
+  return [
+    `${check}: ${title}`,
+    ...requests.map(({ text, response }, i) => `  ${"AB"[i]} = ${text} -> ${response}`),
+    ...(steps.length === 0 ? [] : ["", ...steps.map(stepLine)]),
+    ...(rows.length === 0 ? [] : [""]),
+    ...rows.flatMap(({ label, lines }) => [`  ${label}:`, ...lines.map((line) => `    ${line}`)]),
+    "",
+    `  remedy: ${remedy}`,
+    `  or accept it in the scenario: accept: [${JSON.stringify(accept)}]`,
+  ];
+}
+
+/** The scenario that defines the run with this seed. */
+export function scenarioFor(scenario: Scenario, seed: string): Scenario {
+  const number = episodeNumber(seed);
+  return number === null || scenario.episodes === undefined ? scenario : scenario.episodes.scenarioOf(number);
+}

@@ -1,0 +1,218 @@
+/**
+ * Kills the program wherever A has committed a part of its work: `all-or-nothing` before the response, and
+ * `acknowledged-survives` after it. The committed state at each message shows where a real kill is worth its time.
+ */
+import { changeOf } from "../../../checkers/states/change.ts";
+import { differenceOf, keyOf, type Masks } from "../../../checkers/states/effect.ts";
+import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
+import type { Session } from "../flows/session.ts";
+import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
+import { type Context, holdsOf, withoutJobs } from "./episode.ts";
+import { evidenceOf, placesOf, responseText } from "./evidence.ts";
+import { type Sent, stateOf } from "./lab.ts";
+
+/** `holdAt` is null for the moment of the response. */
+type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean };
+
+const KILLS_MAX = 8;
+/** The user gets these again by logging in. */
+const CREDENTIALS = /session|token/i;
+
+export async function crash(context: Context): Promise<void> {
+  const points = await crashPointsOf(context);
+  if (points.length > KILLS_MAX)
+    context.onGap(
+      `${context.bench.route} has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
+    );
+  for (const point of points.slice(0, KILLS_MAX))
+    if (!context.isDone()) await (point.isAcknowledged ? killAcknowledged : killMidway)(context, point);
+}
+
+/** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
+async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
+  const { bench, solo, isIgnored } = context;
+  const { lab } = bench;
+  const { tap } = lab;
+  const holds = holdsOf(context);
+  const seen: (CrashPoint & { readonly after: Awaited<ReturnType<typeof lab.peek>> })[] = [];
+  const stepped = await bench.execute(async (session) => {
+    const sent = await bench.sendHeld(session, 0);
+    for (const holdAt of holds) {
+      if (tap.held === null) break;
+      seen.push({ holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
+      tap.holdAt = holdAt + 1;
+      tap.release();
+      await bench.untilHeld(sent);
+    }
+    return [sent];
+  });
+  const states = seen.map((each) => ({ ...each, point: stepped.point }));
+  // A timer may write a file without any message that could be held.
+  if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
+    return [...distinct(), { holdAt: null, isAcknowledged: true }];
+  context.onSchedule("all-or-nothing", "acknowledged-survives");
+  return distinct();
+
+  function distinct(): CrashPoint[] {
+    const lasting: Masks["isIgnored"] = (collection, field) =>
+      collection.isExpiring === true || isIgnored(collection, field);
+    const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
+    const known = new Set<string>();
+    return states.filter(({ after, point, isAcknowledged }) => {
+      context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
+      if (after === null) return false;
+      const effect = bench.effectOf(changeOf(stateOf(point.snapshots), stateOf(after)), lasting);
+      const key = `${isAcknowledged} ${effect.map(keyOf)}`;
+      if (known.has(key) || (effect.length === 0 && !isAcknowledged)) return false;
+      known.add(key);
+      return whole.every((each) => differenceOf(effect, each) !== null);
+    });
+  }
+}
+
+/** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
+async function sendAndKill(
+  { bench }: Context,
+  session: Session,
+  { holdAt }: CrashPoint,
+): Promise<{ readonly sent: Sent; readonly isUp: boolean }> {
+  const { lab } = bench;
+  const { tap } = lab;
+  const sent = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
+  if (holdAt === null) await lab.responseOf(sent);
+  const { message } = tap.held ?? {};
+  const names = message === undefined ? lab.programs : [message.from];
+  const log = [
+    ...tap.log,
+    ...(message === undefined ? [] : [{ ...message, reply: "(not sent)" }]),
+    `${names.join(" and ")} is killed here, and restarts`,
+  ];
+  tap.holdAt = null;
+  await lab.kill(names);
+  const isUp = await lab.untilUp();
+  if (isUp) await lab.sleep(lab.recoveryUs);
+  // What a program does at its start is no part of the story.
+  tap.log = [...log, ...tap.log.filter((each) => typeof each === "string").slice(0, 1)];
+  return { sent, isUp };
+}
+
+function lastingOf(context: Context): Masks["isIgnored"] {
+  const isIgnored = withoutJobs(context);
+  return (collection, field) => collection.isExpiring === true || isIgnored(collection, field);
+}
+
+async function killAcknowledged(context: Context, point: CrashPoint): Promise<void> {
+  const { bench } = context;
+  const execution = await bench.execute(async (session) => [(await sendAndKill(context, session, point)).sent]);
+  if (!hasSucceeded(execution.sent[0]!)) return;
+  const mismatch = await bench.mismatchOf(execution, [await undisturbed(context)], lastingOf(context));
+  if (mismatch === null) return;
+  const isRepeated =
+    mismatch.references[0]!.difference.missing.length === 0 ||
+    messagesOf(execution).some(({ from }) => from !== messagesOf(execution)[0]!.from);
+  context.onFinding({
+    check: "acknowledged-survives",
+    cause: `${bench.route} in ${placesOf(mismatch)}`,
+    title: `a kill after the response to ${bench.route} leaves other data in ${placesOf(mismatch)}`,
+    remedy: isRepeated
+      ? "make the job safe to repeat: record that it is done in the transaction that does it, or use an idempotency key."
+      : "await the write before responding, or hand it to a durable queue.",
+    ...evidenceOf(execution, mismatch),
+  });
+}
+
+/** A alone, with as much time afterwards as a program gets after a kill. */
+async function undisturbed({ bench }: Context): Promise<typeof bench.once> {
+  const script = async (session: Session): Promise<readonly Sent[]> => {
+    const sent = await bench.once.script(session);
+    await bench.lab.sleep(bench.lab.recoveryUs);
+    return sent;
+  };
+  return { key: "A, and a long wait", label: "without the kill", script };
+}
+
+async function killMidway(context: Context, point: CrashPoint): Promise<void> {
+  const { bench } = context;
+  const { lab, route } = bench;
+  const reads = bench.flow.steps.filter(
+    (step, i) =>
+      methodOf(step) === "GET" &&
+      bench.profiles[i]!.change.changed.length === 0 &&
+      (bench.profiles[i]!.status ?? 500) < 500,
+  );
+  let [isUp, broken] = [true, [] as [Step, Sent][]];
+  const execution = await bench.execute(async (session) => {
+    const killed = await sendAndKill(context, session, point);
+    isUp = killed.isUp;
+    if (!isUp) return [killed.sent];
+    const { log } = lab.tap;
+    lab.tap.log = [];
+    broken = await failingReads(context, session, reads);
+    await lab.untilUp();
+    lab.tap.log = [
+      ...log,
+      ...broken.slice(0, 3).map(([step, sent]) => `${routeOfStep(step)} now gets ${responseText(sent)}`),
+      "the client retries, as B",
+    ];
+    lab.tap.running = ["B"];
+    return [killed.sent, lab.send(bench.step, session)];
+  });
+  const report = (consequence: string, mismatch?: Parameters<typeof evidenceOf>[1]): void =>
+    context.onFinding({
+      check: "all-or-nothing",
+      cause: route,
+      title: `a kill in the middle of ${route}: ${consequence}`,
+      remedy: messagesOf(execution).some(({ connection }) => connection === null)
+        ? "write a temporary file, and rename it."
+        : "put the writes into one transaction, or let a retry finish what it finds half done.",
+      ...evidenceOf(execution, mismatch),
+    });
+  if (!isUp) return report("the program does not start again");
+  const mismatch = await bench.mismatchOf(
+    execution,
+    [{ ...bench.once, label: "without the kill" }, bench.twice],
+    lastingOf(context),
+  );
+  if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
+    return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
+  if (mismatch === null) return;
+  const retry = execution.sent[1]!;
+  const lacks = mismatch.references.every(({ difference }) =>
+    difference.missing.some(({ collection }) => !CREDENTIALS.test(collection.name)),
+  );
+  // A session that was in memory is lost with it.
+  const isLoggedOut =
+    [401, 403].includes(retry.response!.status ?? 0) &&
+    lab.boots > execution.point.boots &&
+    retry.request?.headers["cookie"] !== undefined;
+  if (lacks && !isLoggedOut)
+    report(
+      `a retry ${hasSucceeded(retry) ? "leaves wrong data" : `gets ${retry.response!.status ?? "no response"}, and cannot finish the work`}`,
+      mismatch,
+    );
+  else
+    context.onNote(
+      `a kill in the middle of ${route} leaves other rows in ${placesOf(mismatch)}, which no request of the flow minds`,
+    );
+}
+
+async function failingReads(
+  { bench: { lab } }: Context,
+  session: Session,
+  reads: readonly Step[],
+): Promise<[Step, Sent][]> {
+  const failing: [Step, Sent][] = [];
+  for (const step of reads) {
+    const sent = lab.send(step, session);
+    await lab.responseOf(sent);
+    if (isError(sent)) failing.push([step, sent]);
+    if (!(await lab.untilUp())) break;
+  }
+  return failing;
+}
+
+/** Whether the read also fails before or after a whole A. */
+async function failsAnyway({ bench }: Context, read: Step): Promise<boolean> {
+  const { sent }: Execution = await bench.execute((session) => bench.inTurn(session, [read, bench.step, read]));
+  return isError(sent[0]!) || isError(sent[2]!);
+}

@@ -1,0 +1,53 @@
+/** What all kinds of episodes share: their context, the names of their checks, and the data that a check leaves out. */
+import type { Masks } from "../../../checkers/states/effect.ts";
+import type { Collection } from "../../../checkers/states/state.ts";
+import type { Finding } from "../../episodes.ts";
+import { JOBS } from "../stores/redis.ts";
+import { type Bench, type Execution, messagesOf } from "./bench.ts";
+
+export const CHECKS = [
+  "as-if-serial",
+  "no-new-errors",
+  "all-or-nothing",
+  "safe-to-retry",
+  "acknowledged-survives",
+  "releases-resources",
+  "recovers",
+] as const;
+
+export type CheckName = (typeof CHECKS)[number];
+
+export type Context = {
+  readonly bench: Bench;
+  /** A alone. */
+  readonly solo: Execution;
+  /** The scenario's `ignore`, and logs, which differ with every order and repetition. */
+  readonly isIgnored: Masks["isIgnored"];
+  /** True once a confirmation has what it looks for. */
+  readonly isDone: () => boolean;
+  /** Counts one schedule for these checks. */
+  readonly onSchedule: (...checks: readonly CheckName[]) => void;
+  readonly onFinding: (finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName }) => void;
+  readonly onNote: (note: string) => void;
+  readonly onGap: (reason: string) => void;
+};
+
+const HOLDS_MAX = 60;
+const LOG = /(?:^|[_.\s]|(?<=[a-z])(?=[A-Z]))(?:[Aa]udits?|[Ll]ogs?)(?:$|[_.\s:]|(?=[A-Z]))/;
+const JOB_TABLE = /^(?:pgboss|graphile_worker)\./;
+
+export function isLog({ name }: Collection): boolean {
+  return LOG.test(name) || JOB_TABLE.test(name);
+}
+
+/** `isIgnored`, and the number of jobs that a worker has yet to finish. */
+export function withoutJobs({ isIgnored }: Context): Masks["isIgnored"] {
+  return (collection, field) => collection.name === JOBS || isIgnored(collection, field);
+}
+
+/** The numbers of the messages of A. */
+export function holdsOf({ bench, solo, onGap }: Context): number[] {
+  const count = messagesOf(solo).length;
+  if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
+  return Array.from({ length: Math.min(count, HOLDS_MAX) }, (_, i) => i);
+}

@@ -1,0 +1,139 @@
+/** The parts of a finding that show what happened: requests, messages and rows, each on one short line. */
+import type { PlainJson } from "../../../checkers/history.ts";
+import { unmatched } from "../../../checkers/states/change.ts";
+import { type Effect, type Entry, keyOf } from "../../../checkers/states/effect.ts";
+import type { Row } from "../../../checkers/states/state.ts";
+import type { Finding, FindingStep } from "../../episodes.ts";
+import type { Compared, Execution, Mismatch } from "./bench.ts";
+import type { Sent } from "./lab.ts";
+
+const TEXT_MAX = 150;
+const REPLY_MAX = 90;
+const VALUE_MAX = 36;
+const STEPS_MAX = 40;
+const ROWS_MAX = 6;
+
+export function evidenceOf(
+  { sent, log }: Execution,
+  mismatch?: Mismatch,
+): Pick<Finding, "requests" | "steps" | "rows"> {
+  const steps = log.map((each): FindingStep => {
+    if (typeof each === "string") return { text: cut(each, 2 * TEXT_MAX) };
+    const { who, text, reply, site } = each;
+    const replyMax = reply?.startsWith("ERROR") ? TEXT_MAX : REPLY_MAX;
+    return {
+      who,
+      text: cut(shortSql(text), TEXT_MAX),
+      ...(reply === undefined ? {} : { reply: cut(reply, replyMax) }),
+      ...(site === undefined ? {} : { site }),
+    };
+  });
+  if (steps.length > STEPS_MAX) {
+    const count = steps.length - STEPS_MAX;
+    steps.splice(STEPS_MAX / 2, count, { text: `${count} more messages` });
+  }
+  return { requests: sent.map(requestOf), steps, rows: mismatch === undefined ? [] : rowsOf(mismatch) };
+}
+
+/** The reference that differs least. */
+export function nearestOf({ references }: Mismatch): Compared {
+  const size = ({ difference }: Compared): number => difference.extra.length + difference.missing.length;
+  return references.toSorted((x, y) => size(x) - size(y))[0]!;
+}
+
+/** The collections in which it differs from the nearest reference. */
+export function placesOf(mismatch: Mismatch): string {
+  const { extra, missing } = nearestOf(mismatch).difference;
+  return [...new Set([...extra, ...missing].map(({ collection }) => collection.name))]
+    .sort((x, y) => (x < y ? -1 : 1))
+    .join(", ");
+}
+
+export function responseText({ response }: Sent): string {
+  if (response === undefined || response.status === null) return response?.error ?? "no response";
+  return cut(`${response.status} ${response.text}`, REPLY_MAX);
+}
+
+function requestOf(sent: Sent): Finding["requests"][number] {
+  const { method = "", path = "", body = "" } = sent.request ?? {};
+  return { text: cut(`${method} ${path} ${body}`, TEXT_MAX), response: responseText(sent) };
+}
+
+function rowsOf({ found, references }: Mismatch): Finding["rows"] {
+  const differing = references.flatMap(({ difference }) => [...difference.extra, ...difference.missing]);
+  const names = new Set(differing.map(({ collection }) => collection.name));
+  const distinct = references.filter(({ effect }, i) =>
+    references.slice(0, i).every((other) => unmatched(effect, other.effect, keyOf).flat().length > 0),
+  );
+  const labelOf = (one: Compared): string =>
+    references
+      .filter(({ effect }) => unmatched(effect, one.effect, keyOf).flat().length === 0)
+      .map(({ label }) => label)
+      .join(", or ");
+  return [
+    { label: "found", effect: found },
+    ...distinct.map((each) => ({ label: labelOf(each), effect: each.effect })),
+  ].map(({ label, effect }) => ({
+    label,
+    lines: linesOf(effect.filter(({ collection }) => names.has(collection.name))),
+  }));
+}
+
+/** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
+function linesOf(effect: Effect): string[] {
+  const lines = effect.flatMap((entry) => {
+    const { collection, isAdded, row } = entry;
+    const other = counterpartOf(entry, effect);
+    if (other === undefined) return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row)}}`, TEXT_MAX)];
+    if (!isAdded) return [];
+    const changes = Object.keys(row)
+      .filter((field) => JSON.stringify(row[field]) !== JSON.stringify(other.row[field]) && !isTimeField(field))
+      .map((field) => `${field} ${shown(other.row[field], REPLY_MAX)} -> ${shown(row[field], REPLY_MAX)}`);
+    const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
+    return [cut(`${collection.name} ${key}: ${changes.join(", ")}`, 2 * TEXT_MAX)];
+  });
+  if (lines.length > ROWS_MAX) lines.splice(ROWS_MAX, lines.length, `and ${lines.length - ROWS_MAX} more`);
+  return lines.length === 0 ? ["no change"] : lines;
+}
+
+/** The other half of an update. */
+export function counterpartOf({ collection, isAdded, row }: Entry, effect: Effect): Entry | undefined {
+  const key = collection.key ?? [];
+  const isSameRow = (other: Row): boolean =>
+    key.length > 0 && key.every((field) => field in row && JSON.stringify(other[field]) === JSON.stringify(row[field]));
+  return effect.find(
+    (other) => other.collection.name === collection.name && other.isAdded !== isAdded && isSameRow(other.row),
+  );
+}
+
+function fieldsOf(row: Row): string {
+  const fields = Object.entries(row).filter(([field, value]) => value !== null && !isTimeField(field));
+  return fields
+    .map(([field, value]) => `${field}: ${shown(value, fields.length > 2 ? VALUE_MAX : REPLY_MAX)}`)
+    .join(", ");
+}
+
+function isTimeField(field: string): boolean {
+  return /^(?:created|updated|modified)_?(?:at|on)$/i.test(field);
+}
+
+function shown(value: PlainJson | undefined, max: number = VALUE_MAX): string {
+  return cut(typeof value === "string" && value !== "" ? value : JSON.stringify(value ?? null), max);
+}
+
+/** Without the lists of columns that query builders write. */
+function shortSql(text: string): string {
+  return text
+    .replace(/\b(SELECT) (?:(?!\bFROM\b).){40,}?\s(FROM)\b/gi, "$1 … $2")
+    .replace(/\b(RETURNING) .{20,}/i, "$1 …")
+    .replace(/\b(INSERT INTO \S+) ?\([^()]{40,}\)/i, "$1 (…)")
+    .replace(/ AS "\w+"|"public"\./gi, "")
+    .replace(/"(\w+)"/g, (whole, name: string) =>
+      /^(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b/i.test(text) ? name : whole,
+    );
+}
+
+function cut(text: string, max: number): string {
+  const flat = text.replace(/\s+/g, " ").trim();
+  return flat.length > max ? `${flat.slice(0, max - 1)}…` : flat;
+}

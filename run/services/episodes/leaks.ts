@@ -1,0 +1,121 @@
+/** `releases-resources`: no transaction, lock or pooled connection stays taken after a failed statement or an abort. */
+import type { Session } from "../flows/session.ts";
+import { type Execution, isError, messagesOf } from "./bench.ts";
+import { type Context, holdsOf } from "./episode.ts";
+import { evidenceOf } from "./evidence.ts";
+import type { Sent } from "./lab.ts";
+import type { TappedConnection } from "./tapped-connection.ts";
+
+/** More than the connections of any usual pool. */
+const REPEATS_MAX = 110;
+const TAKING = /^(?:BEGIN|START TRANSACTION)|advisory|\bNX\b/i;
+
+export async function leak(context: Context): Promise<void> {
+  const { bench, solo } = context;
+  const holds = holdsOf(context);
+  const usual = await locksAfter(context, () => bench.execute(bench.once.script));
+  const check = async (execute: () => Promise<Execution>): Promise<Execution> => {
+    const { execution, locks } = await locksAfter(context, execute);
+    const kept = locks.length > usual.locks.length ? locks.find((each) => !usual.locks.includes(each)) : undefined;
+    if (kept === undefined) return execution;
+    bench.reboot();
+    context.onFinding({
+      check: "releases-resources",
+      cause: `a lock of ${bench.route}`,
+      title: `after an error, ${bench.route} keeps ${kept}`,
+      remedy: "release the lock in a finally block, and give it an expiry or the scope of a transaction.",
+      ...evidenceOf(execution),
+    });
+    return execution;
+  };
+  for (const holdAt of holds) {
+    if (context.isDone()) return;
+    if (!(await failAt(context, holdAt, check))) break;
+  }
+  const first = messagesOf(solo).findIndex(({ text }) => TAKING.test(text));
+  for (const holdAt of first < 0 ? [] : holds.slice(first)) {
+    if (context.isDone()) return;
+    await check(() => bench.execute((session) => abortAt(context, session, holdAt)));
+    context.onSchedule("releases-resources");
+  }
+}
+
+/** Any execution may leave a transaction open. */
+export function reportTransaction(
+  { bench, onFinding }: Pick<Context, "bench" | "onFinding">,
+  execution: Execution,
+): void {
+  const { route } = bench;
+  if (execution.leak === undefined) return;
+  onFinding({
+    check: "releases-resources",
+    cause: `an open transaction after ${route}`,
+    title: `${route} leaves a transaction open`,
+    remedy: "roll back and release the connection on every path, in a finally block.",
+    ...evidenceOf(execution),
+  });
+}
+
+async function locksAfter(
+  { bench }: Context,
+  execute: () => Promise<Execution>,
+): Promise<{ readonly execution: Execution; readonly locks: readonly string[] }> {
+  const execution = await execute();
+  return { execution, locks: await bench.lab.locks() };
+}
+
+/** Repeats the failure until the program uses a connection again that has had it. False if the program ended. */
+async function failAt(
+  context: Context,
+  holdAt: number,
+  check: (execute: () => Promise<Execution>) => Promise<Execution>,
+): Promise<boolean> {
+  const { bench } = context;
+  const { lab } = bench;
+  const failed = new Set<TappedConnection>();
+  let first: Execution | undefined;
+  while (failed.size < REPEATS_MAX) {
+    let connection = null as TappedConnection | null;
+    const execution = await check(() =>
+      bench.execute(async (session) => {
+        const sent = await bench.sendHeld(session, holdAt);
+        if (lab.tap.held?.message.connection?.failHeld() !== true) return [sent];
+        connection = lab.tap.held.message.connection;
+        lab.tap.log.push("the next statement fails, as after a timeout");
+        lab.tap.release();
+        await lab.untilQuiet(() => sent.response !== undefined);
+        await lab.until(() => sent.response !== undefined, lab.settleUs);
+        sent.abort();
+        return [sent];
+      }),
+    );
+    if (first === undefined && connection !== null) context.onSchedule("releases-resources");
+    if (execution.crashes.length > 0) {
+      context.onNote(`a failed statement in ${bench.route} ends the program (${execution.crashes[0]!.split("\n")[0]})`);
+      return false;
+    }
+    if (connection === null && first !== undefined && isError(execution.sent[0]!)) {
+      bench.reboot();
+      const evidence = evidenceOf(first);
+      context.onFinding({
+        check: "releases-resources",
+        cause: `the pool of ${bench.route}`,
+        title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
+        remedy: "release the connection in a finally block that also covers BEGIN.",
+        ...evidence,
+      });
+    }
+    if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
+    failed.add(connection);
+    first ??= execution;
+  }
+  return true;
+}
+
+async function abortAt({ bench }: Context, session: Session, holdAt: number): Promise<Sent[]> {
+  const sent = await bench.sendHeld(session, holdAt);
+  sent.abort();
+  bench.lab.tap.log.push("the client disconnects");
+  await bench.lab.sleep(5_000);
+  return [sent];
+}

@@ -1,0 +1,53 @@
+/** `recovers`: after a server has been down for longer than every timeout, A has its usual effect again. */
+import { type Execution, messagesOf } from "./bench.ts";
+import type { Context } from "./episode.ts";
+import { evidenceOf, placesOf, responseText } from "./evidence.ts";
+
+const TRIES = 3;
+
+/** Unless `isAlways`, only for a request with work after its response, which a worker that has stopped would miss. */
+export async function outage(context: Context, isAlways: boolean): Promise<void> {
+  const { bench, solo, isIgnored } = context;
+  const { lab, route } = bench;
+  const messages = messagesOf(solo);
+  const hasWorker =
+    bench.profile.isLate ||
+    messages.some(({ from, text }) => from !== messages[0]!.from || /\bbull(?:mq)?\}?:/.test(text));
+  if (!isAlways && !hasWorker) return;
+  for (const server of lab.servers.filter((name) => messages.some(({ to }) => to === name))) {
+    if (context.isDone()) return;
+    const downUs = lab.recoveryUs;
+    await lab.kill([server], () => lab.sleep(downUs));
+    context.onSchedule("recovers");
+    let execution: Execution | undefined;
+    for (let tries = 0; tries < TRIES && (execution === undefined || !bench.isAsUsual(execution)); tries++) {
+      await lab.sleep(lab.recoveryUs);
+      await lab.untilUp();
+      execution = await bench.execute(async (session) => {
+        lab.tap.log.push(`${server} was down for ${Math.round(downUs / 1e6)} s, and has been up for at least as long`);
+        const sent = await bench.once.script(session);
+        await lab.sleep(lab.settleUs);
+        return sent;
+      });
+    }
+    const hasStatus = execution!.sent[0]!.response!.status === bench.profile.status;
+    // The references must not suffer from the outage.
+    if (!bench.isAsUsual(execution!)) bench.reboot();
+    const mismatch = await bench.mismatchOf(
+      execution!,
+      [{ ...bench.once, label: "without the outage" }],
+      (collection, field) => collection.isExpiring === true || isIgnored(collection, field),
+    );
+    if (hasStatus && mismatch === null) continue;
+    const what = hasStatus
+      ? `leaves other data in ${placesOf(mismatch!)}`
+      : `gets ${responseText(execution!.sent[0]!)}`;
+    context.onFinding({
+      check: "recovers",
+      cause: `an outage of ${server}`,
+      title: `after an outage of ${server}, ${route} ${what}`,
+      remedy: "let clients and workers reconnect without a limit, or exit so that the process manager restarts them.",
+      ...evidenceOf(execution!, mismatch ?? undefined),
+    });
+  }
+}

@@ -1,0 +1,227 @@
+/** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
+import type { Finding } from "../../episodes.ts";
+import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
+import type { Session } from "../flows/session.ts";
+import {
+  type Execution,
+  hasSucceeded,
+  isError,
+  type Mismatch,
+  messagesOf,
+  type Reference,
+  statusesOf,
+} from "./bench.ts";
+import { type Context, holdsOf, withoutJobs } from "./episode.ts";
+import { counterpartOf, evidenceOf, nearestOf, placesOf } from "./evidence.ts";
+import type { Sent } from "./lab.ts";
+import { affects, NUMBER } from "./profile.ts";
+
+/** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. */
+export type Partner = { readonly index: number; readonly hasOtherValues: boolean };
+
+type Pair = {
+  readonly other: Step;
+  readonly bodyNumber: number;
+  readonly isSame: boolean;
+  readonly serial: readonly Reference[];
+  readonly alone: Reference;
+};
+
+const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
+const WRITING = /^(?!SELECT|BEGIN|START|COMMIT|ROLLBACK|SET |GET |HGET|EXISTS|read|stat|open|close)/i;
+
+export async function race(context: Context, partner: Partner): Promise<void> {
+  const { bench, solo } = context;
+  if (!isWorthIt(context, partner)) return;
+  const { isLate, alwaysBoots } = bench;
+  bench.isLate ||= bench.profiles[partner.index]!.isLate;
+  const pair = pairOf(context, partner);
+  const holds = messagesOf(solo).length === 0 ? [null] : holdsOf(context);
+  const raceAll = async (counts: boolean): Promise<void> => {
+    for (const holdAt of holds) {
+      if (context.isDone()) return;
+      const execution = await bench.execute((session) => interleave(context, pair, session, holdAt));
+      if (counts) context.onSchedule("as-if-serial", "no-new-errors");
+      if (execution.sent.length === 2) await judge(context, pair, execution);
+    }
+  };
+  await raceAll(true);
+  // B may have changed what the programs keep in memory, such as a session.
+  if (!alwaysBoots && !context.isDone() && !bench.isAsUsual(await bench.execute(bench.once.script))) {
+    bench.alwaysBoots = true;
+    bench.forgetReferences();
+    await raceAll(false);
+    bench.reboot();
+  }
+  Object.assign(bench, { isLate, alwaysBoots });
+}
+
+function isWorthIt({ bench, solo }: Context, { index, hasOtherValues }: Partner): boolean {
+  const [own, other] = [bench.profile, bench.profiles[index]!];
+  if (own === other) return !hasOtherValues || solo.change.changed.some(({ removed }) => removed.length > 0);
+  if (other.status === null || other.isHarmful) return false;
+  if (other.change.changed.length > 0) return affects(own, other) || affects(other, own);
+  // A read can only fail on a state between two writes.
+  return affects(own, other) && messagesOf(solo).filter(({ text }) => WRITING.test(text)).length > 1;
+}
+
+function pairOf({ bench }: Context, { index, hasOtherValues }: Partner): Pair {
+  const { step } = bench;
+  const other = bench.flow.steps[index]!;
+  const bodyNumber = hasOtherValues ? NUMBER + 1 : NUMBER;
+  const isSame = other === step && !hasOtherValues;
+  const key = `${index} ${bodyNumber}`;
+  const first: Reference = {
+    key: isSame ? bench.twice.key : `A ${key}`,
+    label: "A then B",
+    script: (session) => bench.inTurn(session, [step, other], [NUMBER, bodyNumber]),
+  };
+  const second: Reference = {
+    key: `${key} A`,
+    label: "B then A",
+    script: async (session) => (await bench.inTurn(session, [other, step], [bodyNumber])).reverse(),
+  };
+  const alone: Reference = {
+    key: isSame ? bench.once.key : key,
+    label: "B alone",
+    script: (session) => bench.inTurn(session, [other], [bodyNumber]),
+  };
+  return { other, bodyNumber, isSame, serial: isSame ? [first] : [first, second], alone };
+}
+
+/** Without `holdAt`, both are sent at once. Returns only A if that has no such message. */
+async function interleave(
+  { bench }: Context,
+  { other, bodyNumber }: Pair,
+  session: Session,
+  holdAt: number | null,
+): Promise<Sent[]> {
+  const { lab } = bench;
+  const { tap } = lab;
+  const a = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
+  if (holdAt !== null && tap.held === null) return [a];
+  tap.running = ["B"];
+  const b = lab.send(other, session, { replica: 1, bodyNumber });
+  // If it falls silent without a response, it waits for a lock or a connection of A.
+  await lab.untilQuiet(() => b.response !== undefined);
+  tap.running = b.response === undefined ? ["A", "B"] : ["A"];
+  return [a, b];
+}
+
+async function judge(context: Context, pair: Pair, execution: Execution): Promise<void> {
+  const { bench } = context;
+  const [hasA, hasB] = execution.sent.map(hasSucceeded);
+  // A request that failed may also have had no effect.
+  const references = [
+    ...pair.serial,
+    ...(hasA ? [] : [pair.alone]),
+    ...(hasB ? [] : [bench.once]),
+    ...(hasA || hasB ? [] : [NOTHING]),
+  ];
+  const mismatch = await bench.mismatchOf(execution, references, withoutJobs(context));
+  const routes = pair.other === bench.step ? `${bench.route} twice` : `${bench.route} and ${routeOfStep(pair.other)}`;
+  if (mismatch !== null) {
+    const { cause, remedy } = anomalyOf(mismatch, bench.route, pair.other === bench.step);
+    context.onFinding({
+      check: "as-if-serial",
+      cause,
+      title: `${routes} at once: ${cause.replace(` of ${bench.route}`, "")}`,
+      remedy,
+      ...evidenceOf(execution, mismatch),
+    });
+    return;
+  }
+  const serial: Execution[] = [];
+  for (const each of pair.serial) {
+    serial.push(await bench.reference(each));
+    if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0) return;
+  }
+  const isUsual = (i: number): boolean => serial.some(({ sent }) => (pair.isSame ? sent : [sent[i]!]).some(isError));
+  let victim = execution.sent.findIndex((each, i) => isError(each) && !isUsual(i));
+  if (victim < 0 && execution.crashes.length > 0 && serial.every(({ crashes }) => crashes.length === 0)) victim = 0;
+  const swapped = statusesOf({ sent: execution.sent.toReversed() });
+  if (victim >= 0)
+    context.onFinding({
+      check: "no-new-errors",
+      ...errorOf(context, pair, execution, victim),
+      ...evidenceOf(execution),
+    });
+  else if (!pair.isSame || swapped !== statusesOf(serial[0]!))
+    context.onNote(`${routes} at once get ${statusesOf(execution)}, which no serial order gives; the data is right`);
+}
+
+function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Finding, "cause" | "remedy"> {
+  const { effect, difference } = nearestOf(mismatch);
+  const { extra, missing } = difference;
+  const places = placesOf(mismatch);
+  const isInRedis = extra.concat(missing).every(({ collection }) => / in Redis/.test(collection.name));
+  const isInFiles = places.startsWith("files in ");
+  const inserted = extra.filter((each) => each.isAdded && counterpartOf(each, mismatch.found) === undefined);
+  const isDuplicate = inserted.some(({ collection }) =>
+    effect.some((each) => each.isAdded && each.collection.name === collection.name),
+  );
+  const remedyOr = (ofRows: string): string => {
+    if (isInRedis) return "change the key with one atomic command or a script, or under WATCH.";
+    return isInFiles ? "let one request at a time read and write the file, with a queue or a mutex." : ofRows;
+  };
+  if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
+    return {
+      cause: `duplicate rows in ${[...new Set(inserted.map(({ collection }) => collection.name))].join(", ")}`,
+      remedy: remedyOr(
+        "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
+      ),
+    };
+  if (inserted.length > 0 && missing.every(({ isAdded }) => !isAdded))
+    return {
+      cause: `rows in ${places} that no serial order leaves`,
+      remedy: remedyOr(
+        "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
+      ),
+    };
+  return {
+    cause: `a lost update of ${route} in ${places}`,
+    remedy: remedyOr(
+      "compute the value in the UPDATE (n = n + 1), or read the row FOR UPDATE in the same transaction.",
+    ),
+  };
+}
+
+function errorOf(
+  { bench }: Context,
+  { other }: Pair,
+  execution: Execution,
+  victim: number,
+): Pick<Finding, "cause" | "title" | "remedy"> {
+  const [failed, rival] = victim === 0 ? [bench.step, other] : [other, bench.step];
+  const [route, rivalRoute] = [routeOfStep(failed), routeOfStep(rival)];
+  const { status } = execution.sent[victim]!.response!;
+  const what = execution.crashes.length > 0 ? "ends the program" : status === null ? "hangs" : `gets ${status}`;
+  const title = `${route} ${what} when it overlaps ${failed === rival ? "itself" : rivalRoute}`;
+  const errors = messagesOf(execution)
+    .map(({ reply }) => reply ?? "")
+    .filter((reply) => reply.startsWith("ERROR"))
+    .join();
+  if (/deadlock|serialize/i.test(errors))
+    return {
+      cause: `${route} is not retried after a conflict`,
+      title,
+      remedy: "lock rows in one order, and retry the transaction after a deadlock or a serialization failure.",
+    };
+  if (/unique|duplicate/i.test(errors))
+    return {
+      cause: `${route} violates a unique constraint`,
+      title,
+      remedy: "handle the violation as the check before it would, or use ON CONFLICT.",
+    };
+  if (methodOf(rival) === "DELETE")
+    return {
+      cause: `errors during ${rivalRoute}`,
+      title,
+      remedy: "answer 404 or 409 when the row is gone, or lock it for the whole request.",
+    };
+  return {
+    cause: `errors of ${route}`,
+    title,
+    remedy: "do the reads and writes that belong together in one transaction, with a row lock.",
+  };
+}
