@@ -63,7 +63,8 @@ async function tryOnce(
   // --durable asks for a check that only random faults have.
   if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
     const go = terminal.command(`campaign ${shellPath(scenario)}`);
-    if (ofEpisodes === EXIT.failed) terminal.out(`\nnext: fix or accept the findings. Then run them again, with random faults too:\n  ${go}\n`);
+    if (ofEpisodes === EXIT.failed)
+      terminal.out(`\nnext: fix or accept the findings. Then run them again, with random faults too:\n  ${go}\n`);
     return ofEpisodes;
   }
   const limits = { maxFailures: FAILURES_MAX, shrink: true, shrinkBudget: SHRINK_BUDGET };

@@ -36,7 +36,11 @@ export async function runEpisodes(
       if (!isAbandoned()) for (const line of linesOf(report, terminal)) terminal.out(`${line}\n`);
     },
   };
-  const { exitCode, stored } = await campaignWithShrinking({ ...campaign, episodes: "only", shrink: false }, [reporter], { endsAt });
+  const { exitCode, stored } = await campaignWithShrinking(
+    { ...campaign, episodes: "only", shrink: false },
+    [reporter],
+    { endsAt },
+  );
   if (exitCode === EXIT.failed && stored !== undefined && announced.size > 0)
     terminal.out(`report: ${path.relative(process.cwd(), (await writeReport(stored.folder)).file)}\n`);
   return exitCode;
@@ -48,6 +52,10 @@ function linesOf({ scenarios }: CampaignReport, { style, replayCommand }: Termin
     const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
     // `try` has no --verbose.
     const lines = episodeLines({ ...episodes, notes: [] }, { style, isVerbose: false, replay });
-    return [...(episodes.findings.length === 0 ? [] : [""]), ...lines, ...unknowns.map(({ reason }) => `unknown: ${reason}`)];
+    return [
+      ...(episodes.findings.length === 0 ? [] : [""]),
+      ...lines,
+      ...unknowns.map(({ reason }) => `unknown: ${reason}`),
+    ];
   });
 }

@@ -140,7 +140,11 @@ export class Lab {
   }
 
   /** `replica` counts from 0, and wraps around. */
-  send(step: Step, session: Session, { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {}): Sent {
+  send(
+    step: Step,
+    session: Session,
+    { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {},
+  ): Sent {
     const { host, layout, timeoutUs } = this.#parts;
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {

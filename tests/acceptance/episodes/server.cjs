@@ -27,7 +27,8 @@ app.post("/signup", async (req, res) => {
   const { email } = req.body;
   if (await one("SELECT id FROM users WHERE email = $1", email)) return res.sendStatus(409);
   const token = require("node:crypto").randomUUID();
-  const insert = "INSERT INTO users (email, token, guard) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING id, token";
+  const insert =
+    "INSERT INTO users (email, token, guard) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING id, token";
   const user = await one(insert, email, token, isFixed ? email : null);
   res.status(user ? 201 : 409).json(user ?? {});
 });
