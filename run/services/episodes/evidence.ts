@@ -2,6 +2,7 @@
 import type { PlainJson } from "../../../checkers/history.ts";
 import { unmatched } from "../../../checkers/states/change.ts";
 import { type Effect, type Entry, keyOf } from "../../../checkers/states/effect.ts";
+import { isObject } from "../../../checkers/states/noise.ts";
 import type { Row } from "../../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../episodes.ts";
 import type { Compared, Execution, Mismatch } from "./bench.ts";
@@ -10,6 +11,7 @@ import type { Sent } from "./lab.ts";
 const TEXT_MAX = 150;
 const REPLY_MAX = 90;
 const VALUE_MAX = 36;
+const PAGE_MAX = 5_000;
 const STEPS_MAX = 40;
 const ROWS_MAX = 6;
 
@@ -51,7 +53,11 @@ export function placesOf(mismatch: Mismatch): string {
 
 export function responseText({ response }: Sent): string {
   if (response === undefined || response.status === null) return response?.error ?? "no response";
-  return cut(`${response.status} ${response.text}`, REPLY_MAX);
+  const isPage = /^\s*<(?:!doctype|html)/i.test(response.text);
+  const text = isPage
+    ? response.text.slice(0, PAGE_MAX).replace(/<head>.*?<\/head>|<[^<>]*>|&nbsp;/gis, " ")
+    : response.text;
+  return cut(`${response.status} ${text}`, REPLY_MAX);
 }
 
 function requestOf(sent: Sent): Finding["requests"][number] {
@@ -86,14 +92,21 @@ function linesOf(effect: Effect): string[] {
     const other = counterpartOf(entry, effect);
     if (other === undefined) return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row)}}`, TEXT_MAX)];
     if (!isAdded) return [];
-    const changes = Object.keys(row)
-      .filter((field) => JSON.stringify(row[field]) !== JSON.stringify(other.row[field]) && !isTimeField(field))
-      .map((field) => `${field} ${shown(other.row[field], REPLY_MAX)} -> ${shown(row[field], REPLY_MAX)}`);
+    const changes = changesOf(other.row, row, "");
     const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
     return [cut(`${collection.name} ${key}: ${changes.join(", ")}`, 2 * TEXT_MAX)];
   });
   if (lines.length > ROWS_MAX) lines.splice(ROWS_MAX, lines.length, `and ${lines.length - ROWS_MAX} more`);
   return lines.length === 0 ? ["no change"] : lines;
+}
+
+/** Names the innermost fields that differ. */
+function changesOf(was: PlainJson | undefined, is: PlainJson | undefined, path: string): string[] {
+  if (JSON.stringify(was) === JSON.stringify(is)) return [];
+  if (!isObject(was) || !isObject(is)) return [`${path} ${shown(was, REPLY_MAX)} -> ${shown(is, REPLY_MAX)}`];
+  return Object.keys({ ...was, ...is })
+    .filter((field) => !isTimeField(field))
+    .flatMap((field) => changesOf(was[field], is[field], path === "" ? field : `${path}.${field}`));
 }
 
 /** The other half of an update. */

@@ -222,6 +222,8 @@ function errorOf(
   return {
     cause: `errors of ${route}`,
     title,
-    remedy: "do the reads and writes that belong together in one transaction, with a row lock.",
+    remedy: messagesOf(execution).every(({ connection }) => connection === null)
+      ? "write a temporary file and rename it, one request at a time."
+      : "do the reads and writes that belong together in one transaction, with a row lock.",
   };
 }

@@ -10,7 +10,8 @@ import { type Snapshot, type Store, valueIn } from "./store.ts";
 
 type Files = Snapshot & { readonly files: ReadonlyMap<string, Buffer> };
 
-const NO_DATA = /\.log\b|\/logs?\/|^\/(?:tmp|dev|proc)\/|\/node_modules\/|\.(?:tmp|pid)\b/i;
+const NO_DATA = /\.log\b|\/logs?\/|^\/(?:dev|proc)\/|\/node_modules\//i;
+const TEMPORARY = /^\/tmp\/|\.(?:tmp|pid)\b/i;
 /** Programs keep no copy of these in memory. */
 const UPLOADED = /\/(?:uploads?|files|images|media|storage)\//;
 const TEXT_BYTES_MAX = 1 << 20;
@@ -33,7 +34,7 @@ export class FileStore implements Store<Files> {
     const files = new Map<string, Buffer>();
     const collections = new Map<string, Collection & { readonly rows: Row[] }>();
     eachFile(this.#system.names.root, "entries", (path, { data }) => {
-      if (!isDataFile(path)) return;
+      if (!isDataFile(path) || TEMPORARY.test(path)) return;
       const bytes = Buffer.from(readCache(data, 0, data.size));
       files.set(path, bytes);
       const word = path.slice(0, path.lastIndexOf("/") + 1);
