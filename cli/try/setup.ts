@@ -1,6 +1,6 @@
 /** Decides whether `try` applies a project's migrations, and probes the application again with them. */
 import * as path from "node:path";
-import type { Looked, LookRequest, SetupStep } from "../../run/services/look/looked.ts";
+import { type Looked, type LookRequest, SERVERS, type SetupStep, sqlServerOf } from "../../run/services/look/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Variables } from "./env-file.ts";
 import type { Environment } from "./environment.ts";
@@ -8,7 +8,7 @@ import { dependsOn, type Migrations, migrationsOf, type Step } from "./migration
 import { invocationOf } from "./programs.ts";
 import type { Project } from "./project.ts";
 
-export type Setup = Pick<LookRequest, "setup" | "postgresAt">;
+export type Setup = Pick<LookRequest, "setup" | "postgresAt" | "mysqlAt">;
 
 export type Migration = {
   readonly project: Project;
@@ -26,8 +26,9 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
   const { created, missing } = first.tables;
   const own = created.filter((name) => !BOOKKEEPING.test(name));
   const env = environment.of(project.launches[0]!);
-  const hasPostgres = Object.values(first.hosts).some((host) => "server" in host && host.server === "postgres");
-  const postgresAt = hasPostgres ? undefined : unseenPostgres(first, project, env);
+  const hasSql = sqlServerOf(first.hosts) !== undefined;
+  const mysqlAt = hasSql ? undefined : unseenMysql(first, project, env);
+  const postgresAt = hasSql || mysqlAt !== undefined ? undefined : unseenPostgres(first, project, env);
   if (postgresAt === null || (own.length > 0 && own.length < created.length)) return unchanged;
   let found: Migrations | null = null;
   try {
@@ -41,7 +42,14 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
   const attempt = (why: string, steps: readonly Step[]): Looked & Pick<Setup, "setup"> => {
     say([`${why}: running ${summaryOf(steps)} first`]);
     const setup = steps.map((step) => setupStepOf(step, environment, env));
-    return { ...look({ setup, ...(postgresAt === undefined ? {} : { postgresAt }) }), setup };
+    return {
+      ...look({
+        setup,
+        ...(postgresAt === undefined ? {} : { postgresAt }),
+        ...(mysqlAt === undefined ? {} : { mysqlAt }),
+      }),
+      setup,
+    };
   };
   const why = missing.length > 0 ? `the table ${missing[0]} is missing` : "the project has migrations";
   let looked = attempt(why, [...found.tables, ...found.seeds]);
@@ -56,9 +64,10 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
 }
 
 /** A tool may bury the cause of its failure in a long stack, and a program may not log it at all. */
-export function postgresLines({ tables: { missing, error } }: Looked): string[] {
-  if (missing.length === 0) return error === null ? [] : [`The last error of Postgres: ${error}`];
-  return [`Postgres has no table ${missing[0]}. Name the migration or schema that creates it with --setup FILE.`];
+export function postgresLines({ tables: { missing, error }, hosts }: Looked): string[] {
+  const { title } = SERVERS[sqlServerOf(hosts)?.[1].server ?? "postgres"];
+  if (missing.length === 0) return error === null ? [] : [`The last error of ${title}: ${error}`];
+  return [`${title} has no table ${missing[0]}. Name the migration or schema that creates it with --setup FILE.`];
 }
 
 /** The address of a Postgres that only a request which `try` cannot send would reach; null if there seems to be none. */
@@ -71,6 +80,18 @@ function unseenPostgres({ trouble, missing }: Looked, { launches }: Project, env
   const setting = (end: string): string | undefined =>
     Object.entries(env).find(([name]) => new RegExp(`^(?:PG|POSTGRES|DB|DATABASE)_?${end}$`).test(name))?.[1];
   return `${setting("HOST") || "localhost"}:${setting("PORT") || 5432}`;
+}
+
+/** The same for MySQL; undefined if there seems to be none. */
+function unseenMysql({ trouble }: Looked, { launches }: Project, env: Variables): string | undefined {
+  const { folder } = launches[0]!;
+  if (trouble !== null || !dependsOn(folder, /^(?:mysql2?|mariadb|@prisma\/adapter-mariadb)$/)) return undefined;
+  if (dependsOn(folder, /^(?:pg|postgres|pg-promise|mongo\w+)$|sqlite/)) return undefined;
+  const url = Object.values(env).find((value) => /^(?:mysql|mariadb):\/\//.test(value) && URL.canParse(value));
+  const setting = (end: string): string | undefined =>
+    Object.entries(env).find(([name]) => new RegExp(`^(?:MYSQL|MARIADB|DB|DATABASE)_?${end}$`).test(name))?.[1];
+  const { hostname, port } = url === undefined ? { hostname: setting("HOST"), port: setting("PORT") } : new URL(url);
+  return `${hostname || "localhost"}:${port || SERVERS.mysql.port}`;
 }
 
 /** A step gets the variables of the first program anyway. */

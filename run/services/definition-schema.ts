@@ -9,7 +9,6 @@ import { needsDisk } from "../undecided.ts";
 import {
   type Application,
   fileOf,
-  hasInstalledEngine,
   hasOwnEngine,
   isOutside,
   isServer,
@@ -18,6 +17,7 @@ import {
   routeOf,
   SERVERS,
   type ServerHost,
+  sqlServerOf,
 } from "./definition.ts";
 import { CALL_PATTERN } from "./outside/call.ts";
 import { isReal } from "./real-servers.ts";
@@ -234,21 +234,23 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
   for (const [i, each] of setup.entries()) {
     if (!fileOf(each).endsWith(".sql")) continue;
     if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
-    demand("setup", "postgres");
+    demand("setup", sqlServerOf(hosts)?.[1].server ?? "postgres");
   }
   invariants.forEach(({ sql, redis, calls, database, inDatabase, on, holds }, i) => {
     const path = `invariants[${i}]`;
-    const kinds = [...(sql === undefined ? [] : ["postgres"]), ...(redis === undefined ? [] : ["redis"])];
+    const server = sqlServerOf(hosts, on)?.[1];
+    const kinds = [
+      ...(sql === undefined ? [] : [server?.server ?? "postgres"]),
+      ...(redis === undefined ? [] : ["redis"]),
+    ];
     if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, redis or calls.");
     if (calls !== undefined && !Object.values(hosts).some(isOutside))
       complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
     if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
     for (const kind of kinds) demand(path, kind);
     if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
-    const asked = Object.entries(hosts).filter(([name]) => kindOf(name) === "postgres");
-    const [, server] = asked.find(([name]) => name === on) ?? asked[0] ?? [];
-    if (inDatabase !== undefined && (sql === undefined || !hasInstalledEngine(server!)))
-      complain(path, 'has inDatabase, which applies only to sql on a server with engine: "installed".');
+    if (inDatabase !== undefined && (sql === undefined || !isReal(server!)))
+      complain(path, 'has inDatabase, which applies only to sql on MySQL or on a server with engine: "installed".');
     if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
     if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
       complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);

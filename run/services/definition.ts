@@ -19,6 +19,7 @@ export const SERVERS: {
   readonly [server in ServerHost["server"]]: { readonly title: string; readonly port: number; readonly host: string };
 } = {
   postgres: { title: "Postgres", port: 5432, host: "db" },
+  mysql: { title: "MySQL", port: 3306, host: "db" },
   redis: { title: "Redis", port: 6379, host: "redis" },
   etcd: { title: "etcd", port: 2379, host: "etcd" },
   http: { title: "outside HTTP services", port: 443, host: "outside" },
@@ -26,7 +27,7 @@ export const SERVERS: {
 
 /** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
 export type ServerHost = OutsideOptions & {
-  readonly server: "postgres" | "redis" | "etcd" | "http";
+  readonly server: "postgres" | "mysql" | "redis" | "etcd" | "http";
   /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
@@ -190,6 +191,19 @@ export function withOutsideFiles(host: ServerHost, change: (file: string) => str
 /** Whether the host runs Seedbed's own SQL engine. */
 export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.engine === "seedbed";
+}
+
+/** The server for `.sql` files and the `sql` of invariants: the one that `preferred` names, or the first, Postgres before MySQL. */
+export function sqlServerOf(
+  hosts: Application["hosts"],
+  preferred?: string,
+): readonly [name: string, host: ServerHost] | undefined {
+  const all = ["postgres", "mysql"].flatMap((kind) =>
+    Object.entries(hosts).flatMap(([name, host]) =>
+      isServer(host) && host.server === kind ? [[name, host] as const] : [],
+    ),
+  );
+  return all.find(([name]) => name === preferred) ?? all[0];
 }
 
 export function hasInstalledEngine(host: ServerHost | ProgramHost): boolean {

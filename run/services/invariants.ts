@@ -6,9 +6,10 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import type { FinalState, Invariant, ProgramHost, Row, ServerHost } from "./definition.ts";
+import { type FinalState, type Invariant, type ProgramHost, type Row, SERVERS, sqlServerOf } from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { matchesCall, type OutsideCall } from "./outside/call.ts";
+import { selectOnMysql } from "./mysql-query.ts";
 import { askRedis } from "./redis-query.ts";
 import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -31,10 +32,10 @@ export async function query(
 ): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
   if (sql !== undefined) {
-    const server = layout.server("postgres", on);
-    const { engine = "pglite" } = layout.replicasOf(server.host)[0]!.definition as ServerHost;
-    const answer = await SELECTS[engine](host, server, sql, inDatabase);
-    if ("error" in answer) return { ...found, error: `Postgres rejected the query: ${answer.error}` };
+    const [name, { server, engine = "pglite" }] = sqlServerOf(layout.hosts, on)!; // the definition is valid
+    const select = server === "mysql" ? selectOnMysql : SELECTS[engine];
+    const answer = await select(host, layout.server(server, name), sql, inDatabase);
+    if ("error" in answer) return { ...found, error: `${SERVERS[server].title} rejected the query: ${answer.error}` };
     if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
     Object.assign(found, answer);
   }

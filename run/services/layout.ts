@@ -19,6 +19,7 @@ const LOOPBACK = "localhost";
 export const WEB_PORTS: readonly number[] = [80, 443];
 
 export class Layout {
+  readonly hosts: Application["hosts"];
   readonly nodes: readonly Node[];
   /** For the `dns` option of guests. A name that is no node leads to a stand-in, which `route` resolves by its port. */
   readonly dns: { [name: string]: string } = {};
@@ -27,6 +28,7 @@ export class Layout {
   readonly #routes: Map<string, Address> = new Map();
 
   constructor(hosts: Application["hosts"]) {
+    this.hosts = hosts;
     this.nodes = Object.entries(hosts).flatMap(([group, definition]): Node[] => {
       if (isServer(definition)) return [{ name: group, group, definition, port: SERVERS[definition.server].port }];
       const { replicas = 1, port = null } = definition;

@@ -19,9 +19,11 @@ import {
   type ProgramHost,
   type ServerHost,
   type SetupStep,
+  sqlServerOf,
 } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { OutsideService } from "./outside/service.ts";
+import { databaseFor, runScript } from "./mysql-query.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { realServerOf } from "./real-servers.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
@@ -154,17 +156,19 @@ export class Supervisor {
         reordersFileCalls: true,
       });
     }
-    const [sql, server] = [scriptIn(file), this.#layout.server("postgres")];
-    const isInstalled = hasInstalledEngine(this.#layout.replicasOf(server.host)[0]!.definition);
+    const [name, definition] = sqlServerOf(this.#layout.hosts)!; // an .sql file needs one
+    const [sql, server] = [scriptIn(file), this.#layout.server(definition.server, name)];
     const scripts = (): string[] =>
       this.#setup
         .map(fileOf)
         .filter((each) => each.endsWith(".sql"))
         .map(scriptIn);
     return async (host) => {
-      const answer = await (isInstalled
-        ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
-        : askPostgres(host, server, sql));
+      const answer = await (definition.server === "mysql"
+        ? runScript(host, server, sql, databaseFor(definition.argv ?? [], env, scripts()))
+        : hasInstalledEngine(definition)
+          ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
+          : askPostgres(host, server, sql));
       if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
       host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
     };

@@ -2,6 +2,7 @@
 import type { Address } from "../../sim/host.ts";
 import type { DescribeWrite } from "../../sim/kernel.ts";
 import { http, isHttp } from "./http.ts";
+import { isMysql, mysql } from "./mysql.ts";
 import { isPostgres, postgres } from "./postgres.ts";
 import { type Protocol, Reader } from "./reader.ts";
 import { isRedis, redis } from "./redis.ts";
@@ -46,6 +47,7 @@ export function trafficDecoder(): DescribeWrite {
 
 function protocolOf(bytes: Buffer): Protocol | null {
   if (isHttp(bytes)) return http();
+  if (isMysql(bytes)) return mysql();
   if (isRedis(bytes)) return redis();
   return isPostgres(bytes) && bytes.readInt32BE(0) <= bytes.length ? postgres() : null;
 }

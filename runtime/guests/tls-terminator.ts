@@ -5,12 +5,14 @@
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { ANY_NAME, decode, encode } from "./bindings/tls-handshake.ts";
 
-/** With Postgres, a client may also ask for TLS by a message of that protocol. */
-export type Terminated = "postgres" | "grpc" | "any";
+/** With Postgres and MySQL, a client may also ask for TLS by a message of that protocol. */
+export type Terminated = "postgres" | "mysql" | "grpc" | "any";
 
 const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
+/** The header of MySQL's request for TLS, which has no reply. */
+const MYSQL_REQUEST = Buffer.from([32, 0, 0, 1]);
 /** The application protocol that a client must be offered in the handshake. */
-const ALPN = { postgres: "postgresql", grpc: "h2", any: null };
+const ALPN = { postgres: "postgresql", mysql: null, grpc: "h2", any: null };
 
 /** The same host, with TLS on every port that it listens on, or only on `onlyPort`. */
 export function withTls(host: Host, protocol: Terminated, onlyPort?: number): Host {
@@ -31,6 +33,16 @@ function terminate(connection: Connection, server: ConnectionHandlers, protocol:
       if (start.length < SSL_REQUEST.length) return false;
       input = input.subarray(start.length);
       connection.write(Buffer.from("S"));
+      return true;
+    }
+    if (
+      protocol === "mysql" &&
+      expected === "client-hello" &&
+      MYSQL_REQUEST.every((byte, i) => (input[i] ?? byte) === byte)
+    ) {
+      const length = MYSQL_REQUEST.length + MYSQL_REQUEST[0]!;
+      if (input.length < length) return false;
+      input = input.subarray(length);
       return true;
     }
     const decoded = decode(input);

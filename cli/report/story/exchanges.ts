@@ -72,7 +72,7 @@ export function isWrite({ request }: Exchange): boolean {
 
 /** Whether it changed data, or may have. */
 export function hasEffect(exchange: Exchange): boolean {
-  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT 0) 0$|nil$)/.test(exchange.response ?? "");
+  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(exchange.response ?? "");
   return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
 }
 
@@ -98,7 +98,9 @@ function cutAround(text: string, length: number, values: readonly string[]): str
 
 /** The request without its values. */
 export function shapeOf({ record, protocol, request }: Exchange): string {
-  const text = protocol === "postgres" ? request.replace(/'(?:[^']|'')*'?/g, "") : request.split(" ", 2).join(" ");
+  const text = ["postgres", "mysql"].includes(protocol)
+    ? request.replace(/'(?:[^']|'')*'?/g, "")
+    : request.split(" ", 2).join(" ");
   return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
 }
 

@@ -7,9 +7,9 @@ import { allExchangesOf, type Exchange, isWrite } from "./exchanges.ts";
 type Wait = { readonly waiter: Exchange; readonly holder: Exchange; readonly sinceUs: number };
 
 /** A deadlock, a lock timeout, or a cancelled statement. */
-const LOCK_ERROR = /\bERROR (?:40P01|55P03|57014)/;
-const LOCKING = /\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|advisory/i;
-const TABLE = /\b(?:UPDATE|INTO|FROM|TABLE)\s+([\w."]+)/i;
+const LOCK_ERROR = /\bERROR (?:40P01|55P03|57014|1205|1213|1317)/;
+const LOCKING = /\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|advisory|SHARE MODE|GET_LOCK/i;
+const TABLE = /\b(?:UPDATE|INTO|FROM|TABLE)\s+([\w."`]+)/i;
 const CONDITION = /\bWHERE .*?(?= FOR | RETURNING | LIMIT |$)/i;
 const WAITS_MAX = 3;
 
@@ -48,7 +48,11 @@ export function lockWaitMarks(
     marks.set(waiter.at, `${nameOf(waiter)} waits${time} for the lock of ${nameOf(holder)}`);
   }
   if (failed !== undefined && !marks.has(failed.at) && names.has(firstOf(failed)))
-    marks.set(failed.at, `${nameOf(failed)} fails, which frees its locks`);
+    // In MySQL, only a deadlock ends the transaction.
+    marks.set(
+      failed.at,
+      `${nameOf(failed)} fails${/ERROR 1(?:205|317)/.test(failed.response!) ? "" : ", which frees its locks"}`,
+    );
   return marks;
 }
 

@@ -1,6 +1,8 @@
 /** One outgoing connection of a program under the tap: cuts its bytes into messages, and matches their replies. */
 import { message as postgresMessage } from "../../../runtime/guests/servers/postgres/wire.ts";
+import { COMMAND, command, errorPayload, framed, packetIn } from "../../../runtime/mysql/wire.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
+import { isBookkeeping } from "../../traffic/mysql.ts";
 import { PUSHED } from "../../traffic/redis.ts";
 import { isHandshake } from "../../traffic/tls.ts";
 import { trafficDecoder } from "../../traffic/traffic.ts";
@@ -15,6 +17,12 @@ const BOUNDARY = /(?:^|;)\s*(?:(BEGIN|START TRANSACTION|MULTI)|COMMIT|END|ROLLBA
 type Failure = { readonly request: Buffer; readonly reply: (received: Buffer) => Buffer | undefined };
 
 const FAILURES: { readonly [protocol: string]: Failure } = {
+  mysql: {
+    // The transaction goes on.
+    request: framed([command(COMMAND.query, "DO 0")], 0),
+    reply: (received) =>
+      packetIn(received) && framed([errorPayload(1317, "70100", "Query execution was interrupted")], 1),
+  },
   postgres: {
     // A real error aborts the transaction on the server too.
     request: postgresMessage("Q", "SELECT 1/0"),
@@ -118,6 +126,10 @@ export class TappedConnection {
     this.#protocol ??= found?.["protocol"] as string | undefined;
     // Before the first whole request, the protocol is unknown or being negotiated.
     if (this.#protocol === undefined) return;
+    if (this.#protocol === "mysql" && this.#partial === null && isBookkeeping(bytes)) {
+      this.#waiting.push(...texts.map(() => null));
+      return;
+    }
     if (texts.length === 0) this.#partial ??= this.#send("");
     for (const text of texts) {
       const message = this.#partial ?? (HOUSEKEEPING.test(text) ? null : this.#send(text));

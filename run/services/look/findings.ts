@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { programOf } from "../../../runtime/guests/project/program.ts";
 import { isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../node-names.ts";
+import { mysqlDatabaseIn } from "../../traffic/mysql.ts";
 import { type Application, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
@@ -26,11 +27,12 @@ export class Findings {
   readonly #engine: LookRequest["engine"];
   readonly #outside: LookRequest["outside"];
 
-  constructor({ programs, engine, postgresAt, outside }: LookRequest) {
+  constructor({ programs, engine, postgresAt, mysqlAt, outside }: LookRequest) {
     this.#engine = engine;
     this.#outside = outside;
     this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
     if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
+    if (mysqlAt !== undefined) this.#addServer(mysqlAt, "mysql");
   }
 
   hosts(): Application["hosts"] {
@@ -51,7 +53,8 @@ export class Findings {
     const calls = found.filter(({ address, protocol }) => protocol === "HTTP" && isOutsideName(address.split(":")[0]!));
     for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
-    for (const { address, protocol } of servers) this.#addServer(address, protocol as ServerHost["server"]);
+    for (const { address, protocol, stray } of servers)
+      this.#addServer(address, protocol as ServerHost["server"], protocol === "mysql" ? databaseFlags(stray) : []);
     if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
@@ -83,7 +86,7 @@ export class Findings {
     this.#servers.set(name, { server: "http", ...this.#outside, guesses: true, ...(at.length === 0 ? {} : { at }) });
   }
 
-  #addServer(address: string, server: ServerHost["server"]): void {
+  #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
     // Several addresses of etcd are the members of one cluster.
     const cluster = [...this.#servers].find(([, other]) => server === "etcd" && other.server === server);
     if (cluster !== undefined) {
@@ -98,6 +101,7 @@ export class Findings {
       server,
       ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
       ...(address === `${name}:${SERVERS[server].port}` ? {} : { at: [address] }),
+      ...(argv.length === 0 ? {} : { argv }),
     });
   }
 
@@ -123,6 +127,12 @@ export class Findings {
     if (isAwaitedBy(listener)) return;
     this.#programs.set(from, { ...caller, after: [...new Set([...(caller.after ?? this.#servers.keys()), listener])] });
   }
+}
+
+/** The `.sql` files of the setup must know the program's database before it starts. */
+function databaseFlags({ sent }: Stray): string[] {
+  const database = mysqlDatabaseIn(Buffer.from(sent));
+  return database === "" ? [] : [`--database=${database}`];
 }
 
 /** A program without packages would otherwise see its own directory as /app, and not the one in which it is started. */

@@ -11,7 +11,7 @@ import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
 import { POSTGRES, SQL_ENGINE } from "../../../runtime/undecided.ts";
 import type { Program } from "../../../sim/host.ts";
-import { fileOf, isServer, type ProgramHost } from "../definition.ts";
+import { fileOf, isServer, type ProgramHost, sqlServerOf } from "../definition.ts";
 import { candidatesOf } from "./candidates.ts";
 import { Findings } from "./findings.ts";
 import type { Known, Looked, LookRequest, Refused, Spoken } from "./looked.ts";
@@ -30,9 +30,9 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   const findings = new Findings(request);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const hosts = findings.hosts();
-    // Until a program has connected to Postgres, there is no server for SQL.
-    const hasPostgres = Object.values(hosts).some((host) => isServer(host) && host.server === "postgres");
-    const setup = request.setup.filter((step) => hasPostgres || !fileOf(step).endsWith(".sql"));
+    // Until a program has connected to one, there is no server for SQL.
+    const hasSql = sqlServerOf(hosts) !== undefined;
+    const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     const looked = await withNodeEngine({}, async (engine) => {
       const probe = new Probe(engine, hosts, setup, findings.unserved);
       const found = await lookOnce(probe, findings, request);
@@ -44,7 +44,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     });
     if (looked !== null && "refusal" in looked) return looked;
     if (looked?.trouble === null && setup.length < request.setup.length)
-      throw new UsageError("--setup names an .sql file, but no program connected to Postgres.");
+      throw new UsageError("--setup names an .sql file, but no program connected to Postgres or MySQL.");
     if (looked !== null) return looked;
   }
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);

@@ -7,7 +7,15 @@ import type { Source } from "../outside/responder.ts";
 
 export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
 export type { PostgresEngine };
-export { DEFAULT_FAULTS, isWrite, REPLICAS_MAX, SERVERS, withFile, withOutsideFiles } from "../definition.ts";
+export {
+  DEFAULT_FAULTS,
+  isWrite,
+  REPLICAS_MAX,
+  SERVERS,
+  sqlServerOf,
+  withFile,
+  withOutsideFiles,
+} from "../definition.ts";
 
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
@@ -50,6 +58,8 @@ export type LookRequest = {
   readonly setup: readonly SetupStep[];
   /** The address of a Postgres to provide even if no program connects to it. */
   readonly postgresAt?: string;
+  /** The same for MySQL. */
+  readonly mysqlAt?: string;
   /** A program that uses the service, where there is one: then nothing is guessed. */
   readonly client: string | null;
   readonly engine: PostgresEngine;
@@ -63,11 +73,11 @@ export type Missing = { readonly address: string; readonly protocol: string | nu
 /** Why the engine of Postgres could not serve the application. */
 export type Refused = { readonly refusal: string };
 
-/** The names of the tables that were created in Postgres, and of those that a statement missed. */
+/** The names of the tables that were created in Postgres or MySQL, and of those that a statement missed. */
 export type Tables = {
   readonly created: readonly string[];
   readonly missing: readonly string[];
-  /** The last error that Postgres reported. */
+  /** The last error that the server reported. */
   readonly error: string | null;
 };
 

@@ -1,7 +1,6 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { MODULE_LOADED } from "../../../runtime/guests/modules/loader.ts";
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
-import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Engine } from "../../../sim/engine.ts";
@@ -14,6 +13,7 @@ import { Supervisor } from "../supervisor.ts";
 import { templateOf } from "../template.ts";
 import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "./frameworks/fastify.ts";
+import { sniff } from "./sniffer.ts";
 import { TableCensus } from "./tables.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
@@ -77,8 +77,7 @@ export class Probe {
       get: (known, name: string) =>
         known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${STAND_IN}${name.toLowerCase()}`),
     });
-    const sniffer: Program = (host) => void withTls(host, "any").net.listen(SNIFFER.port, () => ({ onData: () => {} }));
-    this.control.addHost({ name: SNIFFER.host, program: sniffer });
+    this.control.addHost({ name: SNIFFER.host, program: (host) => sniff(host, SNIFFER.port) });
     for (const node of this.layout.nodes) {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {

@@ -1,5 +1,6 @@
 /** Which server a program expects at an address, judged by the first bytes that it sends, or else by the port. */
 import { isHttp } from "../../traffic/http.ts";
+import { isMysql } from "../../traffic/mysql.ts";
 import { isPostgres } from "../../traffic/postgres.ts";
 import { isRedis } from "../../traffic/redis.ts";
 
@@ -7,7 +8,7 @@ const BY_PORT: { readonly [port: number]: string } = {
   1433: "SQL Server",
   1883: "MQTT",
   2379: "etcd",
-  3306: "MySQL",
+  3306: "mysql",
   4222: "NATS",
   5432: "postgres",
   5672: "RabbitMQ",
@@ -17,9 +18,10 @@ const BY_PORT: { readonly [port: number]: string } = {
   27017: "MongoDB",
 };
 
-/** "postgres", "redis", "etcd", the name of another protocol, or null. */
+/** "postgres", "mysql", "redis", "etcd", the name of another protocol, or null. */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
+  if (isMysql(bytes)) return "mysql";
   if (isPostgres(bytes)) return "postgres";
   if (isRedis(bytes)) return "redis";
   return isHttp(bytes) ? "HTTP" : (BY_PORT[port] ?? null);

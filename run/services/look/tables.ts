@@ -1,11 +1,11 @@
-/** Which tables and extensions the programs create in Postgres, and which tables they miss, as read from the wire. */
+/** Which tables and extensions the programs create in Postgres or MySQL, and which tables they miss, as read from the wire. */
 import type { Net } from "../../../sim/host.ts";
 import { trafficDecoder } from "../../traffic/traffic.ts";
 import type { Tables } from "./looked.ts";
 
-const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."$]+)/gi;
+const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."`$]+)/gi;
 const EXTENSION = /\bCREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w"-]+)/gi;
-const ABSENCE = /(?:^|; )ERROR 42P01: relation "([^"]+)" does not exist/g;
+const ABSENCE = /(?<=(?:^|; )ERROR (?:42P01: relation "|1146: Table '))([^"']+)["'] does(?: not|n't) exist/g;
 
 export class TableCensus {
   readonly extensions: Set<string> = new Set();
@@ -25,10 +25,12 @@ export class TableCensus {
   watched(net: Net): Net {
     const connect: Net["connect"] = (to, handlersOf, options) => {
       const decode = trafficDecoder();
-      let isPostgres = false;
+      let isSql = false;
       const onWrite = (bytes: Uint8Array): void => {
-        isPostgres ||= decode("", { host: "", port: 0 }, bytes)?.["protocol"] === "postgres";
-        if (!isPostgres) return;
+        // The decoder of MySQL needs every request to read its response.
+        const protocol = decode("", { host: "", port: 0 }, bytes)?.["protocol"];
+        isSql ||= protocol === "postgres" || protocol === "mysql";
+        if (!isSql) return;
         const text = Buffer.from(bytes).toString();
         addNames(this.#created, text, CREATION);
         addNames(this.extensions, text, EXTENSION);
@@ -36,7 +38,7 @@ export class TableCensus {
       const onRead = (bytes: Uint8Array): void => {
         for (const text of (decode("", to, bytes)?.["responses"] ?? []) as readonly string[]) {
           addNames(this.#missed, text, ABSENCE);
-          this.#error = /(?:^|; )ERROR \w{5}: (.*)/.exec(text)?.[1] ?? this.#error;
+          this.#error = /(?:^|; )ERROR \w{4,5}: (.*)/.exec(text)?.[1] ?? this.#error;
         }
       };
       return net.connect(
@@ -62,5 +64,5 @@ export class TableCensus {
 
 /** Without schema and quotes, and in lower case. */
 function addNames(names: Set<string>, text: string, pattern: RegExp): void {
-  for (const [, name] of text.matchAll(pattern)) names.add(name!.replace(/^.*\.|"/g, "").toLowerCase());
+  for (const [, name] of text.matchAll(pattern)) names.add(name!.replace(/^.*\.|["`]/g, "").toLowerCase());
 }

@@ -5,7 +5,7 @@ import { Fields } from "../../traffic/postgres.ts";
 import type { Node } from "../layout.ts";
 import type { ServerHost } from "../definition.ts";
 import { Line } from "./line.ts";
-import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "./store.ts";
+import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "./store.ts";
 
 type Values = readonly (string | null)[];
 /** Of one statement. `bytes` are its messages. */
@@ -19,8 +19,6 @@ type Table = Pick<Collection, "name" | "key" | "references"> & {
 type Contents = Result & { readonly collection: Collection; readonly columns: string[]; readonly rows: Values[] };
 type Tables = Snapshot & { readonly contents: readonly Contents[] };
 
-/** Larger tables hold reference data. Reading them for every episode would take most of the time. */
-const ROWS_MAX = 5_000;
 const OWN = "NOT IN ('pg_catalog', 'information_schema')";
 const COLUMNS = (numbers: string, table: string): string =>
   `(SELECT json_agg(attname ORDER BY attnum) FROM pg_attribute WHERE attrelid = ${table} AND ${numbers})`;

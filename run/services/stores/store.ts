@@ -19,6 +19,9 @@ export type Store<S extends Snapshot = Snapshot> = {
   locks?(): Promise<readonly string[]>;
 };
 
+/** Larger tables hold reference data. Reading them for every episode would take most of the time. */
+export const ROWS_MAX = 5_000;
+
 /** The data cannot be read or restored. The message says why, and the run is unknown. */
 export class StoreError extends Error {}
 
