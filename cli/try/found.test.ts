@@ -27,7 +27,7 @@ test.each([
 });
 
 test.each([
-  ["MongoDB", { port: 80 }, true],
+  ["Kafka", { port: 80 }, true],
   ["HTTP", { port: 80 }, false],
   [null, { port: 80 }, false],
   [null, {}, true],

@@ -18,6 +18,7 @@ const EXAMPLES = {
   http: '{ name: "one charge for each row", calls: "POST api.stripe.com/v1/charges", sql: "SELECT * FROM payments", holds: ({ calls, rows }) => calls.length === rows.length }',
   postgres: '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }',
   mysql: '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }',
+  mongodb: '{ name: "no negative balance", mongodb: { collection: "accounts", filter: { balance: { $lt: 0 } } } }',
   redis: '{ name: "queue is empty", redis: ["LLEN", "queue"], holds: ({ reply }) => reply === 0 }',
 };
 

@@ -71,8 +71,12 @@ export function postgresLines({ tables: { missing, error }, hosts }: Looked): st
 }
 
 /** The address of a Postgres that only a request which `try` cannot send would reach; null if there seems to be none. */
-function unseenPostgres({ trouble, missing }: Looked, { launches }: Project, env: Variables): string | null {
-  if (trouble !== null || missing.some(({ protocol }) => /mysql|mongo/i.test(protocol ?? ""))) return null;
+function unseenPostgres({ trouble, missing, hosts }: Looked, { launches }: Project, env: Variables): string | null {
+  const kinds = [
+    ...missing.map(({ protocol }) => protocol),
+    ...Object.values(hosts).map((host) => "server" in host && host.server),
+  ];
+  if (trouble !== null || kinds.some((kind) => /mysql|mongo/i.test(kind || ""))) return null;
   const url = Object.values(env).find((value) => /^postgres(?:ql)?:\/\//.test(value) && URL.canParse(value));
   if (url !== undefined) return `${new URL(url).hostname || "localhost"}:${new URL(url).port || 5432}`;
   const { folder } = launches[0]!;

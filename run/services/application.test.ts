@@ -101,6 +101,12 @@ test.each([
   [{ requests: { "/x": {} } }, "expected a method and a URL-encoded path"],
   [{ requests: { "GET /": { value: 1 } } }, "value has no effect without a client file."],
   [{ invariants: [{ name: "x", sql: "SELECT 1" }] }, "invariants[0]: needs a postgres server."],
+  [{ invariants: [{ name: "x", mongodb: { collection: "c" } }] }, "invariants[0]: needs a mongodb server."],
+  [{ invariants: [{ name: "x", mongodb: { collection: "c", filters: {} } }] }, 'Did you mean "filter"?'],
+  [
+    { invariants: [{ name: "x", mongodb: { collection: "c", filter: { a: { $oid: "1" } } } }] },
+    "mongodb.filter: $oid needs",
+  ],
   [{ invariants: [{ name: "x", redis: ["GET", "x"] }] }, "needs holds"],
 ])("%j is rejected", (wrong, message) => {
   expect(() => counter(wrong)).toThrow(message);

@@ -4,6 +4,7 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { OUTSIDE_KINDS } from "../../nemesis/kinds/outside.ts";
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
+import { bsonOf } from "../../runtime/mongodb/json.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
 import { needsDisk } from "../undecided.ts";
 import {
@@ -71,9 +72,22 @@ const request = z.strictObject({
   f: text.optional(),
   value: z.json().optional(),
 });
+const mongodbDocument = z.record(z.string(), z.json()).superRefine((given, context) => {
+  try {
+    bsonOf(given);
+  } catch (error) {
+    context.addIssue((error as RangeError).message);
+  }
+});
+const mongodbQuery = z.strictObject({
+  collection: text,
+  filter: mongodbDocument.optional(),
+  pipeline: z.array(mongodbDocument).optional(),
+});
 const invariant = z.strictObject({
   name: text,
   sql: text.optional(),
+  mongodb: z.looseObject({}).optional(),
   redis: z.array(z.string()).min(1).optional(),
   calls: z
     .string()
@@ -141,7 +155,10 @@ export function requireApplication(definition: Application): void {
     conform(isOutside(host) ? outside : isServer(host) ? server : program, ["hosts", key]);
   for (const [i, each] of (definition.setup ?? []).entries()) if (typeof each !== "string") conform(step, ["setup", i]);
   for (const key of Object.keys(definition.requests ?? {})) conform(request, ["requests", key]);
-  for (const i of (definition.invariants ?? []).keys()) conform(invariant, ["invariants", i]);
+  for (const [i, { mongodb }] of (definition.invariants ?? []).entries()) {
+    conform(invariant, ["invariants", i]);
+    if (mongodb !== undefined) conform(mongodbQuery, ["invariants", i, "mongodb"]);
+  }
   requireHosts(definition, complain);
   requireRequests(definition, complain);
   requireEpisodes(definition, complain);
@@ -236,21 +253,23 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
     if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
     demand("setup", sqlServerOf(hosts)?.[1].server ?? "postgres");
   }
-  invariants.forEach(({ sql, redis, calls, database, inDatabase, on, holds }, i) => {
+  invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
     const path = `invariants[${i}]`;
     const server = sqlServerOf(hosts, on)?.[1];
     const kinds = [
       ...(sql === undefined ? [] : [server?.server ?? "postgres"]),
+      ...(mongodb === undefined ? [] : ["mongodb"]),
       ...(redis === undefined ? [] : ["redis"]),
     ];
-    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, redis or calls.");
+    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis or calls.");
+    if (sql !== undefined && mongodb !== undefined) complain(path, "cannot have both sql and mongodb.");
     if (calls !== undefined && !Object.values(hosts).some(isOutside))
       complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
     if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
     for (const kind of kinds) demand(path, kind);
     if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
-    if (inDatabase !== undefined && (sql === undefined || !isReal(server!)))
-      complain(path, 'has inDatabase, which applies only to sql on MySQL or on a server with engine: "installed".');
+    if (inDatabase !== undefined && mongodb === undefined && (sql === undefined || !isReal(server!)))
+      complain(path, 'has inDatabase, which applies only to MongoDB, MySQL and a Postgres with engine: "installed".');
     if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
     if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
       complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);

@@ -21,13 +21,14 @@ export const SERVERS: {
   postgres: { title: "Postgres", port: 5432, host: "db" },
   mysql: { title: "MySQL", port: 3306, host: "db" },
   redis: { title: "Redis", port: 6379, host: "redis" },
+  mongodb: { title: "MongoDB", port: 27_017, host: "mongo" },
   etcd: { title: "etcd", port: 2379, host: "etcd" },
   http: { title: "outside HTTP services", port: 443, host: "outside" },
 };
 
 /** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
 export type ServerHost = OutsideOptions & {
-  readonly server: "postgres" | "mysql" | "redis" | "etcd" | "http";
+  readonly server: "postgres" | "mysql" | "mongodb" | "redis" | "etcd" | "http";
   /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
@@ -80,8 +81,15 @@ export type Request = {
 
 export type Row = { readonly [column: string]: PlainJson };
 
+/** The documents of `collection` that match `filter`, passed through `pipeline`. Both take `{ $oid }` and `{ $date }`. */
+export type MongodbQuery = {
+  readonly collection: string;
+  readonly filter?: Row;
+  readonly pipeline?: readonly Row[];
+};
+
 export type FinalState = {
-  /** The result of the invariant's `sql`. */
+  /** The result of the invariant's `sql` or `mongodb`. */
   readonly rows: readonly Row[];
   /** The reply to the invariant's `redis` command. */
   readonly reply: PlainJson;
@@ -91,18 +99,20 @@ export type FinalState = {
   readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
 };
 
-/** A condition on the data after the faults have ended. It needs at least one of `sql`, `redis` and `calls`. */
+/** A condition on the data after the faults have ended. It needs at least one of `sql`, `mongodb`, `redis` and `calls`. */
 export type Invariant = {
   readonly name: string;
   /** One query. Without `holds`, it must return no rows. */
   readonly sql?: string;
+  /** In place of `sql`. Without `holds`, it must return no documents. */
+  readonly mongodb?: MongodbQuery;
   /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
   readonly redis?: readonly string[];
   /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
   readonly calls?: string;
   /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
   readonly database?: number;
-  /** The database of an installed Postgres. Default: the first one that the programs have connected to. */
+  /** The database on a real server. Default: the first one that the programs have used. */
   readonly inDatabase?: string;
   /** The server to ask. Default: the first one of its kind. */
   readonly on?: string;

@@ -8,6 +8,7 @@ import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
 import { type FinalState, type Invariant, type ProgramHost, type Row, SERVERS, sqlServerOf } from "./definition.ts";
 import type { Layout } from "./layout.ts";
+import { selectOnMongodb } from "./mongodb.ts";
 import { matchesCall, type OutsideCall } from "./outside/call.ts";
 import { selectOnMysql } from "./mysql-query.ts";
 import { askRedis } from "./redis-query.ts";
@@ -27,7 +28,7 @@ const LINE_MAX = 300;
 export async function query(
   host: Host,
   layout: Layout,
-  { sql, redis, calls, on, database, inDatabase }: Invariant,
+  { sql, mongodb, redis, calls, on, database, inDatabase }: Invariant,
   { outside }: Supervisor,
 ): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
@@ -37,6 +38,12 @@ export async function query(
     const answer = await select(host, layout.server(server, name), sql, inDatabase);
     if ("error" in answer) return { ...found, error: `${SERVERS[server].title} rejected the query: ${answer.error}` };
     if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
+    Object.assign(found, answer);
+  }
+  if (mongodb !== undefined) {
+    const answer = await selectOnMongodb(host, layout.server("mongodb", on), mongodb, inDatabase);
+    if ("error" in answer) return { ...found, error: `MongoDB rejected the query: ${answer.error}` };
+    if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} documents.` };
     Object.assign(found, answer);
   }
   if (redis !== undefined) {
@@ -104,13 +111,15 @@ function violation(
   asked: Operation,
   seen: number,
 ): Verdict {
-  const { name, sql, redis, calls } = invariant;
+  const { name, sql, mongodb, redis, calls } = invariant;
   const { rows, reply } = state;
   const shown = rows.slice(0, ROWS_SHOWN).map((row) => JSON.stringify(row));
   const more = rows.length > ROWS_SHOWN ? ` and ${rows.length - ROWS_SHOWN} more` : "";
   const lines = [
     ...(complaint === "" ? [] : [complaint]),
-    ...(sql === undefined ? [] : [`the query returned ${rows.length === 0 ? "no rows" : shown.join(", ")}${more}`]),
+    ...((sql ?? mongodb) === undefined
+      ? []
+      : [`the query returned ${rows.length === 0 ? "no rows" : shown.join(", ")}${more}`]),
     ...(redis === undefined ? [] : [`${redis.join(" ")} returned ${JSON.stringify(reply)}`]),
     ...(calls === undefined ? [] : [`${calls} was carried out ${state.calls!.length} times`]),
   ].map((line) => {

@@ -1,11 +1,15 @@
 /** The servers of an application that programs of this machine serve. */
+import { mongodbServer } from "../../runtime/guests/servers/mongodb/program.ts";
 import { mysqlServer } from "../../runtime/guests/servers/mysql/program.ts";
 import { installedPostgresServer } from "../../runtime/guests/servers/postgres/program.ts";
 import type { RealServer } from "../../runtime/guests/servers/real-server.ts";
 import { hasInstalledEngine, isServer, type ProgramHost, type ServerHost } from "./definition.ts";
 
 /** The kinds that have no emulator. */
-const ALWAYS_REAL: { readonly [server in ServerHost["server"]]?: RealServer } = { mysql: mysqlServer };
+const ALWAYS_REAL: { readonly [server in ServerHost["server"]]?: RealServer } = {
+  mongodb: mongodbServer,
+  mysql: mysqlServer,
+};
 
 /** Undefined for a program or an emulator. */
 export function realServerOf(host: ServerHost | ProgramHost): RealServer | undefined {

@@ -22,6 +22,7 @@ import {
   sqlServerOf,
 } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
+import { withLogins } from "./mongodb.ts";
 import { OutsideService } from "./outside/service.ts";
 import { databaseFor, runScript } from "./mysql-query.ts";
 import { askPostgres } from "./postgres-query.ts";
@@ -108,7 +109,7 @@ export class Supervisor {
       const server =
         node === this.#layout.outside
           ? this.outside!.program
-          : serverOf(definition, this.#channels, folder && path.join(folder, name));
+          : serverOf(withLogins(definition, this.#layout), this.#channels, folder && path.join(folder, name));
       return (host) => {
         for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);
         return server(hostWith(host, { net: this.#listening(node, host.net) }));

@@ -1,5 +1,8 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { binary, long } from "../../runtime/mongodb/bson.ts";
+import { bsonOf } from "../../runtime/mongodb/json.ts";
+import { message as mongodbMessage } from "../../runtime/mongodb/wire.ts";
 import { trafficDecoder } from "./traffic.ts";
 
 const [CLIENT, SERVER] = [
@@ -11,6 +14,8 @@ const int32 = (n) => [n >> 24, n >> 16, n >> 8, n];
 const message = (type, ...parts) => bytes(type, int32(bytes(...parts).length + 4), ...parts);
 const resp = (...words) => `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 const READY = message("Z", "I");
+const command = (json, more = {}) => mongodbMessage(new Map([...bsonOf(json), ...Object.entries(more)]));
+const TRANSACTION = { lsid: new Map([["id", binary(Buffer.alloc(16, 10), 4)]]), txnNumber: long(2), autocommit: false };
 
 /** The first request, the later ones, the responses, and all of them as text. */
 const DIALOGUES = {
@@ -32,6 +37,30 @@ const DIALOGUES = {
       "nil",
       "(pushed) [message, news, hi]",
       "[1, <1 bytes>]",
+    ],
+  ],
+  mongodb: [
+    command({ saslStart: 1, payload: "secret" }),
+    bytes(
+      command({ find: "t", filter: { k: "a" } }, { ...TRANSACTION, startTransaction: true }),
+      command({ update: "t", updates: [{ q: { k: "a" }, u: { $inc: { n: 1 } }, upsert: true }] }),
+      command({ commitTransaction: 1 }, TRANSACTION),
+    ),
+    bytes(
+      command({ ok: 1, payload: "secret" }),
+      command({ ok: 1, cursor: { firstBatch: [{ _id: 7 }] } }),
+      command({ ok: 1, n: 1, nModified: 1 }),
+      command({ ok: 0, code: 251, errmsg: "aborted" }),
+    ),
+    [
+      "(connect)",
+      'find t {k: "a"} (starts transaction 0a0a0a.2)',
+      'update t {k: "a"} {$inc: {n: 1}} upsert',
+      "commitTransaction (in transaction 0a0a0a.2)",
+      "ok",
+      "{_id: 7}",
+      "matched 1, modified 1",
+      "ERROR 251: aborted",
     ],
   ],
   postgres: [

@@ -1,8 +1,10 @@
 /** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
+import { isMongodb } from "../../runtime/mongodb/wire.ts";
 import type { Address } from "../../sim/host.ts";
 import type { DescribeWrite } from "../../sim/kernel.ts";
 import { http, isHttp } from "./http.ts";
 import { isMysql, mysql } from "./mysql.ts";
+import { mongodb } from "./mongodb.ts";
 import { isPostgres, postgres } from "./postgres.ts";
 import { type Protocol, Reader } from "./reader.ts";
 import { isRedis, redis } from "./redis.ts";
@@ -46,6 +48,7 @@ export function trafficDecoder(): DescribeWrite {
 }
 
 function protocolOf(bytes: Buffer): Protocol | null {
+  if (isMongodb(bytes)) return mongodb();
   if (isHttp(bytes)) return http();
   if (isMysql(bytes)) return mysql();
   if (isRedis(bytes)) return redis();

@@ -1,4 +1,5 @@
 /** The decoded requests of a trace, each with its response. */
+import { transactionStepOf, UNACKNOWLEDGED } from "../../../run/traffic/mongodb.ts";
 import { CONNECT } from "../../../run/traffic/postgres.ts";
 import { PUSHED } from "../../../run/traffic/redis.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -21,7 +22,16 @@ export type Exchange = {
 };
 
 /** What only sets up a connection or a transaction. */
-const CEREMONY = /^(?:BEGIN|START TRANSACTION|COMMIT|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|\(prepare\))/i;
+const CEREMONY =
+  /^(?:BEGIN|START TRANSACTION|COMMIT|abortTransaction|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|\(prepare\))/i;
+const VALUES: { readonly [protocol: string]: RegExp } = {
+  postgres: /'(?:[^']|'')*'?/g,
+  mysql: /'(?:[^']|'')*'?/g,
+  mongodb: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
+};
+/** "ok" answers what creates a collection or an index. */
+const MONGODB_IDLE = /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/;
+const MONGODB_READ = /^(?:find|aggregate|count|distinct|getMore|killCursors|list[A-Z]\w+)\b/;
 const READ = /^(?:GET|HEAD|SELECT|SHOW|MGET|EXISTS|TTL|PTTL|[HZX]?(?:GET|RANGE|LEN|SCORE)\w*|LRANGE|LLEN|SMEMBERS)\b/i;
 
 /** Without those that only set up a connection or a transaction. */
@@ -46,18 +56,21 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
     for (const request of (requests ?? []) as string[]) {
-      const open = transactions.get(connection);
-      const isBegin = /^(?:BEGIN|START TRANSACTION)/i.test(request);
+      const own = protocol === "mongodb" ? transactionStepOf(request) : undefined;
+      const key = own?.id ?? connection;
+      const open = transactions.get(key);
+      const isBegin = own?.step === "starts" || /^(?:BEGIN|START TRANSACTION)/i.test(request);
       const transaction = isBegin ? [] : open;
       const exchange = {
         ...{ record, at, protocol, request, response: null, respondedUs: Number.POSITIVE_INFINITY },
-        ...{ transaction: transaction ?? [], isUncommitted: open !== undefined },
+        ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
       };
-      for (const list of [exchanges, queue, transaction]) list?.push(exchange);
-      const isCommit = /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
+      for (const list of [exchanges, transaction]) list?.push(exchange);
+      if (!request.endsWith(UNACKNOWLEDGED)) queue.push(exchange);
+      const isCommit = own?.step === "commits" || /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
       if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
-      if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(connection);
-      else if (isBegin) transactions.set(connection, exchange.transaction);
+      if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(key);
+      else if (isBegin) transactions.set(key, exchange.transaction);
     }
     for (const response of (responses ?? []) as string[])
       if (!response.startsWith(PUSHED) && queue.length > 0)
@@ -66,13 +79,14 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   return exchanges;
 }
 
-export function isWrite({ request }: Exchange): boolean {
-  return !READ.test(request);
+export function isWrite({ protocol, request }: Exchange): boolean {
+  return !(protocol === "mongodb" ? MONGODB_READ : READ).test(request);
 }
 
 /** Whether it changed data, or may have. */
 export function hasEffect(exchange: Exchange): boolean {
   const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(exchange.response ?? "");
+  if (exchange.protocol === "mongodb" && MONGODB_IDLE.test(exchange.response ?? "")) return false;
   return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
 }
 
@@ -98,9 +112,8 @@ function cutAround(text: string, length: number, values: readonly string[]): str
 
 /** The request without its values. */
 export function shapeOf({ record, protocol, request }: Exchange): string {
-  const text = ["postgres", "mysql"].includes(protocol)
-    ? request.replace(/'(?:[^']|'')*'?/g, "")
-    : request.split(" ", 2).join(" ");
+  const values = VALUES[protocol];
+  const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
   return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
 }
 

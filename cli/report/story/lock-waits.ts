@@ -1,4 +1,4 @@
-/** The statements of a trace that waited for a lock of the installed Postgres, and the transactions that blocked them. */
+/** The statements of a trace that waited for a lock of a real server, and the transactions that blocked them. */
 import { LOCK_WAIT } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { allExchangesOf, type Exchange, isWrite } from "./exchanges.ts";
@@ -9,7 +9,7 @@ type Wait = { readonly waiter: Exchange; readonly holder: Exchange; readonly sin
 /** A deadlock, a lock timeout, or a cancelled statement. */
 const LOCK_ERROR = /\bERROR (?:40P01|55P03|57014|1205|1213|1317)/;
 const LOCKING = /\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|advisory|SHARE MODE|GET_LOCK/i;
-const TABLE = /\b(?:UPDATE|INTO|FROM|TABLE)\s+([\w."`]+)/i;
+const TABLE = /(?:\b(?:UPDATE|INTO|FROM|TABLE)|^(?:insert|delete|findAndModify)(?= \S+ \{))\s+([\w."`]+)/i;
 const CONDITION = /\bWHERE .*?(?= FOR | RETURNING | LIMIT |$)/i;
 const WAITS_MAX = 3;
 
@@ -72,7 +72,8 @@ function waitsIn(trace: readonly TraceRecord[], all: readonly Exchange[]): Wait[
     const [waiter, earlier] = [sentBy(client).find(({ respondedUs }) => respondedUs >= timeUs), sentBy(holders[0])];
     const last = earlier.at(-1);
     if (waiter === undefined || last === undefined) return [];
-    const own = last.transaction.length > 0 ? earlier.filter((each) => firstOf(each) === firstOf(last)) : earlier;
+    // A transaction of MongoDB may use several connections.
+    const own = last.transaction.length > 0 ? last.transaction.filter((each) => each.at < at) : earlier;
     const locking = own.filter((each) => LOCKING.test(each.request) || (isWrite(each) && TABLE.test(each.request)));
     const done = locking.filter(({ respondedUs }) => respondedUs <= timeUs);
     const table = TABLE.exec(waiter.request)?.[1];

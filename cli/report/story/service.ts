@@ -169,7 +169,9 @@ function withLeadUp(
 function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
   const isOther = idOf(earlier) !== undefined && idOf(write) !== undefined && idOf(earlier) !== idOf(write);
   return (
-    isOther || /^(?:CREATE|ALTER|DROP)\b/i.test(earlier.request) || /^(?:UPDATE|DELETE) 0$/.test(earlier.response ?? "")
+    isOther ||
+    /^(?:CREATE|createIndexes|ALTER|DROP)\b/i.test(earlier.request) ||
+    /^(?:UPDATE|DELETE) 0$/.test(earlier.response ?? "")
   );
 }
 

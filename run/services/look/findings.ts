@@ -87,8 +87,9 @@ export class Findings {
   }
 
   #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
-    // Several addresses of etcd are the members of one cluster.
-    const cluster = [...this.#servers].find(([, other]) => server === "etcd" && other.server === server);
+    // Several addresses of etcd or MongoDB are the members of one cluster.
+    const isCluster = server === "etcd" || server === "mongodb";
+    const cluster = [...this.#servers].find(([, other]) => isCluster && other.server === server);
     if (cluster !== undefined) {
       this.#servers.set(cluster[0], { server, at: [...(cluster[1].at ?? []), address] });
       return;

@@ -1,4 +1,5 @@
 /** Which server a program expects at an address, judged by the first bytes that it sends, or else by the port. */
+import { isMongodb } from "../../../runtime/mongodb/wire.ts";
 import { isHttp } from "../../traffic/http.ts";
 import { isMysql } from "../../traffic/mysql.ts";
 import { isPostgres } from "../../traffic/postgres.ts";
@@ -15,12 +16,13 @@ const BY_PORT: { readonly [port: number]: string } = {
   6379: "redis",
   9092: "Kafka",
   11211: "memcached",
-  27017: "MongoDB",
+  27017: "mongodb",
 };
 
-/** "postgres", "mysql", "redis", "etcd", the name of another protocol, or null. */
+/** "postgres", "mysql", "mongodb", "redis", "etcd", the name of another protocol, or null. */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
+  if (isMongodb(bytes)) return "mongodb";
   if (isMysql(bytes)) return "mysql";
   if (isPostgres(bytes)) return "postgres";
   if (isRedis(bytes)) return "redis";

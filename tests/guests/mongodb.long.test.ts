@@ -1,0 +1,73 @@
+/** Mongoose applications on the installed MongoDB, from the command line. SEEDBED_MONGODB_BIN chooses the version. */
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { folderWith } from "../../cli/try/project.fixture.ts";
+import { EXIT } from "../../runtime/errors.ts";
+import { hasMongodb } from "../../runtime/guests/servers/mongodb/commands.fixture.ts";
+import { repository } from "../docs/pages.ts";
+import { plainEnv } from "../package/pack.ts";
+import { install } from "./install.fixture.ts";
+
+const FOLDER = "tests/guests/mongodb";
+
+/** The servers' directories go here, where those of other tests do not. */
+let temporary = "";
+
+beforeAll(() => {
+  install(FOLDER);
+  temporary = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-"));
+  fs.chmodSync(temporary, 0o1777);
+});
+afterAll(() => fs.rmSync(temporary, { recursive: true }));
+
+function projectWith(files: object): string {
+  const folder = folderWith({ "package.json": {}, ...files });
+  fs.symlinkSync(path.join(repository, FOLDER, "node_modules"), path.join(folder, "node_modules"));
+  return folder;
+}
+
+function seedbed(cwd: string, words: string, more = {}) {
+  const options = { cwd, env: { ...plainEnv(), TMPDIR: temporary, ...more }, encoding: "utf8" };
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [inject("compiledMain"), ...words.split(" ")],
+    options,
+  );
+  return { code: status, output: (stdout + stderr).replace(/\s+/g, " ") };
+}
+
+/** The directories of servers, and the processes that work in one. */
+function leftBehind(): string[] {
+  const isServer = (pid: string): boolean => {
+    try {
+      return fs.readlinkSync(`/proc/${pid}/cwd`).startsWith(`${temporary}/seedbed-mongodb-`);
+    } catch {
+      return false;
+    }
+  };
+  const folders = fs.readdirSync(temporary).filter((name) => name.startsWith("seedbed-mongodb-"));
+  return [...folders, ...fs.readdirSync("/proc").filter(isServer)];
+}
+
+test("without mongod, try says how to install it", () => {
+  const cwd = projectWith({ "server.js": 'require("net").connect(27017).on("error", () => {});' });
+  expect(seedbed(cwd, "try", { SEEDBED_MONGODB_BIN: "none" })).toEqual({
+    code: EXIT.usage,
+    output: expect.stringContaining("conda install -c conda-forge mongodb"),
+  });
+});
+
+describe.skipIf(!hasMongodb)("with mongod", () => {
+  test("a service with a login, a template and transactions holds, repeats in another process, and leaves nothing", async () => {
+    const scenario = path.join(repository, FOLDER, "bank.scenario.mjs");
+    const { code, output } = seedbed(
+      projectWith({}),
+      `campaign ${scenario} --seeds 1 --base a -j 1 --verify-determinism`,
+    );
+    expect([code, output]).toEqual([EXIT.held, expect.stringContaining("identical")]);
+    await expect.poll(leftBehind, { timeout: 60_000 }).toEqual([]);
+  });
+});
