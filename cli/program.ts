@@ -29,6 +29,7 @@ export async function main(words: readonly string[]): Promise<number> {
       "camel-case-expansion": true,
       "boolean-negation": true,
       "greedy-arrays": false,
+      "populate--": true,
     })
     .strict()
     .exitProcess(false)

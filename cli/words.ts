@@ -26,12 +26,15 @@ const SHELLS = ["bash", "zsh"];
 export function demandWords(words: readonly string[]): readonly string[] {
   // A shell that asks for completions passes unfinished words, the last of them often empty.
   if (isCompleting(words)) return words;
+  const end = words.indexOf("--");
+  // What follows is the user's own command, and reaches `record` word for word.
+  if (end > 0 && commandIn(words.slice(0, end))?.name === "record")
+    return [...demandWords(words.slice(0, end)), ...words.slice(end)];
   const empty = words.indexOf("");
   if (empty >= 0) {
     const before = empty === 0 ? "The first argument" : `The argument after ${words[empty - 1]}`;
     throw new UsageError(`${before} is empty. Is a shell variable not set?${helpOf(words)}`);
   }
-  const end = words.indexOf("--");
   // Behind it everything is an argument and nothing a flag; a file with such a name has a path without one.
   if (end > 0) {
     const files = words.slice(end + 1).map((word) => (word.startsWith("-") ? `./${word}` : word));

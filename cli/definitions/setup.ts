@@ -24,6 +24,13 @@ export const STARTING: CommandGroup = {
       run: async (args) => (await import("../commands/try.ts")).tryCommand(args),
     }),
     command({
+      name: "record",
+      summary: "run your tests, and keep their requests as flows for try",
+      positionals: { command: zeroOrMore("the command and its arguments, after --: seedbed record -- npm test") },
+      flags: { out: text("the flows file (default: <name>.flows.json next to package.json)") },
+      run: async (args) => (await import("../commands/record.ts")).recordCommand(args),
+    }),
+    command({
       name: "init",
       summary: "create an example system, scenario and CI workflow",
       positionals: { folder: withDefault("the directory to write to", ".") },

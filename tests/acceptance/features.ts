@@ -15,6 +15,7 @@ import { freePort } from "../ports.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
+import { recordExample } from "./record.ts";
 import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
 
 export type Feature = (project: Project) => Promise<void>;
@@ -91,6 +92,7 @@ export type FeatureName =
   | "services"
   | "builtInGuest"
   | "vitest"
+  | "record"
   | "mutate"
   | "dashboard"
   | "queue";
@@ -258,6 +260,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({ "mocked.test.mjs": project.read("mocked.vitest.mjs") });
     expect(await project.expect("npx --no-install vitest run mocked.test", 1)).toContain("which vi.mock replaces");
   },
+  record: recordExample,
   mutate: async (project) => {
     const command =
       "seedbed mutate register.scenario.mjs --files register.scenario.mjs --only register.scenario.mjs:12 --seeds 1 -j 1";

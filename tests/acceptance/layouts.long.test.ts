@@ -30,6 +30,7 @@ const WITH_PACKAGES: readonly FeatureName[] = [
   "postgres",
   "builtInGuest",
   "vitest",
+  "record",
   "dashboard",
   "queue",
 ];

@@ -1,0 +1,82 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { readFlows } from "../../run/services/flows/file.ts";
+import { seedbed } from "../../tests/cli/seedbed.ts";
+import { folderWith } from "../try/project.fixture.ts";
+
+/** Creates a resource and deletes it. The response is compressed, and its cookie goes through writeHead alone. */
+const CLIENT = `const server = require("node:http").createServer((request, response) => {
+  request.resume().on("end", () => {
+    response.writeHead(201, { "content-encoding": "gzip", "set-cookie": "sid=a1b2c3d4e5f6g7h8" });
+    response.end(require("node:zlib").gzipSync('{"id":7}'));
+  });
+}).listen(0, "127.0.0.1", async () => {
+  const url = \`http://127.0.0.1:\${server.address().port}/\${process.argv[2]}\`;
+  const { id } = await (await fetch(url, { method: "POST", body: "text" })).json();
+  await fetch(\`\${url}/\${id}\`, { method: "DELETE", headers: { cookie: "sid=a1b2c3d4e5f6g7h8" } });
+  process.exit(Number(process.env.CODE ?? 0));
+});`;
+const TESTS = `require("node:test")("requests", async () => {
+  const { once } = require("node:events");
+  await once(require("node:child_process").spawn(process.execPath, ["client.cjs", "children"], { env: {} }), "exit");
+  await once(new (require("node:worker_threads").Worker)("./client.cjs", { argv: ["threads"] }), "exit");
+});`;
+
+function project() {
+  const cwd = folderWith({ "package.json": { name: "@us/shop" }, "client.cjs": CLIENT, "a.test.cjs": TESTS });
+  onTestFinished(() => fs.rmSync(cwd, { recursive: true }));
+  const record = (words, env = {}) => seedbed(["record", "--", ...words], { cwd, env });
+  return { record, file: path.join(cwd, "shop.flows.json") };
+}
+
+test("record follows processes and threads, also where a script replaces NODE_OPTIONS", async () => {
+  const { record, file } = project();
+  const { code, stdout } = await record([
+    "sh",
+    "-c",
+    "NODE_OPTIONS=--no-warnings node --test a.test.cjs",
+    "--help",
+    "",
+  ]);
+  expect(stdout).toContain("recorded 4 requests\nkept 2 flows with 4 requests and 4 write routes");
+  expect(code).toBe(0);
+  expect(readFlows(file).map(({ steps }) => steps)).toEqual(
+    ["children", "threads"].map((name) => [
+      {
+        name,
+        request: `POST /${name}`,
+        headers: { "content-type": "text/plain;charset=UTF-8" },
+        body: "text",
+        status: 201,
+      },
+      { request: `DELETE /${name}/{{${name}.body.id}}`, status: 201 },
+    ]),
+  );
+});
+
+test("record passes on a failure, replaces its own flows, and keeps edited ones", async () => {
+  const { record, file } = project();
+  const words = ["node", "client.cjs", "notes"];
+  const failed = await record(words, { CODE: "7" });
+  expect([failed.code, failed.stdout]).toEqual([
+    7,
+    expect.stringContaining("failed with exit code 7, so the recording may"),
+  ]);
+  const first = fs.readFileSync(file, "utf8");
+  await record(words);
+  expect(fs.readFileSync(file, "utf8")).toBe(first);
+  fs.writeFileSync(file, first.replace('"text"', '"edited"'));
+  expect((await record(words)).stdout).toContain("and kept its 1 other flow");
+  expect(readFlows(file).map(({ steps }) => steps[0].body)).toEqual(["edited", "text"]);
+});
+
+test.each([
+  [["node", "-e", "0"], 4, "no request was recorded"],
+  [["no-such-program"], 64, '"no-such-program" cannot be started: ENOENT'],
+  [[], 64, "record needs the command"],
+])("record %j writes nothing and exits with %i", async (words, expected, message) => {
+  const { record, file } = project();
+  const { code, stdout, stderr } = await record(words);
+  expect([code, stdout + stderr, fs.existsSync(file)]).toEqual([expected, expect.stringContaining(message), false]);
+});

@@ -1,0 +1,175 @@
+/** Reads a Postman collection of format 2.0 or 2.1, and its environments. */
+import { z } from "zod";
+import { demandDocument } from "../../campaign/document.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { type Declared, declaredFlows } from "./declared.ts";
+import type { Sourced } from "./recorded.ts";
+import type { HeaderList } from "./recorder/log.ts";
+import { FORM, MULTIPART } from "./requests.ts";
+
+/** The schema of Postman allows a string for these objects. Each is short for one field. */
+const orText = <T extends z.ZodType>(schema: T, expand: (text: string) => unknown) =>
+  z.preprocess((value) => (typeof value === "string" ? expand(value) : value), schema);
+const text = z.string().nullish();
+const flag = z.boolean().nullish();
+const pair = z.object({
+  key: text,
+  id: z.unknown().optional(),
+  value: z.unknown().optional(),
+  disabled: flag,
+  enabled: flag,
+  type: text,
+});
+const pairs = z.array(pair).nullish();
+const parts = (separator: string) => orText(z.array(z.unknown()), (all) => all.split(separator)).nullish();
+const auth = z.looseObject({ type: text }).nullish();
+const events = z
+  .array(z.object({ listen: text, disabled: flag, script: z.object({ exec: parts("\n") }).nullish() }))
+  .nullish();
+const url = z.object({
+  raw: text,
+  host: parts("."),
+  port: z.unknown().optional(),
+  path: parts("/"),
+  query: pairs,
+  variable: pairs,
+});
+const request = z.object({
+  method: text,
+  url: orText(url, (raw) => ({ raw })).nullish(),
+  auth,
+  header: orText(pairs, (all) => [...all.matchAll(/^([^:\n]+):(.*)/gm)].map(([, key, value]) => ({ key, value }))),
+  body: z
+    .object({
+      mode: text,
+      disabled: flag,
+      raw: text,
+      urlencoded: pairs,
+      formdata: pairs,
+      graphql: z.object({ query: text, variables: z.unknown().optional() }).nullish(),
+      options: z.object({ raw: z.object({ language: text }).nullish() }).nullish(),
+    })
+    .nullish(),
+});
+const fields = z.object({
+  name: text,
+  auth,
+  event: events,
+  variable: pairs,
+  request: orText(request, (url) => ({ url })).nullish(),
+});
+type Item = z.infer<typeof fields> & { readonly item?: readonly Item[] | null | undefined };
+const item: z.ZodType<Item> = fields.extend({ item: z.lazy(() => z.array(item).nullish()) });
+const collection = fields.extend({ item: z.array(item) });
+const environment = z.object({ name: text, values: z.array(pair) });
+
+type Request = z.infer<typeof request>;
+export type PostmanEnvironment = { readonly name: string; readonly variables: HeaderList };
+
+const EXPORT = "Export it again from Postman, as Collection v2.1.";
+
+/** `source` begins every message. Throws UsageError. */
+export function postmanFlows(value: unknown, name: string, source: string, variables: HeaderList): Sourced {
+  const given: unknown = Object(value).collection ?? value; // Postman's API wraps it
+  if (Array.isArray(Object(given).requests)) throw new UsageError(`${source} is a collection of format 1. ${EXPORT}`);
+  demandDocument(collection, given, source, EXPORT);
+  const visit = (items: readonly Item[], outer: readonly Item[], place: string): Declared[] =>
+    items.flatMap((each, i) => {
+      const [levels, here] = [[...outer, each], `${place}item[${i}]`];
+      return each.request?.url ? declaredOf(each.request, levels, here) : visit(each.item ?? [], levels, `${here}.`);
+    });
+  const root = collection.parse(given);
+  const [first, ...others] = visit(root.item, [root], `${source}: `);
+  const defined = [
+    ...listOf(root.variable),
+    ...variables.filter(([, each]) => each !== ""),
+    ...(first?.variables ?? []),
+  ];
+  return declaredFlows(first === undefined ? [] : [{ ...first, variables: defined }, ...others], name, source);
+}
+
+/** Throws UsageError. */
+export function postmanEnvironment(value: unknown, source: string): PostmanEnvironment {
+  const given: unknown = Object(value).environment ?? value;
+  demandDocument(environment, given, source, "Export the environment again from Postman.");
+  const { name, values } = environment.parse(given);
+  // A value that is marked as secret gets an invented one, like a variable without a value.
+  return { name: `${name ?? ""} ${source}`, variables: listOf(values.filter(({ type }) => type !== "secret")) };
+}
+
+/** `levels` are the collection, the folders and the item. */
+function declaredOf(request: Request, levels: readonly Item[], place: string): Declared {
+  const scriptOf = (kind: string): string =>
+    levels
+      .flatMap(({ event }) => event ?? [])
+      .flatMap(({ listen, disabled, script }) => (listen === kind && disabled !== true ? (script?.exec ?? []) : []))
+      .join("\n");
+  const inherited = [...levels, request].findLast(({ auth }) => auth?.type && auth.type !== "inherit")?.auth;
+  const { headers, query, obstacle } = credentialsOf(inherited);
+  const { type, body } = bodyOf(request);
+  const own = listOf(request.header);
+  // The boundary of a form is chosen later, so its type must be the usual one.
+  const typed: HeaderList =
+    typeof body === "string" ? [["content-type", type], ...own] : [...own, ["content-type", type]];
+  const address = urlOf(request.url!);
+  return {
+    place,
+    variables: levels.slice(1).flatMap(({ variable }) => listOf(variable)),
+    method: request.method || "GET",
+    url: query === undefined ? address : `${address}${address.includes("?") ? "&" : "?"}${query}`,
+    headers: [...typed, ...headers],
+    body,
+    before: scriptOf("prerequest"),
+    after: scriptOf("test"),
+    obstacle,
+  };
+}
+
+function urlOf({ raw, host, port, path, query, variable }: z.infer<typeof url>): string {
+  const search = listOf(query).map(([key, value]) => `${key}=${value}`);
+  const built = `${host?.join(".") ?? ""}${port ? `:${port}` : ""}/${path?.join("/") ?? ""}${search.length > 0 ? "?" : ""}`;
+  const values = new Map(listOf(variable));
+  return (raw || built + search.join("&")).replace(
+    /(?<=^[^?]*\/):([\w-]+)/g,
+    (_, key) => values.get(key) || `{{${key}}}`,
+  );
+}
+
+function bodyOf({ body }: Request): { type: string; body: Declared["body"] } {
+  const { mode, raw, urlencoded, formdata, graphql, options } = body?.disabled === true ? {} : (body ?? {});
+  if (mode === "urlencoded") return { type: FORM, body: listOf(urlencoded) };
+  if (mode === "formdata") return { type: MULTIPART, body: listOf(formdata?.filter(({ type }) => type !== "file")) };
+  if (mode === "file") return { type: "", body: null };
+  if (mode === "graphql")
+    return { type: "application/json", body: { query: graphql?.query ?? "", variables: textOf(graphql?.variables) } };
+  return { type: options?.raw?.language === "xml" ? "application/xml" : "application/json", body: raw ?? "" };
+}
+
+function credentialsOf(given: z.infer<typeof auth>): { headers: HeaderList; query?: string; obstacle?: string } {
+  const type = given?.type ?? "noauth";
+  // Format 2.1 has a list of pairs where 2.0 has an object.
+  const settings: unknown = given?.[type];
+  const entries = Array.isArray(settings)
+    ? settings.flatMap((each) => [[each?.key, each?.value]])
+    : Object.entries(settings ?? {});
+  const of = (key: string): string => textOf(entries.find(([name]) => name === key)?.[1]);
+  const header = (value: string): { headers: HeaderList } => ({ headers: [["authorization", value]] });
+  if (type === "noauth") return { headers: [] };
+  if (type === "bearer") return header(`Bearer ${of("token") || "{{token}}"}`);
+  if (type === "oauth2")
+    return header(`${of("headerPrefix").trim() || "Bearer"} ${of("accessToken") || "{{accessToken}}"}`);
+  if (type === "basic") return header(`Basic ${of("username")}:${of("password")}`);
+  if (type !== "apikey") return { headers: [], obstacle: `with authentication of the type ${type}` };
+  // The user has said that it is a secret, whatever its name.
+  const value = of("value").includes("{{") ? of("value") : "placeholder";
+  return of("in") === "query" ? { headers: [], query: `${of("key")}=${value}` } : { headers: [[of("key"), value]] };
+}
+
+function listOf(list: z.infer<typeof pairs>): HeaderList {
+  const active = (list ?? []).filter(({ disabled, enabled }) => disabled !== true && enabled !== false);
+  return active.map(({ key, id, value }) => [key ?? textOf(id), textOf(value)] as const).filter(([key]) => key !== "");
+}
+
+function textOf(value: unknown): string {
+  return typeof value === "string" ? value : value === null ? "" : (JSON.stringify(value) ?? "");
+}

@@ -1,0 +1,96 @@
+/**
+ * Records Hono's `app.request`, which touches no server. It is a field of each instance, and jest has a module loader of
+ * its own, so the constructor is made to announce the instance while its source is read. No file changes.
+ */
+import { subscribe } from "node:diagnostics_channel";
+import fs from "node:fs";
+import Module from "node:module";
+import { BodyCopy, type Log, type Message } from "./log.ts";
+
+type Fetch = (request: Request, ...rest: unknown[]) => Response | Promise<Response>;
+type Hono = { fetch: Fetch; request: (...args: unknown[]) => unknown };
+type Loaded = { readonly source?: unknown };
+type LoadHook = (url: string, context: unknown, next: (url: string, context: unknown) => Loaded) => Loaded;
+
+const CHANNEL = "seedbed.hono";
+const BASE = /[\\/]hono[\\/]dist[\\/](cjs[\\/])?hono-base\.js$/;
+const IN_CONSTRUCTOR = "Object.assign(this, ";
+
+/** `hasHono`: the project has it installed. Other projects get no module hook. */
+export function recordHono(log: Log, hasHono: boolean): void {
+  subscribe(CHANNEL, (app) => watch(app as Hono, log));
+  const [{ readFileSync }, { readFile }] = [fs, fs.promises];
+  fs.readFileSync = ((...args: [string]) => announcing(args[0], readFileSync(...args))) as typeof readFileSync;
+  fs.promises.readFile = (async (...args: [string]) => announcing(args[0], await readFile(...args))) as typeof readFile;
+  // Newer versions of Node read ES modules with functions that cannot be replaced.
+  const { registerHooks } = Module as { registerHooks?: (hooks: { load: LoadHook }) => void };
+  const load: LoadHook = (url, context, next) => {
+    const loaded = next(url, context);
+    return BASE.test(url) && loaded.source ? { ...loaded, source: announcing(url, loaded.source) } : loaded;
+  };
+  if (hasHono && Number.parseInt(process.versions.node, 10) >= 24) registerHooks?.({ load });
+}
+
+function announcing(file: unknown, content: unknown): unknown {
+  const found = BASE.exec(String(file));
+  if (found === null || String(content).includes(CHANNEL)) return content;
+  const [channels, imported] =
+    found[1] === undefined
+      ? ["seedbedChannels", '\nimport seedbedChannels from "node:diagnostics_channel";\n']
+      : ['require("node:diagnostics_channel")', ""];
+  const announcement = `${channels}.channel("${CHANNEL}").publish(this), `;
+  const text = String(content).replace(IN_CONSTRUCTOR, `${announcement}$&`) + imported;
+  return typeof content === "string" ? text : Buffer.from(text);
+}
+
+/** `request` builds a Request and passes it to `fetch` at once. Other calls of `fetch` come from a server. */
+function watch(app: Hono, log: Log): void {
+  const { request } = app;
+  app.request = (...args) => {
+    const { fetch } = app;
+    app.fetch = (input, ...rest) => {
+      app.fetch = fetch;
+      const copy = input.clone();
+      const result = fetch(input, ...rest);
+      const record = (response: Response): Response => {
+        // A body that fails or never ends is not recorded.
+        logExchange(copy, response.clone(), log).catch(() => {});
+        return response;
+      };
+      return "then" in result ? result.then(record) : record(result);
+    };
+    try {
+      return request(...args);
+    } finally {
+      app.fetch = fetch;
+    }
+  };
+}
+
+async function logExchange(request: Request, response: Response, log: Log): Promise<void> {
+  const { pathname, search } = new URL(request.url);
+  const [received, sent] = await Promise.all([messageOf(request), messageOf(response)]);
+  const { method } = request;
+  log({
+    kind: "incoming",
+    method,
+    target: pathname + search,
+    request: received,
+    status: response.status,
+    response: sent,
+  });
+}
+
+async function messageOf({ headers, body }: Request | Response): Promise<Message> {
+  const copy = new BodyCopy();
+  const reader = body?.getReader();
+  // A stream of events ends only when all its copies are cancelled.
+  const isEndless = headers.get("content-type")?.startsWith("text/event-stream") === true;
+  while (reader !== undefined && !isEndless && !copy.isTooLarge) {
+    const { done, value } = await reader.read();
+    if (done) break;
+    copy.add(value);
+  }
+  reader?.cancel().catch(() => {});
+  return { headers: [...headers], body: copy.encoded };
+}

@@ -1,0 +1,36 @@
+/**
+ * The recorder. `seedbed record` bundles it into a temporary folder, and every Node process of the user's command loads
+ * it from there. It must never change what the tests see.
+ */
+import { ChildProcess } from "node:child_process";
+import * as path from "node:path";
+import { recordHono } from "./hono.ts";
+import { openLog } from "./log.ts";
+import { recordServers } from "./servers.ts";
+
+export type RecorderSettings = {
+  /** The flag of Node that loads the recorder. */
+  readonly flag: string;
+  readonly hasHono: boolean;
+};
+
+/** The bundler fills it in. */
+declare const SETTINGS: RecorderSettings;
+
+const log = openLog(path.dirname(__filename));
+recordServers(log);
+recordHono(log, SETTINGS.hasHono);
+followChildren(SETTINGS.flag);
+
+/** A test may start its server with an environment of its own. */
+function followChildren(flag: string): void {
+  const prototype = ChildProcess.prototype as unknown as { spawn(options: { envPairs?: string[] }): unknown };
+  const { spawn } = prototype;
+  prototype.spawn = function (options) {
+    const pairs = options?.envPairs;
+    const own = pairs?.find((pair) => pair.startsWith("NODE_OPTIONS="));
+    if (pairs === undefined || own?.includes(flag)) return spawn.call(this, options);
+    const envPairs = [...pairs.filter((pair) => pair !== own), `${own ?? "NODE_OPTIONS="} ${flag}`];
+    return spawn.call(this, { ...options, envPairs });
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * Reads what the scripts of Postman and of JetBrains' HTTP client store in variables. No script is executed: the reader
+ * follows declarations, field accesses and concatenations, and ignores conditions and everything else.
+ */
+import jsTokens from "js-tokens";
+
+export type Assignment = { readonly name: string; readonly template: string };
+
+const STORE = String.raw`(?:pm\.(?:environment|globals|collectionVariables|variables)|client\.global|request\.variables)`;
+const SETTER = new RegExp(String.raw`(?:${STORE}\.set|postman\.set(?:Environment|Global)Variable)$`);
+const GETTER = new RegExp(String.raw`^(?:${STORE}\.get|postman\.get(?:Environment|Global)Variable)\(["'](.+?)["']\)$`);
+const BODY =
+  /^(?:JSON\.parse\((?:responseBody|pm\.response\.text\(\)|response\.body)\)|pm\.response\.(?:json|text)\(\)|response\.body\b|responseBody\b)/;
+const HEADER =
+  /^(?:pm\.response\.headers\.get|postman\.getResponseHeader|response\.headers\.valueOf)\(["']([\w-]+)["']\)$/;
+const COOKIE = /^(?:pm\.(?:response\.)?cookies\.get|postman\.getResponseCookie)\(["']([\w-]+)["']\)(?:\.value)?$/;
+const ACCESSOR = /\??\.([\w$]+)|(?:\?\.)?\[(?:(\d+)|["']([^"'.{}]+)["'])\]/g;
+const VARYING = /Date\.now\(|new ?Date\(\)\.getTime|Math\.random\(|_\.random\(|\$random\b|\$timestamp/;
+const TOKENS_MAX = 200;
+const TEMPLATE_LENGTH_MAX = 10_000;
+
+/** Templates use `{{variable}}`, and references to the response of the step named `step`. */
+export function assignmentsIn(script: string, step: string): Assignment[] {
+  const tokens = [...jsTokens(script)].flatMap(({ type, value }) =>
+    /Comment$|WhiteSpace/.test(type) ? [] : type === "LineTerminatorSequence" ? "\n" : value,
+  );
+  const locals = new Map<string, string | null>();
+  const assignments: Assignment[] = [];
+  const valueAt = (start: number): string | null => templateOf(expressionAt(tokens, start), locals, step);
+  for (const [i, token] of tokens.entries()) {
+    if (token !== "=" && token !== "(") continue;
+    const before = tokens.slice(Math.max(0, i - 20), i).join(" ");
+    if (token === "(") {
+      const first = expressionAt(tokens, i + 1);
+      if (!SETTER.test(before.replace(/\s/g, "")) || tokens[i + 1 + first.length] !== ",") continue;
+      const [name, template] = [valueAt(i + 1), valueAt(i + 2 + first.length)];
+      if (name !== null && template !== null) assignments.push({ name, template });
+      continue;
+    }
+    const value = valueAt(i + 1);
+    const [, pattern, name] = /\{([^{}]*)\}$|(?<!\. |[\w$])([\w$]+)$/.exec(before) ?? [];
+    if (name !== undefined) locals.set(name, value);
+    for (const [, key, alias] of pattern?.matchAll(/([\w$]+)(?: : ([\w$]+))?/g) ?? [])
+      locals.set(alias ?? key!, below(value, `.${key}`));
+  }
+  return assignments;
+}
+
+/** Whether the script asserts a status of 400 or more, and no other. */
+export function expectsRefusal(script: string): boolean {
+  const assertion = /(?:\bstatus\(|(?:response\.(?:code|status)|responseCode\.code)\)?(?:[.\w]*\(| ?===? ?))(\d{3})\b/g;
+  const statuses = [...script.matchAll(assertion)].map(([, status]) => Number(status));
+  return statuses.length > 0 && statuses.every((status) => status >= 400);
+}
+
+/** The tokens up to the end of the statement or argument. */
+function expressionAt(tokens: readonly string[], start: number): string[] {
+  let [depth, end] = [0, start];
+  for (; end < Math.min(tokens.length, start + TOKENS_MAX); end++) {
+    const token = tokens[end]!;
+    const isLastOfLine = token === "\n" && end > start && !/^(?:\??\.|\+|\|\|)$/.test(tokens[end + 1] ?? "");
+    if (depth === 0 && (/^[;,)\]}]$/.test(token) || (isLastOfLine && tokens[end - 1] !== "+"))) break;
+    depth += depthOf(token);
+  }
+  return tokens.slice(start, end);
+}
+
+/** Null if the expression is of another kind. Of `a || b`, `a` counts. */
+function templateOf(tokens: readonly string[], locals: Map<string, string | null>, step: string): string | null {
+  const terms = [""];
+  let depth = 0;
+  for (const token of tokens) {
+    if (depth === 0 && (token === "||" || token === "??")) break;
+    // The pieces of a template literal end with "${" and begin with "}".
+    const piece = depth === 0 ? /^[`}](.*?)(?:`|\$\{)$/s.exec(token)?.[1] : undefined;
+    if (piece !== undefined) terms.push(JSON.stringify(piece), "");
+    else if (depth === 0 && token === "+") terms.push("");
+    else if (token !== "\n" && token !== "await") terms[terms.length - 1] += token;
+    depth += depthOf(token);
+  }
+  const values = terms.filter((term) => term !== "").map((term) => termOf(term, locals, step));
+  const template = values.length === 0 || values.includes(null) ? null : values.join("");
+  return template !== null && template.length <= TEMPLATE_LENGTH_MAX ? template : null;
+}
+
+function termOf(whole: string, locals: Map<string, string | null>, step: string): string | null {
+  const term = whole.replace(/\.(?:toString|trim)\(\)$|^(?:String|Number|parseInt)\((.*)\)$/, "$1");
+  const literal = /^(?:pm\.variables\.replaceIn\()?(["'])((?:(?!\1).)*)\1\)?$/.exec(term)?.[2];
+  if (literal !== undefined || /^\d+$/.test(term)) return literal ?? term;
+  if (VARYING.test(term)) return "$n";
+  const [variable, header, cookie] = [GETTER, HEADER, COOKIE].map((pattern) => pattern.exec(term)?.[1]);
+  if (variable !== undefined) return `{{${variable}}}`;
+  if (header !== undefined) return `{{${step}.headers.${header.toLowerCase()}}}`;
+  if (cookie !== undefined) return `{{${step}.cookies.${cookie}}}`;
+  const body = BODY.exec(term)?.[0];
+  const root = body ?? /^[\w$]*/.exec(term)![0];
+  return below(body === undefined ? (locals.get(root) ?? null) : `{{${step}.body}}`, term.slice(root.length));
+}
+
+/** The reference to a part of what `template` refers to. */
+function below(template: string | null, accessors: string): string | null {
+  if (accessors === "") return template;
+  if (!/^\{\{[\w-]+\.body[^{}]*\}\}$/.test(template ?? "") || accessors.replace(ACCESSOR, "") !== "") return null;
+  return `${template!.slice(0, -2)}${accessors.replace(ACCESSOR, ".$1$2$3")}}}`;
+}
+
+function depthOf(token: string): number {
+  return /^[([{]$/.test(token) ? 1 : /^[)\]}]$/.test(token) ? -1 : 0;
+}

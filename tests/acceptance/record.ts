@@ -1,0 +1,35 @@
+/** `record` on the tests of a service whose only write needs a code that no guess finds. */
+import { expect } from "vitest";
+import type { Project } from "./project.ts";
+
+const SERVER = `import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
+export const server = createServer(async (request, response) => {
+  const isRight = request.method === "POST" && request.url === "/vouchers" && (await text(request)) === "summer".repeat(2);
+  response.writeHead(isRight ? 201 : 404).end("{}");
+});
+if (!process.env.VITEST) server.listen(3000);
+`;
+const TEST = `import { once } from "node:events";
+import { expect, test } from "vitest";
+import { server } from "./server.mjs";
+test("a voucher is accepted", { timeout: 200_000 }, async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const response = await fetch(\`http://127.0.0.1:\${server.address().port}/vouchers\`, { method: "POST", body: "summersummer" });
+  server.close();
+  expect(response.status).toBe(201);
+});
+`;
+
+export async function recordExample(project: Project): Promise<void> {
+  const own = project.at("recorded");
+  const scripts = { start: "node server.mjs", test: "vitest run" };
+  own.write({
+    "package.json": JSON.stringify({ name: "shop", scripts }),
+    "server.mjs": SERVER,
+    "server.test.mjs": TEST,
+  });
+  expect(await own.expect("seedbed record -- npm test")).toMatch(
+    /kept 1 flow.*POST \/vouchers.*wrote shop\.flows\.json/s,
+  );
+}
