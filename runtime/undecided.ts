@@ -15,6 +15,9 @@ export type Undecided = {
 /** The property of a run in which Seedbed's SQL engine refused a statement, or failed. */
 export const SQL_ENGINE = "sql-engine";
 
+/** The property of a run in which a program used a feature of SQLite that is not simulated. */
+export const SQLITE = "sqlite";
+
 /** The property of a run with a call that the host of outside services cannot answer. */
 export const OUTSIDE = "outside";
 

@@ -17,6 +17,7 @@ export class Noise {
   readonly collections: Set<string> = new Set();
 
   learn(one: Change, other: Change): void {
+    this.#learnCounters(one);
     for (const name of new Set([...one.changed, ...other.changed].map(({ collection }) => collection.name))) {
       const [left, right] = [one, other].map(({ changed }) => changed.find((each) => each.collection.name === name));
       const growthOf = (each: typeof left): number => (each?.added.length ?? 0) - (each?.removed.length ?? 0);
@@ -24,6 +25,23 @@ export class Noise {
         this.collections.add(name);
       for (const side of ["added", "removed"] as const)
         for (const [x, y] of paired(left?.[side] ?? [], right?.[side] ?? [])) this.#compare(x, y, name);
+    }
+  }
+
+  /** The new values of counters are generated, also where a reference, or a field named like one, holds them. */
+  #learnCounters({ changed }: Change): void {
+    for (const { collection, added, removed } of changed) {
+      const { name, counter } = collection;
+      if (counter === undefined) continue;
+      const fresh = new Set(added.map((row) => String(row[counter])));
+      for (const row of removed) fresh.delete(String(row[counter]));
+      if (fresh.size > 0) this.values.add(`${name}.${counter}`);
+      for (const other of changed)
+        for (const [field, value] of other.added.flatMap((row) => Object.entries(row))) {
+          const target = other.collection.references?.[field]?.[0];
+          const refers = target === undefined ? /(?:_id|Id)\]?$/.test(field) : target === name;
+          if (refers && fresh.has(String(value))) this.values.add(`${other.collection.name}.${field}`);
+        }
     }
   }
 

@@ -15,6 +15,10 @@ export type Collection = {
   readonly references?: { readonly [field: string]: readonly [collection: string, field: string] };
   /** Its rows have a time to live, so any of them may rightly be absent. */
   readonly isExpiring?: boolean;
+  /** The field that counts up from the rows that there are, so that equal executions give it equal values. */
+  readonly counter?: string;
+  /** Its rows are calls that an outside service has carried out. */
+  readonly isOutside?: boolean;
   /** A word that a message contains if it uses the collection. Default: its name. */
   readonly word?: string;
 };

@@ -38,7 +38,7 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
       { entry: relative(folder, entry), ...(root && { root: relative(folder, root) }), ...others },
     ] as const;
   });
-  const hasServers = hosts.some(([, host]) => "server" in host);
+  const hasServers = hosts.some(([, host]) => "server" in host || host.sqlite !== undefined);
   const known = knownRequests(looked);
   const requestsWith = (isWanted: (known: Known) => boolean): Draft["failing"] =>
     Object.fromEntries(known.filter((each) => isWanted(each.known)).map(({ f, request }) => [f, request]));

@@ -50,6 +50,9 @@ export function foundLines({ hosts, spoken, missing, timeoutsMs, outside }: Look
   const timeouts = timeoutsMs.map(formatDuration).join(", ");
   return [
     ...lines,
+    ...Object.entries(hosts).flatMap(([name, host]) =>
+      "sqlite" in host ? [`${name}: SQLite at ${host.sqlite}, on its simulated disk`] : [],
+    ),
     ...missing.map(missingLine),
     ...(timeouts === "" ? [] : [`timeouts and expiry times: ${timeouts}`]),
   ];

@@ -38,7 +38,11 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
   );
   const requestLines = (all: Draft["failing"]): string[] =>
     Object.entries(all).map(([f, each]) => member(f, literal(each)));
-  const servers = new Set(Object.values(hosts).flatMap((host) => ("server" in host ? [host.server] : [])));
+  const servers = new Set(
+    Object.values(hosts).flatMap((host) =>
+      "server" in host ? [host.server] : "sqlite" in host ? (["postgres"] as const) : [],
+    ),
+  );
   const fields = [
     member("name", literal(name)),
     ...block("hosts: {", [...hostLines, ...standIns.map(comment)], "},"),

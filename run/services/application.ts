@@ -76,8 +76,10 @@ export function application(definition: Application): Scenario {
   };
   const flows = flowsOf(whole, layout);
   const client = clientOf(whole, layout, flows, { startupUs, settleUs });
-  const hasServers = programs.length < layout.nodes.length;
-  const hasSyncs = Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
+  const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
+  const hasServers = programs.length < layout.nodes.length || hasSqlite;
+  const hasSyncs =
+    hasSqlite || Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
   const random = scenario({
     name,
     title,

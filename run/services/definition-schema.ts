@@ -19,6 +19,7 @@ import {
   SERVERS,
   type ServerHost,
   sqlServerOf,
+  sqliteHostOf,
 } from "./definition.ts";
 import { CALL_PATTERN } from "./outside/call.ts";
 import { isReal } from "./real-servers.ts";
@@ -55,6 +56,7 @@ const program = z.strictObject({
   preload: texts.optional(),
   root: z.string().optional(),
   files: texts.optional(),
+  sqlite: text.optional(),
   seesProject: z.boolean().optional(),
   port: z.int().min(1).max(65_535).optional(),
   at: at.optional(),
@@ -197,6 +199,8 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
     if (!isNodeName(name)) complain("hosts", `${showValue(name)} cannot name a host.`, NODE_NAMES);
     if (isServer(host) && host.server !== "postgres" && host.engine !== undefined)
       complain(`hosts.${name}.engine`, "applies only to postgres.");
+    if (!isServer(host) && host.sqlite !== undefined && (host.replicas ?? 1) > 1)
+      complain(`hosts.${name}.replicas`, "cannot share a SQLite database: each host has a disk of its own.");
     if (!isServer(host) && host.at !== undefined && host.port === undefined)
       complain(`hosts.${name}.at`, "needs the port that the program listens on.");
     for (const address of host.at ?? []) {
@@ -251,6 +255,7 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
   for (const [i, each] of setup.entries()) {
     if (!fileOf(each).endsWith(".sql")) continue;
     if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
+    if (sqliteHostOf(hosts)?.[0] === Object.keys(hosts).find((name) => !isServer(hosts[name]!))) continue;
     demand("setup", sqlServerOf(hosts)?.[1].server ?? "postgres");
   }
   invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
@@ -266,12 +271,15 @@ function requireQueries({ hosts, invariants = [], setup = [] }: Application, com
     if (calls !== undefined && !Object.values(hosts).some(isOutside))
       complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
     if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
-    for (const kind of kinds) demand(path, kind);
+    const sqlite = sql === undefined ? undefined : sqliteHostOf(hosts, on)?.[0];
+    if (sqlite !== undefined && inDatabase !== undefined)
+      complain(path, "has inDatabase, which does not apply to SQLite.");
+    for (const kind of kinds.slice(sqlite === undefined ? 0 : 1)) demand(path, kind);
     if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
     if (inDatabase !== undefined && mongodb === undefined && (sql === undefined || !isReal(server!)))
       complain(path, 'has inDatabase, which applies only to MongoDB, MySQL and a Postgres with engine: "installed".');
     if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
-    if (on !== undefined && !kinds.includes(kindOf(on) ?? ""))
+    if (on !== undefined && on !== sqlite && !kinds.includes(kindOf(on) ?? ""))
       complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);
   });
 }

@@ -50,6 +50,8 @@ export type ProgramHost = {
   readonly files?: readonly string[];
   /** Set to false if it may read only its packages and `files`. */
   readonly seesProject?: boolean;
+  /** Its SQLite database, relative to /app, for `.sql` files and the `sql` of invariants (docs/sqlite.md). */
+  readonly sqlite?: string;
   /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
   readonly port?: number;
   /** The addresses at which other programs look for it. They lead to its first replica. */
@@ -184,6 +186,17 @@ export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
 
 export function isOutside(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.server === "http";
+}
+
+/** The program whose SQLite answers SQL: the one that `on` names, or the first one if there is no SQL server. */
+export function sqliteHostOf(
+  hosts: Application["hosts"],
+  on?: string,
+): readonly [name: string, file: string] | undefined {
+  const all = Object.entries(hosts).flatMap(([name, host]) =>
+    !isServer(host) && host.sqlite !== undefined ? [[name, host.sqlite] as const] : [],
+  );
+  return all.find(([name]) => name === on) ?? (sqlServerOf(hosts) === undefined ? all[0] : undefined);
 }
 
 export function fileOf(step: SetupStep): string {

@@ -6,13 +6,14 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import { type FinalState, type Invariant, type ProgramHost, type Row, SERVERS, sqlServerOf } from "./definition.ts";
+import { type FinalState, type Invariant, type ProgramHost, type Row, SERVERS, sqliteHostOf, sqlServerOf } from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { selectOnMongodb } from "./mongodb.ts";
 import { matchesCall, type OutsideCall } from "./outside/call.ts";
 import { selectOnMysql } from "./mysql-query.ts";
 import { askRedis } from "./redis-query.ts";
 import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./sql-invariant.ts";
+import { selectOnSqlite } from "./sqlite.ts";
 import type { Supervisor } from "./supervisor.ts";
 
 /** The `f` of the operation; its `key` is the invariant's name. */
@@ -29,15 +30,19 @@ export async function query(
   host: Host,
   layout: Layout,
   { sql, mongodb, redis, calls, on, database, inDatabase }: Invariant,
-  { outside }: Supervisor,
+  { outside, disks }: Supervisor,
 ): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
-  if (sql !== undefined) {
+  const [program, file] = sqliteHostOf(layout.hosts, on) ?? [];
+  if (sql !== undefined && file !== undefined) {
+    const answer = selectOnSqlite(host, disks.get(layout.replicasOf(program!)[0]!.name)!, file, sql); // it has booted
+    if ("error" in answer) return { ...found, error: `SQLite rejected the query: ${answer.error}` };
+    Object.assign(found, answer);
+  } else if (sql !== undefined) {
     const [name, { server, engine = "pglite" }] = sqlServerOf(layout.hosts, on)!; // the definition is valid
     const select = server === "mysql" ? selectOnMysql : SELECTS[engine];
     const answer = await select(host, layout.server(server, name), sql, inDatabase);
     if ("error" in answer) return { ...found, error: `${SERVERS[server].title} rejected the query: ${answer.error}` };
-    if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} rows.` };
     Object.assign(found, answer);
   }
   if (mongodb !== undefined) {
@@ -46,6 +51,7 @@ export async function query(
     if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} documents.` };
     Object.assign(found, answer);
   }
+  if (found.rows.length > ROWS_MAX) return { ...found, rows: [], error: `the query returns more than ${ROWS_MAX} rows.` };
   if (redis !== undefined) {
     const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
     if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };

@@ -8,7 +8,10 @@ import { runAs } from "../../runtime/guards.ts";
 import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import type { FileSystem } from "../../sim/disk/file-system.ts";
+import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../untested.ts";
 import { Connections, hostWith } from "./connections.ts";
@@ -20,6 +23,7 @@ import {
   type ServerHost,
   type SetupStep,
   sqlServerOf,
+  sqliteHostOf,
 } from "./definition.ts";
 import type { Layout, Node } from "./layout.ts";
 import { withLogins } from "./mongodb.ts";
@@ -28,6 +32,7 @@ import { databaseFor, runScript } from "./mysql-query.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { realServerOf } from "./real-servers.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
+import { executeOnSqlite } from "./sqlite.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
 
@@ -55,6 +60,8 @@ export class Supervisor {
   readonly outside: OutsideService | null;
   /** If set, a program that ends by itself is restarted and reported here, and does not fail the run. */
   onEnd: ((name: string, reason: string) => void) | null = null;
+  /** Of the programs that have booted. */
+  readonly disks: Map<string, FileSystem> = new Map();
   readonly #layout: Layout;
   readonly #setup: readonly SetupStep[];
   /** The nodes that have been ready. */
@@ -129,6 +136,7 @@ export class Supervisor {
     const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
     const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
     return (host) => {
+      this.disks.set(name, systemCallsOf(host.disk).fileSystem);
       const start = (): void | Promise<void> => {
         const step = steps[this.#setupDone];
         if (step !== undefined && areReady(servers)) return step(this.#supervised(host, node, true));
@@ -157,6 +165,8 @@ export class Supervisor {
         reordersFileCalls: true,
       });
     }
+    const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];
+    if (database !== undefined) return (host) => endStep(host, file, executeOnSqlite(host, database, scriptIn(file)));
     const [name, definition] = sqlServerOf(this.#layout.hosts)!; // an .sql file needs one
     const [sql, server] = [scriptIn(file), this.#layout.server(definition.server, name)];
     const scripts = (): string[] =>
@@ -170,8 +180,7 @@ export class Supervisor {
         : hasInstalledEngine(definition)
           ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
           : askPostgres(host, server, sql));
-      if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
-      host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
+      endStep(host, file, answer);
     };
   }
 
@@ -234,6 +243,7 @@ export class Supervisor {
         if (isStopping) return host.exit(reason);
         if (isSetup && reason === "process.exit(0)") {
           this.#setupDone++;
+          syncDatabases(this.disks.get(node.name)!);
           return host.exit(SETUP_DONE);
         }
         const what = isSetup ? "The setup" : node.name;
@@ -258,6 +268,11 @@ function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions,
   const { project, entry: real } = isTool ? programOf(entry, shared) : programOf(file, given.root);
   const folder = runAs(null, () => manifestFolder(path.dirname(real)));
   return { ...given, cwd: folder !== null && isWithin(folder, project.root) ? project.guestPath(folder)! : GUEST_ROOT };
+}
+
+function endStep(host: Host, file: string, answer: object): void {
+  if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
+  host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
 }
 
 function scriptIn(file: string): string {

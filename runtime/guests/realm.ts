@@ -30,6 +30,8 @@ import { startFingerprint } from "./project/fingerprint.ts";
 import type { GuestProgram } from "./project/program.ts";
 import { scrutinize } from "./scrutiny.ts";
 import { share, shareBuiltIns } from "./shared.ts";
+import { Databases } from "./sqlite/databases.ts";
+import { nodeSqlite } from "./sqlite/node-sqlite.ts";
 import { watchStart } from "./start.ts";
 import { startCensus } from "./timer-census.ts";
 
@@ -63,6 +65,9 @@ export function bootGuest(
   const webCrypto = makeWebCrypto((id) => library.load(id));
   const globals = makeGlobals(process, machine, webCrypto);
   const modules: { [id: string]: unknown } = { process, console: globals["console"], async_hooks: makeAsyncHooks() };
+  let sqlite: Databases | undefined;
+  const databases = (): Databases => (sqlite ??= new Databases(boot, library.load("fs"), () => process.cwd()));
+  modules["sqlite"] = nodeSqlite(databases);
   const library: Library = new Library({
     internals,
     hostName: host.name,
@@ -105,7 +110,7 @@ export function bootGuest(
   Object.defineProperty(process, "getBuiltinModule", {
     value: (id: string) => (nodeModule.isBuiltin(id) ? library.load(id) : undefined),
   });
-  const loader = new Loader({ boot, program, assets, globals, builtin: (id) => library.load(id) });
+  const loader = new Loader({ boot, program, assets, globals, builtin: (id) => library.load(id), databases });
   modules["module"] = loader.Module;
   if (role === "service" && options.isScript === true) endWhenIdle(boot, process);
   else if (role === "service") watchStart(boot, process);

@@ -2,6 +2,7 @@
 import { transactionStepOf, UNACKNOWLEDGED } from "../../../run/traffic/mongodb.ts";
 import { CONNECT } from "../../../run/traffic/postgres.ts";
 import { PUSHED } from "../../../run/traffic/redis.ts";
+import { SQLITE } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { cut } from "./words.ts";
 
@@ -23,10 +24,11 @@ export type Exchange = {
 
 /** What only sets up a connection or a transaction. */
 const CEREMONY =
-  /^(?:BEGIN|START TRANSACTION|COMMIT|abortTransaction|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|\(prepare\))/i;
+  /^(?:BEGIN|START TRANSACTION|COMMIT|abortTransaction|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|PRAGMA |\(prepare\))/i;
 const VALUES: { readonly [protocol: string]: RegExp } = {
   postgres: /'(?:[^']|'')*'?/g,
   mysql: /'(?:[^']|'')*'?/g,
+  sqlite: /'(?:[^']|'')*'?/g,
   mongodb: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
 };
 /** "ok" answers what creates a collection or an index. */
@@ -51,7 +53,7 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   const waiting = new Map<unknown, Exchange[]>();
   const transactions = new Map<unknown, Exchange[]>();
   for (const [at, record] of trace.entries()) {
-    const { protocol, connection, requests, responses } = record.action === "net.write" ? record.data! : {};
+    const { protocol, connection, requests, responses } = isTraffic(record) ? record.data! : {};
     if (typeof protocol !== "string") continue;
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
@@ -77,6 +79,11 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
         Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
   }
   return exchanges;
+}
+
+/** SQLite has no connection to decode, and logs its statements with the same fields. */
+function isTraffic({ action, data }: TraceRecord): boolean {
+  return action === "net.write" || (action === "host.log" && data!["protocol"] === SQLITE);
 }
 
 export function isWrite({ protocol, request }: Exchange): boolean {

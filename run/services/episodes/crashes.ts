@@ -10,6 +10,8 @@ import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
 import { type Context, holdsOf, withoutJobs } from "./episode.ts";
 import { evidenceOf, placesOf, responseText } from "./evidence.ts";
 import { type Sent, stateOf } from "./lab.ts";
+import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
+import type { Message } from "./tap.ts";
 
 /** `holdAt` is null for the moment of the response. */
 type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean };
@@ -47,6 +49,16 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
     return [sent];
   });
   const states = seen.map((each) => ({ ...each, point: stepped.point }));
+  for (const holdAt of synchronousPointsOf(context)) {
+    let after: (typeof states)[number]["after"] = null;
+    const { sent, point } = await bench.execute(async (session) => {
+      tap.instead = "kill";
+      const killed = await bench.sendHeld(session, holdAt);
+      after = await lab.peek();
+      return [killed];
+    });
+    states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, point });
+  }
   // A timer may write a file without any message that could be held.
   if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
     return [...distinct(), { holdAt: null, isAcknowledged: true }];
@@ -70,6 +82,18 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   }
 }
 
+/** A cannot be held at a synchronous statement. These are the first ones after each commit or other message. */
+function synchronousPointsOf({ solo }: Context): number[] {
+  const messages = messagesOf(solo);
+  const mayChange = ({ sqlite }: Message): boolean => sqlite === undefined || sqlite.commits === true;
+  const isPoint = (i: number): boolean =>
+    i > 0 &&
+    messages[i]!.sqlite?.isSynchronous === true &&
+    mayChange(messages[i - 1]!) &&
+    messages.slice(i).some(mayChange);
+  return [...messages.keys()].filter(isPoint).slice(0, KILLS_MAX + 1);
+}
+
 /** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
 async function sendAndKill(
   { bench }: Context,
@@ -78,9 +102,10 @@ async function sendAndKill(
 ): Promise<{ readonly sent: Sent; readonly isUp: boolean }> {
   const { lab } = bench;
   const { tap } = lab;
+  tap.instead = "kill";
   const sent = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
   if (holdAt === null) await lab.responseOf(sent);
-  const { message } = tap.held ?? {};
+  const message = tap.held?.message ?? tap.killed ?? undefined;
   const names = message === undefined ? lab.programs : [message.from];
   const log = [
     ...tap.log,
@@ -96,7 +121,7 @@ async function sendAndKill(
   return { sent, isUp };
 }
 
-function lastingOf(context: Context): Masks["isIgnored"] {
+export function lastingOf(context: Context): Masks["isIgnored"] {
   const isIgnored = withoutJobs(context);
   return (collection, field) => collection.isExpiring === true || isIgnored(collection, field);
 }
@@ -122,7 +147,7 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
 }
 
 /** A alone, with as much time afterwards as a program gets after a kill. */
-async function undisturbed({ bench }: Context): Promise<typeof bench.once> {
+export async function undisturbed({ bench }: Context): Promise<typeof bench.once> {
   const script = async (session: Session): Promise<readonly Sent[]> => {
     const sent = await bench.once.script(session);
     await bench.lab.sleep(bench.lab.recoveryUs);
@@ -157,14 +182,16 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
     lab.tap.running = ["B"];
     return [killed.sent, lab.send(bench.step, session)];
   });
-  const report = (consequence: string, mismatch?: Parameters<typeof evidenceOf>[1]): void =>
+  const report = (consequence: string, mismatch?: Parameters<typeof evidenceOf>[1], remedy?: string): void =>
     context.onFinding({
       check: "all-or-nothing",
       cause: route,
       title: `a kill in the middle of ${route}: ${consequence}`,
-      remedy: messagesOf(execution).some(({ connection }) => connection === null)
-        ? "write a temporary file, and rename it."
-        : "put the writes into one transaction, or let a retry finish what it finds half done.",
+      remedy:
+        remedy ??
+        (messagesOf(execution).some(({ connection, sqlite }) => connection === null && sqlite === undefined)
+          ? "write a temporary file, and rename it."
+          : "put the writes into one transaction, or let a retry finish what it finds half done."),
       ...evidenceOf(execution, mismatch),
     });
   if (!isUp) return report("the program does not start again");
@@ -176,6 +203,8 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
   if (mismatch === null) return;
+  const call = repeatedCallIn(mismatch, bench.step);
+  if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;
   const lacks = mismatch.references.every(({ difference }) =>
     difference.missing.some(({ collection }) => !CREDENTIALS.test(collection.name)),

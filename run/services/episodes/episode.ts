@@ -45,9 +45,10 @@ export function withoutJobs({ isIgnored }: Context): Masks["isIgnored"] {
   return (collection, field) => collection.name === JOBS || isIgnored(collection, field);
 }
 
-/** The numbers of the messages of A. */
+/** The numbers of the messages of A that can be held. */
 export function holdsOf({ bench, solo, onGap }: Context): number[] {
-  const count = messagesOf(solo).length;
+  const holds = messagesOf(solo).flatMap(({ sqlite }, i) => (sqlite?.isSynchronous ? [] : [i]));
+  const count = holds.length;
   if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
-  return Array.from({ length: Math.min(count, HOLDS_MAX) }, (_, i) => i);
+  return holds.slice(0, HOLDS_MAX);
 }

@@ -79,6 +79,10 @@ export class Lab {
     return this.#parts.layout.programs.map(({ name }) => name);
   }
 
+  get outside(): Supervisor["outside"] {
+    return this.#parts.supervisor.outside;
+  }
+
   get servers(): string[] {
     return this.#parts.layout.nodes.filter(({ definition }) => isServer(definition)).map(({ name }) => name);
   }
@@ -87,7 +91,7 @@ export class Lab {
   async open(): Promise<void> {
     const { host, layout, supervisor, tap, onGap } = this.#parts;
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
-    const context = { host, onGap, hasOpenTransaction: () => tap.transactions.length > 0 };
+    const context = { host, onGap, outside: this.outside, hasOpenTransaction: () => tap.transactions.length > 0 };
     this.#stores = storesOf(context, layout, (name) => tap.files.get(name)!);
     await this.sleep(this.settleUs);
   }

@@ -32,8 +32,17 @@ export async function leak(context: Context): Promise<void> {
     if (context.isDone()) return;
     if (!(await failAt(context, holdAt, check))) break;
   }
+  for (const [holdAt, { sqlite, text }] of messagesOf(solo).entries()) {
+    if (sqlite?.isInTransaction !== true || /^(?:COMMIT|END|ROLLBACK|RELEASE)\b/i.test(text) || context.isDone())
+      continue;
+    await bench.execute(async (session) => {
+      Object.assign(bench.lab.tap, { instead: "fail", holdAt });
+      return bench.once.script(session);
+    });
+    context.onSchedule("releases-resources");
+  }
   const first = messagesOf(solo).findIndex(({ text }) => TAKING.test(text));
-  for (const holdAt of first < 0 ? [] : holds.slice(first)) {
+  for (const holdAt of first < 0 ? [] : holds.filter((each) => each >= first)) {
     if (context.isDone()) return;
     await check(() => bench.execute((session) => abortAt(context, session, holdAt)));
     context.onSchedule("releases-resources");

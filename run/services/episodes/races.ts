@@ -15,6 +15,7 @@ import { type Context, holdsOf, withoutJobs } from "./episode.ts";
 import { counterpartOf, evidenceOf, nearestOf, placesOf } from "./evidence.ts";
 import type { Sent } from "./lab.ts";
 import { affects, NUMBER } from "./profile.ts";
+import { CALL_REMEDY } from "./repeated-calls.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean };
@@ -28,6 +29,7 @@ type Pair = {
 };
 
 const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
+const SQLITE_REMEDY = "add a constraint, or check and write in one statement or in one transaction (BEGIN IMMEDIATE).";
 const WRITING = /^(?!SELECT|BEGIN|START|COMMIT|ROLLBACK|SET |GET |HGET|EXISTS|read|stat|open|close)/i;
 
 export async function race(context: Context, partner: Partner): Promise<void> {
@@ -36,7 +38,9 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   const { isLate, alwaysBoots } = bench;
   bench.isLate ||= bench.profiles[partner.index]!.isLate;
   const pair = pairOf(context, partner);
-  const holds = messagesOf(solo).length === 0 ? [null] : holdsOf(context);
+  // Between two synchronous statements A may wait for something that is no message, such as a password hash.
+  const hasGaps = messagesOf(solo).length === 0 || messagesOf(solo).some(({ sqlite }) => sqlite?.isSynchronous);
+  const holds = [...(hasGaps ? [null] : []), ...holdsOf(context)];
   const raceAll = async (counts: boolean): Promise<void> => {
     for (const holdAt of holds) {
       if (context.isDone()) return;
@@ -100,6 +104,7 @@ async function interleave(
   const { tap } = lab;
   const a = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
   if (holdAt !== null && tap.held === null) return [a];
+  tap.isAtOnce = holdAt === null;
   tap.running = ["B"];
   const b = lab.send(other, session, { replica: 1, bodyNumber });
   // If it falls silent without a response, it waits for a lock or a connection of A.
@@ -122,11 +127,12 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
   const routes = pair.other === bench.step ? `${bench.route} twice` : `${bench.route} and ${routeOfStep(pair.other)}`;
   if (mismatch !== null) {
     const { cause, remedy } = anomalyOf(mismatch, bench.route, pair.other === bench.step);
+    const isOfSqlite = messagesOf(execution).some(({ sqlite }) => sqlite !== undefined);
     context.onFinding({
       check: "as-if-serial",
       cause,
       title: `${routes} at once: ${cause.replace(` of ${bench.route}`, "")}`,
-      remedy,
+      remedy: isOfSqlite && remedy.includes("FOR UPDATE") ? SQLITE_REMEDY : remedy,
       ...evidenceOf(execution, mismatch),
     });
     return;
@@ -157,6 +163,9 @@ function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Fin
   const isInRedis = extra.concat(missing).every(({ collection }) => / in Redis/.test(collection.name));
   const isInFiles = places.startsWith("files in ");
   const inserted = extra.filter((each) => each.isAdded && counterpartOf(each, mismatch.found) === undefined);
+  const call = inserted.find(({ collection }) => collection.isOutside)?.collection.name;
+  if (call !== undefined && isSelf && !missing.some(({ collection }) => collection.name === call))
+    return { cause: `a second call of ${call}`, remedy: CALL_REMEDY };
   const isDuplicate = inserted.some(({ collection }) =>
     effect.some((each) => each.isAdded && each.collection.name === collection.name),
   );

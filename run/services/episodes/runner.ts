@@ -10,6 +10,7 @@ import { type CheckName, type Context, isLog } from "./episode.ts";
 import { evidenceOf, responseText } from "./evidence.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
+import { loseReplies } from "./lost-replies.ts";
 import { outage } from "./outages.ts";
 import { type EpisodeValue, partnersOf } from "./plan.ts";
 import { type Profile, profilesOf } from "./profile.ts";
@@ -29,7 +30,10 @@ type Station = { readonly bench: Bench; readonly solo: Execution; readonly found
 
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
   race: (context, value) => race(context, { index: value.with!, hasOtherValues: value.hasOtherValues === true }),
-  repeat,
+  repeat: async (context) => {
+    await repeat(context);
+    await loseReplies(context);
+  },
   leak,
   crash,
   outage: (context, { isAlways }) => outage(context, isAlways === true),

@@ -3,12 +3,14 @@
  * knows which transactions are open.
  */
 import { eventHooks, guestCallSite } from "../../../runtime/event-hooks.ts";
+import { sqliteOn } from "../../../runtime/guests/sqlite/databases.ts";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import { type SystemCalls, systemCallsOf, withSystemCalls } from "../../../sim/disk/system-calls.ts";
 import type { Host, Net } from "../../../sim/host.ts";
 import { hostWith } from "../connections.ts";
 import { isDataFile } from "../stores/files.ts";
 import { TappedConnection } from "./tapped-connection.ts";
+import { TappedSqlite } from "./tapped-sqlite.ts";
 
 export type Who = "A" | "B";
 
@@ -16,13 +18,15 @@ export type Message = {
   readonly who: Who;
   /** The program that sent it. */
   readonly from: string;
-  /** The host that it is for; the program's own for a file operation. */
+  /** The host that it is for; the program's own for a file operation or for SQLite. */
   readonly to: string;
   site: string | undefined;
-  /** Null for a file operation. */
+  /** Null for a file operation, and for SQLite. */
   readonly connection: TappedConnection | null;
   text: string;
   reply?: string;
+  /** For a statement of SQLite. `commits`: data was changed and committed when it ended. */
+  sqlite?: { readonly isSynchronous?: true; readonly isInTransaction?: boolean; readonly commits?: boolean };
 };
 
 /** What is held. `pass` lets it go on, in an event of its host. */
@@ -37,6 +41,12 @@ export class Tap {
   held: Held | null = null;
   /** The number of the message of A to hold, from 0. */
   holdAt: number | null = null;
+  /** What happens to that message instead: the program is killed before a synchronous one, or it fails in SQLite. */
+  instead: "kill" | "fail" | null = null;
+  killed: Message | null = null;
+  failing: Message | null = null;
+  /** A and B were sent at once, and neither is held. */
+  isAtOnce = false;
   /** Counts messages and replies. */
   activity = 0;
   /** The requests that are in progress and can send. */
@@ -50,6 +60,7 @@ export class Tap {
   readonly listening: Set<string> = new Set();
   readonly files: Map<string, FileSystem> = new Map();
   readonly #sites: Map<string, string> = new Map();
+  readonly #sqlite: Map<string, TappedSqlite> = new Map();
   #count = 0;
   /** The requests that have had a reply and not sent since. The next message is most likely theirs. */
   #answered: Who[] = [];
@@ -59,7 +70,7 @@ export class Tap {
     this.release();
     this.#isFollowing = this.wantsSites;
     this.log = [];
-    this.holdAt = null;
+    [this.holdAt, this.instead, this.killed, this.failing, this.isAtOnce] = [null, null, null, null, false];
     this.running = ["A"];
     this.#count = 0;
     this.#answered = [];
@@ -76,13 +87,18 @@ export class Tap {
     return this.log.filter((each) => typeof each === "string" || each.text !== "");
   }
 
+  get isFollowing(): boolean {
+    return this.#isFollowing;
+  }
+
   get messages(): Message[] {
     return this.log.filter((each) => typeof each !== "string");
   }
 
   /** The message that began each. */
   get transactions(): Message[] {
-    return [...this.connections].flatMap(({ transaction }) => transaction ?? []);
+    const ofSqlite = [...this.#sqlite.values()].flatMap(({ transactions }) => transactions);
+    return [...[...this.connections].flatMap(({ transaction }) => transaction ?? []), ...ofSqlite];
   }
 
   release(): void {
@@ -97,6 +113,7 @@ export class Tap {
   forget(name: string): void {
     this.#isFollowing = false;
     this.listening.delete(name);
+    if (this.#sqlite.delete(name)) sqliteOn(this.files.get(name)!).databases = null;
     if (this.held?.message.from === name) this.held = null;
     for (const each of this.connections) if (each.from === name) this.connections.delete(each);
   }
@@ -105,6 +122,8 @@ export class Tap {
   watched(host: Host, port: number | null): Host {
     const calls = systemCallsOf(host.disk);
     this.files.set(host.name, calls.fileSystem);
+    this.#sqlite.set(host.name, new TappedSqlite(this, host));
+    sqliteOn(calls.fileSystem).watcher = this.#sqlite.get(host.name)!;
     if (this.wantsSites) eventHooks().followsCallSites = () => this.#isFollowing;
     const connect: Net["connect"] = (to, handlers, options) => {
       if (to.host === host.name) return host.net.connect(to, handlers, options);
@@ -131,14 +150,31 @@ export class Tap {
     return hostWith(host, { net: { ...host.net, connect, listen }, disk });
   }
 
-  /** Records a message. If that is `held` afterwards, `pass` is called at its release. */
-  send(host: Host, to: string, connection: TappedConnection | null, text: string, pass: () => void): Message {
-    const who = this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B");
-    const site = this.#isFollowing ? guestCallSite()?.() : undefined;
-    const message = { who, from: host.name, to, site, connection, text };
+  /** Records a message. If that is `held` afterwards, `pass` is called at its release. Without `pass` it cannot be held. */
+  send(
+    host: Host,
+    to: string,
+    connection: TappedConnection | null,
+    text: string,
+    pass: (() => void) | null,
+    known: Pick<Message, "sqlite"> & { readonly site?: string | undefined; readonly who?: Who | undefined } = {},
+  ): Message {
+    const who = known.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
+    const site = known.site ?? (this.#isFollowing ? guestCallSite()?.() : undefined);
+    const message = { ...known, who, from: host.name, to, site, connection, text };
     this.activity++;
     if (this.held !== null || who !== "A" || this.#count++ !== this.holdAt) {
       if (connection?.isHeld !== true) this.list(message);
+      return message;
+    }
+    if (pass === null && this.instead === "kill") {
+      this.killed = message;
+      return message;
+    }
+    if (pass === null || this.instead === "fail") {
+      if (this.instead === "fail") this.failing = message;
+      else this.holdAt = this.#count;
+      this.list(message);
       return message;
     }
     const held = { message, pass, isReleased: false };

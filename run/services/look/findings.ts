@@ -1,10 +1,11 @@
 /** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
 import * as path from "node:path";
+import { UsageError } from "../../../runtime/errors.ts";
 import { programOf } from "../../../runtime/guests/project/program.ts";
-import { isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
+import { GUEST_ROOT, isWithin, manifestFolder } from "../../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../node-names.ts";
 import { mysqlDatabaseIn } from "../../traffic/mysql.ts";
-import { type Application, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
+import { type Application, fileOf, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
 import type { LookRequest, Missing } from "./looked.ts";
@@ -26,10 +27,13 @@ export class Findings {
   readonly #programs: Map<string, ProgramHost>;
   readonly #engine: LookRequest["engine"];
   readonly #outside: LookRequest["outside"];
+  /** The setup has .sql files, which wait for a database. */
+  readonly #hasScripts: boolean;
 
-  constructor({ programs, engine, postgresAt, mysqlAt, outside }: LookRequest) {
+  constructor({ programs, engine, postgresAt, mysqlAt, outside, setup }: LookRequest) {
     this.#engine = engine;
     this.#outside = outside;
+    this.#hasScripts = setup.some((step) => fileOf(step).endsWith(".sql"));
     this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
     if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
     if (mysqlAt !== undefined) this.#addServer(mysqlAt, "mysql");
@@ -44,7 +48,9 @@ export class Findings {
   }
 
   /** Returns whether the probe has seen a new address or extension. Servers come first: a program may need them to listen. */
-  learn({ strays, ports, tables }: Probe): boolean {
+  learn(probe: Probe): boolean {
+    const { strays, ports, tables } = probe;
+    if (this.#addSqlite(probe) && this.#hasScripts) return true;
     const found = [...strays].map(([address, stray]) => ({
       address,
       stray,
@@ -76,6 +82,25 @@ export class Findings {
     const logged = control.world.prints.filter(({ host }) => this.#servers.has(host ?? ""));
     const expiries = logged.map(({ text }) => Number(/^A key expires after (\d+) ms/.exec(text)?.[1]));
     return [...new Set([...within(expiries, EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(0, TIMEOUTS_MAX);
+  }
+
+  /** Returns whether a program has opened its first database. Throws UsageError if two hosts have opened the same one. */
+  #addSqlite({ databases, layout }: Probe): boolean {
+    let isNew = false;
+    for (const [name, files] of databases) {
+      const [other, others] =
+        databases.find(([, its]) => its !== files && its.some((file) => files.includes(file))) ?? [];
+      if (other !== undefined)
+        throw new UsageError(
+          `${name} and ${other} both open the SQLite database ${files.find((file) => others!.includes(file))}, but each host has a disk of its own.\nTest one of them, without replicas: seedbed try FILE`,
+        );
+      const { group } = layout.nodes.find((node) => node.name === name)!;
+      const program = this.#programs.get(group)!;
+      if (files[0] === undefined || program.sqlite !== undefined) continue;
+      this.#programs.set(group, { ...program, sqlite: path.posix.relative(GUEST_ROOT, files[0]) });
+      isNew = true;
+    }
+    return isNew;
   }
 
   /** One host answers for all of them. */

@@ -11,7 +11,7 @@ import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
 import { POSTGRES, SQL_ENGINE } from "../../../runtime/undecided.ts";
 import type { Program } from "../../../sim/host.ts";
-import { fileOf, isServer, type ProgramHost, sqlServerOf } from "../definition.ts";
+import { fileOf, isServer, type ProgramHost, sqliteHostOf, sqlServerOf } from "../definition.ts";
 import { candidatesOf } from "./candidates.ts";
 import { Findings } from "./findings.ts";
 import type { Known, Looked, LookRequest, Refused, Spoken } from "./looked.ts";
@@ -31,7 +31,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const hosts = findings.hosts();
     // Until a program has connected to one, there is no server for SQL.
-    const hasSql = sqlServerOf(hosts) !== undefined;
+    const hasSql = (sqlServerOf(hosts) ?? sqliteHostOf(hosts)) !== undefined;
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     const looked = await withNodeEngine({}, async (engine) => {
       const probe = new Probe(engine, hosts, setup, findings.unserved);
@@ -44,7 +44,9 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     });
     if (looked !== null && "refusal" in looked) return looked;
     if (looked?.trouble === null && setup.length < request.setup.length)
-      throw new UsageError("--setup names an .sql file, but no program connected to Postgres or MySQL.");
+      throw new UsageError(
+        "--setup names an .sql file, but no program connected to Postgres or MySQL, or opened SQLite.",
+      );
     if (looked !== null) return looked;
   }
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
@@ -79,9 +81,10 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
     timeoutsMs,
     startupMs: Math.ceil(probe.readyUs / 1000),
     // The emulators' data would pass for growth.
-    retention: layout.nodes.some(({ definition }) => isServer(definition))
-      ? null
-      : await retentionOf(probe, findings, spoken),
+    retention:
+      layout.nodes.some(({ definition }) => isServer(definition)) || sqliteHostOf(findings.hosts()) !== undefined
+        ? null
+        : await retentionOf(probe, findings, spoken),
     trouble: trouble ?? probe.idleness,
     printed: [...new Set(printed)].slice(-PRINTED_MAX),
     operations,

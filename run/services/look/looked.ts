@@ -13,6 +13,7 @@ export {
   REPLICAS_MAX,
   SERVERS,
   sqlServerOf,
+  sqliteHostOf,
   withFile,
   withOutsideFiles,
 } from "../definition.ts";

@@ -1,5 +1,6 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { MODULE_LOADED } from "../../../runtime/guests/modules/loader.ts";
+import { type Executed, SQLITE_STATEMENT, sqliteOn } from "../../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import { Control } from "../../../sim/control.ts";
@@ -65,6 +66,9 @@ export class Probe {
     this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
       this.refusal ??= record as Undecided;
     });
+    this.control.world.onObservation(SQLITE_STATEMENT, (_host, _incarnation, record) =>
+      this.tables.onSqlite(record as Executed),
+    );
     this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
       const { file, exports } = record as { readonly file: string; readonly exports: unknown };
       this.censuses.get(host)?.onModule(file, exports);
@@ -87,6 +91,11 @@ export class Probe {
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
     }
     for (const { name } of this.control.hosts) this.control.boot(name, true);
+  }
+
+  /** The SQLite files that each host has opened. */
+  get databases(): [host: string, files: string[]][] {
+    return [...this.#supervisor.disks].map(([name, disk]) => [name, [...sqliteOn(disk).files]]);
   }
 
   get outside(): Supervisor["outside"] {

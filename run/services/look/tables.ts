@@ -1,4 +1,5 @@
 /** Which tables and extensions the programs create in Postgres or MySQL, and which tables they miss, as read from the wire. */
+import type { Executed } from "../../../runtime/guests/sqlite/databases.ts";
 import type { Net } from "../../../sim/host.ts";
 import { trafficDecoder } from "../../traffic/traffic.ts";
 import type { Tables } from "./looked.ts";
@@ -20,6 +21,12 @@ export class TableCensus {
       missing: [...this.#missed].filter((name) => !this.#created.has(name)),
       error: this.#error,
     };
+  }
+
+  onSqlite({ text, outcome }: Executed): void {
+    if (!outcome.startsWith("ERROR")) addNames(this.#created, text.replace(/[[\]]/g, '"'), CREATION);
+    addNames(this.#missed, outcome, /^ERROR \w+: no such table: (\S+)/g);
+    this.#error = /^ERROR \w+: (.*)/.exec(outcome)?.[1] ?? this.#error;
   }
 
   watched(net: Net): Net {

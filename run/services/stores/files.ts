@@ -2,6 +2,7 @@
 import { crc32 } from "node:zlib";
 import type { PlainJson } from "../../../checkers/history.ts";
 import type { Collection, Row } from "../../../checkers/states/state.ts";
+import { isSqliteFile } from "../../../runtime/guests/sqlite/images.ts";
 import { readCache } from "../../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import { eachFile } from "../../../sim/disk/names.ts";
@@ -34,7 +35,7 @@ export class FileStore implements Store<Files> {
     const files = new Map<string, Buffer>();
     const collections = new Map<string, Collection & { readonly rows: Row[] }>();
     eachFile(this.#system.names.root, "entries", (path, { data }) => {
-      if (!isDataFile(path) || TEMPORARY.test(path)) return;
+      if (!isDataFile(path) || TEMPORARY.test(path) || isSqliteFile(this.#system, path)) return;
       const bytes = Buffer.from(readCache(data, 0, data.size));
       files.set(path, bytes);
       const word = path.slice(0, path.lastIndexOf("/") + 1);

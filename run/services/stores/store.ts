@@ -3,6 +3,7 @@ import type { PlainJson } from "../../../checkers/history.ts";
 import type { State } from "../../../checkers/states/state.ts";
 import type { Host } from "../../../sim/host.ts";
 import { jsonOrText } from "../flows/session.ts";
+import type { OutsideService } from "../outside/service.ts";
 
 /** It may hold more than the state: whatever the store needs to restore it. */
 export type Snapshot = { readonly state: State };
@@ -28,6 +29,7 @@ export class StoreError extends Error {}
 export type StoreContext = {
   /** The client's host. */
   readonly host: Host;
+  readonly outside: OutsideService | null;
   /** Whether any program has a transaction open. */
   readonly hasOpenTransaction: () => boolean;
   /** Reports data that episodes do not cover. */

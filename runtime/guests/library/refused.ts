@@ -36,7 +36,7 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
 const UNLOADED: readonly (readonly [ids: string, instead: string])[] = [
   ["domain", "it changes the EventEmitter that all hosts share: use AsyncLocalStorage."],
   ["repl test test/reporters sea", TOOLING],
-  ["sqlite wasi ffi", NATIVE],
+  ["wasi ffi", NATIVE],
 ];
 
 /** The members of a module that throw. */

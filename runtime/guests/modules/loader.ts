@@ -11,6 +11,7 @@ import type { Internal } from "../internals.ts";
 import { AddOns } from "../packages/add-ons.ts";
 import { makeSubstitutes } from "../packages/substitutes.ts";
 import type { GuestProgram } from "../project/program.ts";
+import type { Databases } from "../sqlite/databases.ts";
 import { functionWith } from "./dynamic-imports.ts";
 import {
   compiledNamespaceOf,
@@ -35,6 +36,7 @@ export type LoaderParts = {
   readonly assets: Assets;
   readonly globals: Internal;
   readonly builtin: (id: string) => Internal;
+  readonly databases: () => Databases;
 };
 
 export class Loader {
@@ -53,13 +55,13 @@ export class Loader {
 
   /** Called in the boot's first event. */
   constructor(parts: LoaderParts) {
-    const { boot, program, assets, globals, builtin } = parts;
+    const { boot, program, assets, globals, builtin, databases } = parts;
     const { process } = globals;
     this.#parts = parts;
     this.#locator = new Locator(program, assets);
     this.#bind = makeScope(globals);
     this.#announce = followStacks(boot.internals, program.project);
-    this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns });
+    this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns, builtin, databases });
     this.Module = makeModuleClass({
       main: () => this.#main,
       nodePath: () =>

@@ -7,7 +7,8 @@ import { packageOf } from "../project/project.ts";
 const USE_POSTGRES = "configure the program to use Postgres, which Seedbed provides.";
 
 const ADVICE: readonly (readonly [packages: RegExp, instead: string])[] = [
-  [/sqlite|libsql|duckdb/, USE_POSTGRES],
+  [/sqlite|libsql/, "use better-sqlite3, sqlite3 or node:sqlite, which all work."],
+  [/duckdb/, USE_POSTGRES],
   [/prisma/, 'use Prisma 7, or engineType = "client" with a driver adapter in Prisma 6.16 or later.'],
   [/bcrypt/, "use the package bcrypt or bcryptjs, which both work."],
   [/argon2/, "use the package argon2, which works."],

@@ -5,11 +5,11 @@ const write = projects();
 
 test("an add-on, a thread or a process is refused with the name of its package, unless that has a fallback", async () => {
   const entry = write({
-    "main.js": `for (const name of ["fallback", "better-sqlite3", "@napi/image", "pool", "own-loader"])
+    "main.js": `for (const name of ["fallback", "duckdb", "@napi/image", "pool", "own-loader"])
       try { console.log(require(name)); } catch (error) { console.log(error.message); }`,
     "node_modules/fallback/index.js":
       'try { require("node-gyp-build")(__dirname); } catch { module.exports = "in JavaScript"; }',
-    "node_modules/better-sqlite3/index.js": 'require("bindings")("better_sqlite3.node");',
+    "node_modules/duckdb/index.js": 'require("bindings")("better_sqlite3.node");',
     "node_modules/@napi/image/index.js":
       'try { require("@napi/image-linux-x64-gnu"); } catch { throw new Error("Reinstall it"); }',
     "node_modules/@napi/image-linux-x64-gnu/index.node": "",
@@ -18,7 +18,7 @@ test("an add-on, a thread or a process is refused with the name of its package, 
   });
   expect((await runScript(entry)).lines).toEqual([
     "in JavaScript",
-    expect.stringMatching(/^The native add-on of the package better-sqlite3 cannot run .*use Postgres/),
+    expect.stringMatching(/^The native add-on of the package duckdb cannot run .*use Postgres/),
     expect.stringMatching(/^The native add-on of the package @napi\/image cannot run .*turn this feature/),
     expect.stringMatching(/^node:worker_threads Worker cannot run .* The package pool has called it\.$/),
     expect.stringMatching(/^The native add-on of the package own-loader cannot run/),

@@ -3,10 +3,19 @@ import { EventEmitter } from "node:events";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { packageOf } from "../project/project.ts";
+import { betterSqliteAddOn } from "../sqlite/better-sqlite3.ts";
+import type { Databases } from "../sqlite/databases.ts";
+import { sqlite3AddOn } from "../sqlite/sqlite3.ts";
 import { type AddOns, addOnError, throwing } from "./add-ons.ts";
 import { argon2Binding, bcryptBinding } from "./password-hashes.ts";
 
-type Parts = { readonly boot: Boot; readonly process: NodeJS.Process; readonly addOns: AddOns };
+type Parts = {
+  readonly boot: Boot;
+  readonly process: NodeJS.Process;
+  readonly addOns: AddOns;
+  readonly builtin: (id: string) => Internal;
+  readonly databases: () => Databases;
+};
 type Make = (parts: Parts, importer: string) => unknown;
 
 /** What node-pre-gyp gives as the path of an add-on. */
@@ -15,10 +24,12 @@ const ADD_ON = "seedbed:add-on";
 const LOADER_HOOKS =
   /^(?:ts-node\/register.*|tsx(?:\/cjs|\/esm)?|tsconfig-paths\/register|@swc-node\/register|esbuild-register|source-map-support\/register)(?:\.js)?$/;
 
-const addOnOf: Make = ({ boot, addOns }, importer) => {
+const addOnOf: Make = ({ boot, addOns, databases }, importer) => {
   const name = packageOf(importer);
   if (name === "bcrypt") return bcryptBinding(boot);
   if (name === "argon2") return argon2Binding(boot);
+  if (name === "better-sqlite3") return betterSqliteAddOn(databases);
+  if (name === "sqlite3") return sqlite3AddOn(databases());
   throw addOns.refuse(importer);
 };
 
@@ -34,6 +45,8 @@ const BY_SPECIFIER: ReadonlyMap<string, Make> = new Map([
   ["node-pre-gyp", preGyp],
   ["@mapbox/node-pre-gyp", preGyp],
   ["sharp", inertSharp],
+  // Node 20 does not know it as a built-in module.
+  ["node:sqlite", ({ builtin }) => builtin("sqlite")],
   // The command line of knex before 0.95 starts Node to list its flags.
   ["v8flags", noFlags],
 ]);
@@ -46,6 +59,11 @@ export function makeSubstitutes(
     const make = BY_SPECIFIER.get(specifier);
     if (make !== undefined) return { exports: make(parts, importer) };
     if (specifier === "thread-stream" && packageOf(importer) === "pino") return { exports: logStream(parts) };
+    // From version 13 on, it looks for its add-on itself.
+    if (specifier === "./binding" && packageOf(importer) === "better-sqlite3") {
+      const addOn = addOnOf(parts, importer);
+      return { exports: { getBinding: () => addOn } };
+    }
     return LOADER_HOOKS.test(specifier) ? { exports: {} } : undefined;
   };
 }

@@ -1,0 +1,163 @@
+/** The SQLite of one boot of a guest. It starts when the program first opens a database. */
+import * as path from "node:path";
+import type { FileSystem } from "../../../sim/disk/file-system.ts";
+import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import type { Channel } from "../../../sim/host.ts";
+import { guestCallSite, scrutiny } from "../../event-hooks.ts";
+import { SQLITE, UNDECIDED, type Undecided } from "../../undecided.ts";
+import type { Boot } from "../boot.ts";
+import { GuestError } from "../errors.ts";
+import type { Internal } from "../internals.ts";
+import type { Connection, Owner } from "./connection.ts";
+import { SqliteFailure } from "./failure.ts";
+import { guestFiles } from "./files.ts";
+import type { Work } from "./sqlite3-statement.ts";
+import { Vfs } from "./vfs.ts";
+
+/** The kind of the observations of `Executed`. */
+export const SQLITE_STATEMENT = "guest.sqlite";
+
+/** `file` is empty for a database in memory. */
+export type Executed = { readonly file: string; readonly text: string; readonly outcome: string };
+
+/** Follows the statements of a host. */
+export type Watcher<Gated = unknown> = {
+  /** The result is called with the outcome. `gated` is what `gate` has returned for it. It may throw SqliteFailure. */
+  onStatement(connection: Connection, text: string, site: string | undefined, gated?: Gated): (outcome: string) => void;
+  /** Called before a thread takes up a statement. It may call `pass` in a later event. */
+  gate(text: string, site: string | undefined, pass: () => void): Gated | undefined;
+  /** Whether it wants the lines of the program that send statements. */
+  wantsSites(): boolean;
+};
+
+/** What a host's disk has of SQLite, over all of its boots. */
+export type SqliteOnDisk = {
+  /** The databases that programs have used, in that order. */
+  readonly files: Set<string>;
+  /** Of the latest boot that has used SQLite. A watcher clears it when that boot ends. */
+  databases: Databases | null;
+  watcher: Watcher | null;
+};
+
+const THREAD_US = 50;
+const RETRY_US = 5_000;
+const TEXT_MAX = 2_000;
+
+const disks = new WeakMap<FileSystem, SqliteOnDisk>();
+
+export function sqliteOn(system: FileSystem): SqliteOnDisk {
+  if (!disks.has(system)) disks.set(system, { files: new Set(), databases: null, watcher: null });
+  return disks.get(system)!;
+}
+
+export class Databases implements Owner {
+  readonly vfs: Vfs;
+  readonly connections: Set<Connection> = new Set();
+  readonly #boot: Boot;
+  readonly #disk: SqliteOnDisk;
+  readonly #channel: Channel<Executed>;
+  readonly #numbers: WeakMap<Connection, number> = new WeakMap();
+  #count = 0;
+  /** The line that has asked for the work which a thread does now. */
+  #site: string | undefined;
+  #gated: unknown;
+  #threadFreeUs = 0;
+
+  /** `fs` is the guest's node:fs. */
+  constructor(boot: Boot, fs: Internal, cwd: () => string) {
+    const { host } = boot;
+    const [nowMs, randomByte] = [() => host.clock.wallUs() / 1000, () => host.random.below(256)];
+    this.vfs = new Vfs({ files: guestFiles(fs, cwd), nowMs, randomByte });
+    this.#boot = boot;
+    this.#channel = host.channel(SQLITE_STATEMENT);
+    this.#disk = sqliteOn(systemCallsOf(host.disk).fileSystem);
+    this.#disk.databases = this;
+  }
+
+  get incarnation(): number {
+    return this.#boot.host.boot.incarnation;
+  }
+
+  refuse(what: string): never {
+    const remedy = "turn this feature of the program off.";
+    const why = { property: SQLITE, cause: `${what} cannot run in a simulation`, remedy: `T${remedy.slice(1)}` };
+    // The program may catch the error, and answer with 500.
+    this.#boot.host.observe(UNDECIDED, (): Undecided => why);
+    throw new GuestError(what, remedy);
+  }
+
+  onOpen(connection: Connection): void {
+    if (connection.path !== "") this.#disk.files.add(connection.path);
+    this.#numbers.set(connection, ++this.#count);
+  }
+
+  announce(connection: Connection, textOf: () => string): ((outcome: string) => void) | null {
+    const { host } = this.#boot;
+    const { watcher } = this.#disk;
+    const file = connection.path;
+    let text: string | undefined;
+    const lazily = (): string => (text ??= oneLine(textOf()));
+    const site = this.#site ?? this.#siteNow();
+    // The fields of a decoded write to a connection, which explanations read.
+    const to = path.posix.basename(file) || ":memory:";
+    const id = `${host.name}/${this.incarnation}/${this.#numbers.get(connection)}`;
+    host.log("SQLite", () => ({ protocol: SQLITE, connection: id, to, requests: [lazily()], code: site }));
+    if (watcher !== null || this.#channel.hasSubscribers) lazily();
+    if (text === undefined) return null;
+    const gated = this.#gated;
+    this.#gated = undefined;
+    const report = watcher?.onStatement(connection, text, site, gated);
+    return (whole) => {
+      const outcome = oneLine(whole);
+      host.log("SQLite", () => ({ protocol: SQLITE, connection: id, to, responses: [outcome] }));
+      this.#channel.publish({ file, text: text!, outcome });
+      report?.(outcome);
+    };
+  }
+
+  /** The same work, whose statements belong to the line that is running now. */
+  located<T>(work: Work<T>): Work<T> {
+    return Object.assign(work, { site: this.#siteNow() });
+  }
+
+  /** Does the work in a later event, as a thread would. `text` is its statement, if it has one. */
+  inThread<T>(text: string | null, work: Work<T>, done: (failure: SqliteFailure | null, result: T) => void): void {
+    const { host, soon } = this.#boot;
+    const site = Reflect.get(work, "site") as string | undefined;
+    let waitedUs = 0;
+    let gated: unknown;
+    const advance = (): void => {
+      let step: IteratorResult<number, T>;
+      [this.#site, this.#gated] = [site, waitedUs === 0 ? gated : undefined];
+      try {
+        step = work.next(true);
+        while (!step.done && waitedUs >= step.value) step = work.next(false);
+      } catch (error) {
+        if (!(error instanceof SqliteFailure)) throw error;
+        [this.#site, this.#gated] = [undefined, undefined];
+        done(error, undefined as T);
+        return;
+      }
+      [this.#site, this.#gated] = [undefined, undefined];
+      waitedUs += RETRY_US;
+      if (step.done) done(null, step.value);
+      else soon(advance, RETRY_US);
+    };
+    const start = (): void => {
+      const nowUs = host.clock.monotonicUs();
+      this.#threadFreeUs = Math.max(this.#threadFreeUs, nowUs) + THREAD_US;
+      soon(advance, this.#threadFreeUs - nowUs);
+    };
+    if (text === null || this.#disk.watcher === null) start();
+    else gated = this.#disk.watcher.gate(oneLine(text), site, start);
+  }
+
+  #siteNow(): string | undefined {
+    return scrutiny().isTracingContents || this.#disk.watcher?.wantsSites() ? guestCallSite()?.() : undefined;
+  }
+}
+
+function oneLine(text: string): string {
+  const flat = text.replace(/\s+/g, " ").trim();
+  return flat.length > TEXT_MAX ? `${flat.slice(0, TEXT_MAX - 1)}…` : flat;
+}

@@ -1,0 +1,23 @@
+/** The published clients of SQLite and of Stripe, as guests. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { guest } from "../../runtime/guests/index.ts";
+import { simulate } from "../../runtime/guests/run.fixture.ts";
+import { install } from "./install.fixture.ts";
+
+const FOLDER = path.join(import.meta.dirname, "dependencies");
+
+beforeAll(() => install("tests/guests/dependencies"), 300_000);
+
+test.each(["better-sqlite3", "sqlite3", "node-sqlite"])("%s prints what its native code prints", async (name) => {
+  const script = guest(path.join(FOLDER, `${name}.cjs`), { isScript: true });
+  const program = (host) => (host.boot.incarnation === 1 ? script(host) : undefined);
+  const { lines } = await simulate({ n1: program }, (control) => control.run(10_000_000));
+  expect(lines).toEqual(
+    fs
+      .readFileSync(path.join(FOLDER, `${name}.txt`), "utf8")
+      .trimEnd()
+      .split("\n"),
+  );
+});
