@@ -6,7 +6,15 @@ import type { Host } from "../../sim/host.ts";
 import { validVerdict } from "../checks.ts";
 import type { Check } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
-import { type FinalState, type Invariant, type ProgramHost, type Row, SERVERS, sqliteHostOf, sqlServerOf } from "./definition.ts";
+import {
+  type FinalState,
+  type Invariant,
+  type ProgramHost,
+  type Row,
+  SERVERS,
+  sqliteHostOf,
+  sqlServerOf,
+} from "./definition.ts";
 import type { Layout } from "./layout.ts";
 import { selectOnMongodb } from "./mongodb.ts";
 import { matchesCall, type OutsideCall } from "./outside/call.ts";
@@ -51,7 +59,8 @@ export async function query(
     if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} documents.` };
     Object.assign(found, answer);
   }
-  if (found.rows.length > ROWS_MAX) return { ...found, rows: [], error: `the query returns more than ${ROWS_MAX} rows.` };
+  if (found.rows.length > ROWS_MAX)
+    return { ...found, rows: [], error: `the query returns more than ${ROWS_MAX} rows.` };
   if (redis !== undefined) {
     const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
     if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
