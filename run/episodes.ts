@@ -46,6 +46,9 @@ export type EpisodeReport = {
 /** The runs that a campaign has before its seeds. They are numbered from 1, and have the settings of the scenario. */
 export type EpisodeRuns = { readonly count: number; readonly scenarioOf: (number: number) => Scenario };
 
+const WIDTH_MAX = 140;
+const REPLY_MIN = 24;
+
 export function episodeSeed(number: number): string {
   return `episodes/${number}`;
 }
@@ -56,20 +59,32 @@ export function episodeNumber(seed: string): number | null {
 }
 
 export function findingLines({ check, title, requests, steps, rows, remedy, accept }: Finding): string[] {
-  const stepLine = ({ who, text, reply, site }: FindingStep): string =>
+  const stepLines = ({ who, text, reply, site }: FindingStep): string[] =>
     who === undefined
-      ? `     (${text})`
-      : `  ${who}: ${site === undefined ? "" : `${site}  `}${text}${reply === undefined ? "" : ` -> ${reply}`}`;
+      ? [`     (${text})`]
+      : exchangeLines(`  ${who}: ${site === undefined ? "" : `${site}  `}${text}`, reply);
   return [
     `${check}: ${title}`,
-    ...requests.map(({ text, response }, i) => `  ${"AB"[i]} = ${text} -> ${response}`),
-    ...(steps.length === 0 ? [] : ["", ...steps.map(stepLine)]),
+    ...requests.flatMap(({ text, response }, i) => exchangeLines(`  ${"AB"[i]} = ${text}`, response)),
+    ...(steps.length === 0 ? [] : ["", ...steps.flatMap(stepLines)]),
     ...(rows.length === 0 ? [] : [""]),
-    ...rows.flatMap(({ label, lines }) => [`  ${label}:`, ...lines.map((line) => `    ${line}`)]),
+    ...rows.flatMap(({ label, lines }) => [`  ${label}:`, ...lines.map((line) => cut(`    ${line}`, WIDTH_MAX))]),
     "",
     `  remedy: ${remedy}`,
     `  or accept it in the scenario: accept: [${JSON.stringify(accept)}]`,
   ];
+}
+
+/** One line, and another for an error. */
+function exchangeLines(request: string, reply: string | undefined): string[] {
+  if (reply === undefined) return [cut(request, WIDTH_MAX)];
+  if (reply.startsWith("ERROR")) return [cut(request, WIDTH_MAX), cut(`       -> ${reply}`, WIDTH_MAX)];
+  const first = cut(request, WIDTH_MAX - 4 - Math.min(reply.length, REPLY_MIN));
+  return [cut(`${first} -> ${reply}`, WIDTH_MAX)];
+}
+
+function cut(line: string, max: number): string {
+  return line.length > max ? `${line.slice(0, max - 1)}…` : line;
 }
 
 /** The scenario that defines the run with this seed. */

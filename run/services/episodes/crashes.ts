@@ -8,7 +8,7 @@ import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
 import { type Context, holdsOf, withoutJobs } from "./episode.ts";
-import { evidenceOf, placesOf, responseText } from "./evidence.ts";
+import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
 import { type Sent, stateOf } from "./lab.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 import type { Message } from "./tap.ts";
@@ -109,7 +109,7 @@ async function sendAndKill(
   const names = message === undefined ? lab.programs : [message.from];
   const log = [
     ...tap.log,
-    ...(message === undefined ? [] : [{ ...message, reply: "(not sent)" }]),
+    ...(message === undefined ? [] : [{ ...message, reply: NOT_SENT }]),
     `${names.join(" and ")} is killed here, and restarts`,
   ];
   tap.holdAt = null;

@@ -45,6 +45,11 @@ export function withoutJobs({ isIgnored }: Context): Masks["isIgnored"] {
   return (collection, field) => collection.name === JOBS || isIgnored(collection, field);
 }
 
+/** Of reads that fail on what a route has half done. */
+export function halfDoneCause(route: string): string {
+  return `reads in the middle of ${route}`;
+}
+
 /** The numbers of the messages of A that can be held. */
 export function holdsOf({ bench, solo, onGap }: Context): number[] {
   const holds = messagesOf(solo).flatMap(({ sqlite }, i) => (sqlite?.isSynchronous ? [] : [i]));

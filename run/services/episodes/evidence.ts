@@ -3,23 +3,27 @@ import type { PlainJson } from "../../../checkers/history.ts";
 import { unmatched } from "../../../checkers/states/change.ts";
 import { type Effect, type Entry, keyOf } from "../../../checkers/states/effect.ts";
 import { isObject } from "../../../checkers/states/noise.ts";
-import type { Row } from "../../../checkers/states/state.ts";
+import type { Collection, Row } from "../../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../episodes.ts";
-import type { Compared, Execution, Mismatch } from "./bench.ts";
+import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
 import type { Sent } from "./lab.ts";
+import { mayWrite, mentions } from "./messages.ts";
+import type { Message } from "./tap.ts";
+
+/** The reply to the message at which a program is killed. */
+export const NOT_SENT = "(not sent)";
 
 const TEXT_MAX = 150;
 const REPLY_MAX = 90;
 const VALUE_MAX = 36;
 const PAGE_MAX = 5_000;
-const STEPS_MAX = 40;
+const SHORT_STEPS = 6;
+const STEPS_MAX = 24;
 const ROWS_MAX = 6;
 
-export function evidenceOf(
-  { sent, log }: Execution,
-  mismatch?: Mismatch,
-): Pick<Finding, "requests" | "steps" | "rows"> {
-  const steps = log.map((each): FindingStep => {
+export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Finding, "requests" | "steps" | "rows"> {
+  const { sent } = execution;
+  const steps = relevantLog(execution, mismatch).map((each): FindingStep => {
     if (typeof each === "string") return { text: cut(each, 2 * TEXT_MAX) };
     const { who, text, reply, site } = each;
     const replyMax = reply?.startsWith("ERROR") ? TEXT_MAX : REPLY_MAX;
@@ -46,9 +50,56 @@ export function nearestOf({ references }: Mismatch): Compared {
 /** The collections in which it differs from the nearest reference. */
 export function placesOf(mismatch: Mismatch): string {
   const { extra, missing } = nearestOf(mismatch).difference;
-  return [...new Set([...extra, ...missing].map(({ collection }) => collection.name))]
+  return namesOf([...extra, ...missing]);
+}
+
+export function namesOf(effect: Effect): string {
+  return rootsOf(effect)
+    .map(({ name }) => name)
     .sort((x, y) => (x < y ? -1 : 1))
     .join(", ");
+}
+
+/** The collections of an effect, without those whose rows only belong to rows of the others. */
+function rootsOf(effect: Effect): Collection[] {
+  const all = new Map(effect.map(({ collection }) => [collection.name, collection]));
+  const roots = [...all.values()].filter(({ name, references = {} }) =>
+    Object.values(references).every(([target]) => target === name || !all.has(target)),
+  );
+  return roots.length > 0 ? roots : [...all.values()];
+}
+
+/** A long log without the messages about other tables, and without the queries after a request's last write. */
+function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | undefined): Execution["log"] {
+  if (log.length <= SHORT_STEPS) return log;
+  const messages = log.filter((each) => typeof each !== "string");
+  const isWrong = ({ reply }: Message): boolean => reply?.startsWith("ERROR") === true || reply === NOT_SENT;
+  const { extra = [], missing = [] } = mismatch === undefined ? {} : nearestOf(mismatch).difference;
+  const written = messages
+    .filter((each) => mayWrite(each.text) || isWrong(each))
+    .map(({ text }) => text)
+    .join("\n");
+  const subjects =
+    mismatch === undefined ? change.after.filter((each) => mentions(written, each)) : rootsOf([...extra, ...missing]);
+  const isRelevant = (message: Message, i: number): boolean => {
+    const { who, text } = message;
+    if (isWrong(message) || !change.after.some((each) => mentions(text, each))) return true;
+    const later = messages.slice(i).filter((each) => each.who === who);
+    const hasFailed = !hasSucceeded(sent[who === "A" ? 0 : 1] ?? sent[0]!);
+    if (hasFailed && later.length === 1) return true;
+    const isSubject = subjects.some((each) => mentions(text, each));
+    return (
+      isSubject &&
+      (hasFailed || later.some((each) => mayWrite(each.text) && subjects.some((one) => mentions(each.text, one))))
+    );
+  };
+  const kept = new Set(messages.filter(isRelevant));
+  const count = messages.length - kept.size;
+  if (kept.size === 0 || count === 0) return log;
+  return [
+    ...log.filter((each) => typeof each === "string" || kept.has(each)),
+    `${count} other ${count === 1 ? "message is" : "messages are"} not shown`,
+  ];
 }
 
 export function responseText({ response }: Sent): string {

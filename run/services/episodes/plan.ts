@@ -62,9 +62,9 @@ function episodesOf(flow: Flow, index: number, isFirst: boolean): PlannedOperati
     operationOf("race", flow, index, { with: index }),
     ...(hasValues ? [operationOf("race", flow, index, { with: index, hasOtherValues: true })] : []),
     operationOf("repeat", flow, index),
+    operationOf("crash", flow, index),
     ...partnersOf(flow, index).map((other) => operationOf("race", flow, index, { with: other })),
     operationOf("leak", flow, index),
-    operationOf("crash", flow, index),
     operationOf("outage", flow, index, isFirst ? { isAlways: true } : {}),
   ];
 }

@@ -2,6 +2,7 @@
 import { type Change, changeOf } from "../../../checkers/states/change.ts";
 import type { Flow } from "../flows/flow.ts";
 import { Session } from "../flows/session.ts";
+import { mentions } from "./messages.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 
 /** The data and the session before a step. `boots` and `madeUs` tell whether the programs still know that session. */
@@ -16,7 +17,7 @@ export type Profile = {
   readonly point: Point;
   readonly status: number | null;
   readonly change: Change;
-  /** The texts of its messages, in lower case. */
+  /** The texts of its messages. */
   readonly text: string;
   /** Its work goes on after the programs have fallen silent. */
   readonly isLate: boolean;
@@ -39,7 +40,7 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
     await lab.untilQuiet();
     const [early, activity] = [await lab.peek(), tap.activity];
     await lab.sleep(lab.settleUs);
-    const text = tap.messages.map((each) => each.text.toLowerCase()).join("\n");
+    const text = tap.messages.map((each) => each.text).join("\n");
     if (!(await lab.untilClosed())) await lab.kill(lab.programs);
     await lab.untilUp();
     snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
@@ -52,10 +53,9 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
 }
 
 /** Whether the one changes data that the other uses. */
-export function affects({ change }: Pick<Profile, "change">, other: Profile): boolean {
-  return change.changed.some(({ collection: { name, word = name } }) => {
-    const pattern = new RegExp(`(?<!\\w)${word.toLowerCase().replace(/\W/g, "\\$&")}(?![a-z_])`);
-    const isNamed = word.endsWith("/") ? other.text.includes(word.toLowerCase()) : pattern.test(other.text);
-    return isNamed || other.change.changed.some(({ collection }) => collection.name === name);
-  });
+export function affects({ change }: Profile, other: Profile): boolean {
+  return change.changed.some(
+    ({ collection }) =>
+      mentions(other.text, collection) || other.change.changed.some((each) => each.collection.name === collection.name),
+  );
 }

@@ -11,9 +11,10 @@ import {
   type Reference,
   statusesOf,
 } from "./bench.ts";
-import { type Context, holdsOf, withoutJobs } from "./episode.ts";
-import { counterpartOf, evidenceOf, nearestOf, placesOf } from "./evidence.ts";
+import { type Context, halfDoneCause, holdsOf, withoutJobs } from "./episode.ts";
+import { counterpartOf, evidenceOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
 import type { Sent } from "./lab.ts";
+import { isPlainRead, mayWrite, mentions } from "./messages.ts";
 import { affects, NUMBER } from "./profile.ts";
 import { CALL_REMEDY } from "./repeated-calls.ts";
 
@@ -30,7 +31,6 @@ type Pair = {
 
 const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
 const SQLITE_REMEDY = "add a constraint, or check and write in one statement or in one transaction (BEGIN IMMEDIATE).";
-const WRITING = /^(?!SELECT|BEGIN|START|COMMIT|ROLLBACK|SET |GET |HGET|EXISTS|read|stat|open|close)/i;
 
 export async function race(context: Context, partner: Partner): Promise<void> {
   const { bench, solo } = context;
@@ -40,7 +40,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   const pair = pairOf(context, partner);
   // Between two synchronous statements A may wait for something that is no message, such as a password hash.
   const hasGaps = messagesOf(solo).length === 0 || messagesOf(solo).some(({ sqlite }) => sqlite?.isSynchronous);
-  const holds = [...(hasGaps ? [null] : []), ...holdsOf(context)];
+  const holds = [...(hasGaps ? [null] : []), ...distinctHolds(context, partner)];
   const raceAll = async (counts: boolean): Promise<void> => {
     for (const holdAt of holds) {
       if (context.isDone()) return;
@@ -51,7 +51,12 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   };
   await raceAll(true);
   // B may have changed what the programs keep in memory, such as a session.
-  if (!alwaysBoots && !context.isDone() && !bench.isAsUsual(await bench.execute(bench.once.script))) {
+  if (
+    !alwaysBoots &&
+    !context.isDone() &&
+    methodOf(pair.other) !== "GET" &&
+    !bench.isAsUsual(await bench.execute(bench.once.script))
+  ) {
     bench.alwaysBoots = true;
     bench.forgetReferences();
     await raceAll(false);
@@ -66,7 +71,28 @@ function isWorthIt({ bench, solo }: Context, { index, hasOtherValues }: Partner)
   if (other.status === null || other.isHarmful) return false;
   if (other.change.changed.length > 0) return affects(own, other) || affects(other, own);
   // A read can only fail on a state between two writes.
-  return affects(own, other) && messagesOf(solo).filter(({ text }) => WRITING.test(text)).length > 1;
+  return affects(own, other) && messagesOf(solo).filter(({ text }) => mayWrite(text)).length > 1;
+}
+
+/**
+ * Holding A before or after a message is the same if that is a query of tables which B does not change. A B that changes
+ * nothing sees only A's writes.
+ */
+function distinctHolds(context: Context, { index }: Partner): number[] {
+  const { change, text } = context.bench.profiles[index]!;
+  const messages = messagesOf(context.solo);
+  const written = text.split("\n").filter(mayWrite).join("\n");
+  const changed = change.after.filter(
+    (each) => mentions(written, each) || change.changed.some(({ collection }) => collection.name === each.name),
+  );
+  return holdsOf(context).filter((holdAt) => {
+    const before = messages[holdAt - 1]?.text;
+    if (change.changed.length === 0 && context.bench.profile !== context.bench.profiles[index])
+      return before !== undefined && !isPlainRead(before) && !/^(?:BEGIN|START)/i.test(before);
+    if (before === undefined || !isPlainRead(before) || messages[holdAt - 1]!.sqlite?.isSynchronous) return true;
+    // A query that names no table may use a view or a function.
+    return changed.some((each) => mentions(before, each)) || !change.after.some((each) => mentions(before, each));
+  });
 }
 
 function pairOf({ bench }: Context, { index, hasOtherValues }: Partner): Pair {
@@ -175,7 +201,7 @@ function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Fin
   };
   if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
     return {
-      cause: `duplicate rows in ${[...new Set(inserted.map(({ collection }) => collection.name))].join(", ")}`,
+      cause: `duplicate rows in ${namesOf(inserted)}`,
       remedy: remedyOr(
         "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
       ),
@@ -222,6 +248,9 @@ function errorOf(
       title,
       remedy: "handle the violation as the check before it would, or use ON CONFLICT.",
     };
+  // The transaction that this needs is also the remedy for a crash there.
+  if (methodOf(failed) === "GET" && victim === 1)
+    return { cause: halfDoneCause(rivalRoute), title, remedy: `put the writes of ${rivalRoute} into one transaction.` };
   if (methodOf(rival) === "DELETE")
     return {
       cause: `errors during ${rivalRoute}`,

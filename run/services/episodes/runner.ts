@@ -6,7 +6,7 @@ import { type Flow, isExpected } from "../flows/flow.ts";
 import { StoreError } from "../stores/store.ts";
 import { Bench, type Execution } from "./bench.ts";
 import { crash } from "./crashes.ts";
-import { type CheckName, type Context, isLog } from "./episode.ts";
+import { type CheckName, type Context, halfDoneCause, isLog } from "./episode.ts";
 import { evidenceOf, responseText } from "./evidence.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
@@ -117,6 +117,8 @@ export class Runner {
       this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     found.clear();
+    if (wanted.includes(`all-or-nothing: ${bench.route}`))
+      this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
     for (const key of wanted) this.#judged.add(key);
     for (const key of wanted.filter((each) => this.#rules.accept.includes(each)))
       this.#report.notes.add(`accepted: ${key}`);
