@@ -15,6 +15,7 @@ export const STARTING: CommandGroup = {
         setup: list("a migration or seed script, or an .sql file, to run first"),
         files: list("a project file or directory that the programs read"),
         env: list("an environment variable in addition to .env: NAME=value"),
+        flows: list("a HAR, Postman, .http or flows file with requests (default: those in the project)"),
         durable: toggle("also check that no acknowledged write is lost"),
         engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
         seeds: text("number of runs (default 30)"),

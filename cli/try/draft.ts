@@ -1,8 +1,8 @@
 /** Turns what the probe has found into the short form of a scenario. */
 import * as path from "node:path";
+import { routeOfStep } from "../../run/services/flows/flow.ts";
 import {
   DEFAULT_FAULTS,
-  isWrite,
   type Known,
   type Looked,
   type LookRequest,
@@ -11,7 +11,7 @@ import {
   withOutsideFiles,
 } from "../../run/services/look/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
-import { isFailing, isWorking, responseOf } from "./found.ts";
+import type { Coverage } from "./coverage.ts";
 import { relative } from "./programs.ts";
 import { wordsOf } from "./project.ts";
 import type { Draft } from "./scenario-text.ts";
@@ -21,6 +21,9 @@ export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
     /** Where the scenario goes, without its extension. */
     readonly stem: string;
     readonly isDurable: boolean;
+    /** The file of the flows, if there are any. */
+    readonly flows: string | null;
+    readonly coverage: Coverage;
   };
 
 /** A program that keeps its data in files must also survive their errors. */
@@ -28,7 +31,8 @@ const KINDS_WITHOUT_SERVERS = [...DEFAULT_FAULTS, "disk-eio", "disk-full", "disk
 /** Faults begin at 3 s by default. */
 const STARTUP_MS_MAX = 2_500;
 
-export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }: DraftOptions): Draft {
+export function draftOf(looked: Looked, options: DraftOptions): Draft {
+  const { stem, env, setup, client, isDurable, flows, coverage } = options;
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
     if ("server" in host) return [name, withOutsideFiles(host, (file) => relative(folder, file))] as const;
@@ -42,22 +46,31 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
   const known = knownRequests(looked);
   const requestsWith = (isWanted: (known: Known) => boolean): Draft["failing"] =>
     Object.fromEntries(known.filter((each) => isWanted(each.known)).map(({ f, request }) => [f, request]));
+  const inFlows = new Set(looked.replayed.flatMap(({ flow }) => flow.steps.map(routeOfStep)));
   const written = isDurable ? known.find((each) => each.known.keeps !== null) : undefined;
   return {
     application: {
       name: wordsOf(path.basename(stem)),
       hosts: Object.fromEntries(hosts),
-      requests: client === null ? requestsWith(isWorking) : clientOperations(looked.operations),
+      requests:
+        client === null
+          ? requestsWith(
+              ({ isAlone, route }) => isAlone && (flows === null || (!inFlows.has(route) && route.startsWith("GET "))),
+            )
+          : clientOperations(looked.operations),
+      ...(flows === null ? {} : { flows: relative(folder, flows) }),
+      ...(coverage.tested.size === 0 ? {} : { episodes: true }),
       ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
       longOutages: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
       ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
-      ...(client === null ? writeFloor(known) : {}),
+      ...(client === null ? writeFloor(coverage) : {}),
     },
     env,
-    failing: requestsWith((each) => !isWorking(each) && (isFailing(each) || each.method !== "GET")),
+    // If no write works, these are what the user can correct.
+    failing: requestsWith(({ isAccepted, method }) => coverage.tested.size === 0 && !isAccepted && method !== "GET"),
     missing: looked.missing,
     remembers:
       written === undefined
@@ -66,13 +79,9 @@ export function draftOf(looked: Looked, { stem, env, setup, client, isDurable }:
   };
 }
 
-function writeFloor(all: readonly { f: string; known: Known }[]): Pick<Draft["application"], "mustWrite" | "skipped"> {
-  const writes = all.filter(({ known }) => isWrite(known.method));
-  const skipped = writes
-    .filter(({ known }) => !isWorking(known))
-    .map(({ f, known }) => [f, `${known.status ?? "no response,"} ${responseOf(known)}`.trim()]);
-  if (writes.length === 0) return {};
-  return { mustWrite: true, ...(skipped.length === 0 ? {} : { skipped: Object.fromEntries(skipped) }) };
+function writeFloor({ tested, skipped }: Coverage): Pick<Draft["application"], "mustWrite" | "skipped"> {
+  if (tested.size + skipped.size === 0) return {};
+  return { mustWrite: true, ...(skipped.size === 0 ? {} : { skipped: Object.fromEntries(skipped) }) };
 }
 
 /** Where two programs have the same route, the first one gets it. */

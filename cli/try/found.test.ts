@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { failingAdvice, troubleLines, unservedLines } from "./found.ts";
+import { failuresOf } from "./coverage.ts";
+import { troubleLines, unservedLines } from "./found.ts";
 
 const looked = (more) => ({
   hosts: { api: { port: 80 } },
@@ -36,11 +37,11 @@ test.each([
 });
 
 test.each([
-  [{ status: 500, body: {} }, false],
-  [{ status: 500, hasParameters: true }, false],
-  [{ status: 500 }, true],
-  [{ status: null, body: {} }, true],
+  [{ status: 500, isGuessed: true }, false],
+  [{ status: 500, isGuessed: false }, true],
+  [{ status: null, isGuessed: false }, true],
+  [{ status: 400, isGuessed: false }, false],
 ])("the service is blamed for %j: %s", (request, isBlamed) => {
-  const spoken = { api: { speaks: "http", requests: [request] } };
-  expect(failingAdvice(looked({ spoken }), "a.mjs").includes("fix the service")).toBe(isBlamed);
+  const spoken = { api: { speaks: "http", requests: [request], crashes: [] } };
+  expect(failuresOf(looked({ spoken, replayed: [] })).length > 0).toBe(isBlamed);
 });

@@ -6,23 +6,20 @@ import type { Looked, ProgramHost } from "../../run/services/look/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
+import { commandToRecord, findFlows } from "../flows/find.ts";
+import { isRecorded } from "../flows/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "./clients.ts";
+import { coverageLines, coverageOf, failingLines, failuresOf, refusalLines, refusalOf } from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
 import { Environment } from "./environment.ts";
-import {
-  failingAdvice,
-  failingLines,
-  foundLines,
-  lacksWrites,
-  refusalLines,
-  troubleLines,
-  unservedLines,
-} from "./found.ts";
+import { FlowsFile } from "./flows-file.ts";
+import { addressesOf, foundLines, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
-import { outsideFilesOf } from "./outside.ts";
+import { guessAdvice, outsideFilesOf } from "./outside.ts";
+import { projectFilesOf } from "./project-files.ts";
 import { programsOf, relative } from "./programs.ts";
 import { existingFile, projectOf } from "./project.ts";
 import { scenarioText } from "./scenario-text.ts";
@@ -35,6 +32,7 @@ export type PrepareArguments = {
   readonly env: readonly string[];
   readonly setup: readonly string[];
   readonly files: readonly string[];
+  readonly flows?: readonly string[];
   readonly durable: boolean;
 };
 
@@ -42,8 +40,10 @@ export type Prepared = {
   /** Relative to the working directory. */
   readonly scenario: string;
   readonly retention: Looked["retention"];
-  /** A route fails without faults, and that has been printed. */
+  /** A route fails without faults, and no write route works. That has been printed, and nothing is left to test. */
   readonly isFailing: boolean;
+  /** The routes that fail without faults. They have been printed; the exit code must be 1 once the rest is tested. */
+  readonly failing: readonly string[];
   /** The application has write routes, and none of them accepted a guessed request. */
   readonly lacksWrites?: boolean;
 };
@@ -60,6 +60,10 @@ export function prepare(
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
   if (args.durable && given !== null)
     throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
+  if ((args.flows ?? []).length > 0 && (args.durable || given !== null))
+    throw new UsageError(
+      `--flows cannot be combined with ${args.durable ? "--durable" : "--client"}, which uses no flows.`,
+    );
   const steps = args.setup.map((file) => existingFile(file, "Pass --setup a script or an .sql file."));
   const flagged = pairs("--env", args.env);
   const environment = new Environment(project.root, flagged);
@@ -73,13 +77,29 @@ export function prepare(
   const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
   if (entries.length + steps.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
-    return { scenario, retention: null, isFailing: false };
+    return { scenario, retention: null, isFailing: false, failing: [] };
   }
   if (!isRepeated) say(environment.notices);
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
+  const flowsFile = new FlowsFile(stem);
+  // The writes of a flow would pass for lost ones in the check of --durable.
+  const usesFlows = given === null && !args.durable;
+  const imported = usesFlows ? findFlows(project.root, args.flows) : { flows: [], notices: [] };
+  if (!isRepeated) say(imported.notices);
+  const known = {
+    ...(usesFlows ? { flows: flowsFile.with(imported.flows) } : {}),
+    ...(given === null ? projectFilesOf(project.root) : {}),
+  };
   const look = (setup: Setup): Looked => {
-    const request = { programs, ...setup, client: given, engine: choice.engine, outside: outsideFilesOf(project.root) };
+    const request = {
+      programs,
+      ...setup,
+      ...known,
+      client: given,
+      engine: choice.engine,
+      outside: outsideFilesOf(project.root),
+    };
     const found = (isNumbered ? lookAtNumbered : lookAt)(request);
     if (!("refusal" in found)) return found;
     choice.fallBack(found.refusal);
@@ -94,34 +114,65 @@ export function prepare(
     say(engine);
     throw new UsageError([...troubleLines(looked), ...advice].join("\n"));
   }
-  say([...foundLines(looked), ...engine]);
+  const coverage = coverageOf(looked, usesFlows);
+  const tests =
+    usesFlows && !flowsFile.own.some(isRecorded) && coverage.skipped.size > 0 ? commandToRecord(project.root) : null;
+  const record = tests === null ? null : terminal.command(`record -- ${tests}`);
+  say([...foundLines(looked, coverage), ...coverageLines(looked, coverage, record), ...engine]);
+  const flows = flowsFile.flowsAfter(looked.replayed);
+  const hasWrites = coverage.tested.size > 0;
 
   const generated = given === null ? generatedClient(looked) : null;
   const client = generated === null ? given : own;
   const operations = generated === null ? looked.operations : [{ f: "connect" }];
-  const draft = draftOf({ ...looked, operations }, { stem, env, setup, client, isDurable: args.durable });
+  const draft = draftOf(
+    { ...looked, operations },
+    {
+      stem,
+      env,
+      setup,
+      client,
+      isDurable: args.durable,
+      coverage,
+      flows: hasWrites && usesFlows ? flowsFile.file : null,
+    },
+  );
   const texts = { [file]: scenarioText(draft), ...(generated === null ? {} : { [own]: generated }) };
   writeGenerated(texts);
   say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
+  if (usesFlows) say(flowsFile.write(flows));
 
   const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
   const unserved = unservedLines(looked);
   if (unserved.length > 0)
     throw new UsageError([...unserved, `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"));
   const refusals = refusalLines(looked);
-  if (refusals.length > 0)
+  if (refusals.length > 0 && !hasWrites)
     throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`].join("\n"));
-  const failing = failingLines(looked);
-  if (failing.length > 0) {
-    say([...failing, "", ...(advice.length > 0 ? advice : [`next: ${failingAdvice(looked, scenario)},`, `  ${then}`])]);
-    return { scenario, retention: null, isFailing: true };
+  say(refusals);
+  const failures = failuresOf(looked).filter((each) => refusalOf(each) === undefined);
+  const failing = failures.map(({ route }) => route);
+  const fix =
+    looked.missing.length > 0 ? `check whether the service needs ${addressesOf(looked)} for this` : guessAdvice(looked);
+  if (failures.length > 0)
+    say([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
+  else if (looked.tables.missing.length > 0) say(advice);
+  if (failures.length > 0 && !hasWrites) {
+    if (advice.length === 0) say([`next: ${fix ?? "fix the service"},`, `  ${then}`]);
+    return { scenario, retention: null, isFailing: true, failing };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
-  if (isHttp && Object.keys(draft.application.requests ?? {}).length === 0)
+  if (isHttp && !hasWrites && Object.keys(draft.application.requests ?? {}).length === 0)
     throw new UsageError(`No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`);
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
-  return { scenario, retention: looked.retention, isFailing: false, lacksWrites: lacksWrites(looked) };
+  return {
+    scenario,
+    retention: looked.retention,
+    isFailing: false,
+    failing,
+    lacksWrites: !hasWrites && coverage.skipped.size > 0,
+  };
 }
 
 /** The text of a client, if no program speaks HTTP and one listens on a port. */

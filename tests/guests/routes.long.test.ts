@@ -19,8 +19,8 @@ test.each([
     spoken: {
       api: {
         requests: [
-          { method: "POST", path: "/api/notes", body: { title: "$id" }, status: 201 },
-          { method: "DELETE", path: "/api/notes/1", status: 404 },
+          { route: "POST /api/notes", body: { title: "title$id" }, status: 201 },
+          { route: "DELETE /api/notes/:id", path: "/api/notes/1", status: 404 },
         ],
       },
     },

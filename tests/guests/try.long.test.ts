@@ -172,6 +172,7 @@ test("the verdict is unknown if every write is rejected, and lists the responses
     else response.end();
   }).listen(80)`);
   const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  expect(stdout).toContain("write routes: 0 of 1 tested; not tested:\n  POST /notes  401 Log in\n");
   expect(stdout).toMatch(/^unknown: .* no write succeeded \(skipped POST \/notes: 401 Log in\)/m);
   expect(stdout).toContain("next: correct the skipped requests in server.scenario.mjs");
   expect(fs.readFileSync(path.join(cwd, "server.scenario.mjs"), "utf8")).toContain("longOutages: true");

@@ -73,15 +73,18 @@ export class Findings {
   }
 
   /** The expiry times that Redis was given, then the longest timers of the programs. */
-  timeoutsOf({ control, timersMs }: Probe): number[] {
+  timeoutsOf(probe: Probe): number[] {
+    const { expiriesMs, timersMs } = probe;
     const within = (all: readonly number[], { min, max }: typeof EXPIRY_MS): number[] =>
       all
         .filter((ms) => ms >= min && ms <= max)
         .map((ms) => Number(ms.toPrecision(2)))
         .sort((x, y) => y - x);
-    const logged = control.world.prints.filter(({ host }) => this.#servers.has(host ?? ""));
-    const expiries = logged.map(({ text }) => Number(/^A key expires after (\d+) ms/.exec(text)?.[1]));
-    return [...new Set([...within(expiries, EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(0, TIMEOUTS_MAX);
+    probe.takePrints();
+    return [...new Set([...within([...expiriesMs], EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(
+      0,
+      TIMEOUTS_MAX,
+    );
   }
 
   /** Returns whether a program has opened its first database. Throws UsageError if two hosts have opened the same one. */

@@ -6,43 +6,48 @@ import * as fs from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { withNodeEngine } from "../../../runtime/engine.ts";
 import { UsageError } from "../../../runtime/errors.ts";
-import { guest } from "../../../runtime/guests/guest.ts";
 import { programOf } from "../../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../../runtime/guests/realm.ts";
-import { POSTGRES, SQL_ENGINE } from "../../../runtime/undecided.ts";
+import { POSTGRES, SQL_ENGINE, type Undecided } from "../../../runtime/undecided.ts";
 import type { Program } from "../../../sim/host.ts";
 import { fileOf, isServer, type ProgramHost, sqliteHostOf, sqlServerOf } from "../definition.ts";
-import { candidatesOf } from "./candidates.ts";
+import { callerOf, onClient } from "./discovery/caller.ts";
+import { speaksOf } from "./discovery/discover.ts";
+import { Sources } from "./discovery/sources.ts";
 import { Findings } from "./findings.ts";
-import type { Known, Looked, LookRequest, Refused, Spoken } from "./looked.ts";
+import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
 import { Probe } from "./probe.ts";
+import { type Booted, replayAll } from "./replays.ts";
 
 const ROUNDS_MAX = 12;
-/** Every request has its own timeout, far within this. */
-const ASKING_US = 3_600_000_000;
 /** Workers get this long for what the requests have queued. */
 const WORKING_US = 3_000_000;
 const PRINTED_MAX = 8;
-const ASKS = new URL(`./asks.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url);
 
 export async function look(request: LookRequest): Promise<Looked | Refused> {
   const findings = new Findings(request);
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const hosts = findings.hosts();
     // Until a program has connected to one, there is no server for SQL.
-    const hasSql = (sqlServerOf(hosts) ?? sqliteHostOf(hosts)) !== undefined;
+    const hasSql = (sqlServerOf(findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
-    const looked = await withNodeEngine({}, async (engine) => {
-      const probe = new Probe(engine, hosts, setup, findings.unserved);
-      const found = await lookOnce(probe, findings, request);
-      if (probe.refusal === null) return found;
-      const { property, cause, remedy } = probe.refusal;
+    let refusal = null as Undecided | null;
+    const booted: Booted = (task) =>
+      withNodeEngine({}, async (engine) => {
+        const probe = new Probe(engine, findings.hosts(), setup, findings.unserved);
+        await probe.start();
+        const isNew = findings.learn(probe);
+        const found = isNew ? null : await task(probe);
+        refusal ??= probe.refusal;
+        return refusal !== null || isNew || findings.learn(probe) ? null : found;
+      });
+    const looked = await withFlows(await booted((probe) => lookOnce(probe, findings, request)), request, booted);
+    if (refusal !== null) {
+      const { property, cause, remedy } = refusal;
       // Only Postgres has other engines to fall back on.
       if (property !== POSTGRES && property !== SQL_ENGINE) throw new UsageError(`${cause}.\n${remedy}`);
       return { refusal: cause };
-    });
-    if (looked !== null && "refusal" in looked) return looked;
+    }
     if (looked?.trouble === null && setup.length < request.setup.length)
       throw new UsageError(
         "--setup names an .sql file, but no program connected to Postgres or MySQL, or opened SQLite.",
@@ -52,10 +57,14 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
 }
 
-/** Null if a program has connected to a new address. */
-async function lookOnce(probe: Probe, findings: Findings, { client }: LookRequest): Promise<Looked | null> {
-  await probe.start();
-  if (findings.learn(probe)) return null;
+async function withFlows(looked: Looked | null, { flows }: LookRequest, booted: Booted): Promise<Looked | null> {
+  if (looked?.trouble !== null || flows === undefined) return looked;
+  const replayed = await replayAll(flows, looked, booted);
+  return replayed === null ? null : { ...looked, replayed };
+}
+
+async function lookOnce(probe: Probe, findings: Findings, request: LookRequest): Promise<Looked> {
+  const { client } = request;
   const { trouble, layout, control } = probe;
   const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
   const printed = control.world.prints
@@ -64,16 +73,16 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
   const operations = client === null ? null : await operationsOf(probe, client);
   const spoken: { [program: string]: Spoken } = {};
   for (const [group, ports] of probe.ports) {
-    const best = client === null && trouble === null ? await askPorts(probe, group, ports) : null;
+    const best = client === null && trouble === null ? await askPorts(probe, group, ports, request) : null;
     findings.setPort(group, best?.port ?? Math.min(...ports));
     if (best !== null) spoken[group] = best.spoken;
   }
   await probe.runWhile(WORKING_US, () => trouble === null);
-  if (findings.learn(probe)) return null;
   const timeoutsMs = findings.timeoutsOf(probe);
   return {
     hosts: findings.hosts(),
     spoken,
+    replayed: [],
     missing: findings.missing,
     outside: Object.fromEntries(probe.outside?.sources ?? []),
     tables: probe.tables.found,
@@ -82,7 +91,9 @@ async function lookOnce(probe: Probe, findings: Findings, { client }: LookReques
     startupMs: Math.ceil(probe.readyUs / 1000),
     // The emulators' data would pass for growth.
     retention:
-      layout.nodes.some(({ definition }) => isServer(definition)) || sqliteHostOf(findings.hosts()) !== undefined
+      layout.nodes.some(({ definition }) => isServer(definition)) ||
+      sqliteHostOf(findings.hosts()) !== undefined ||
+      probe.strays.size > 0
         ? null
         : await retentionOf(probe, findings, spoken),
     trouble: trouble ?? probe.idleness,
@@ -96,62 +107,44 @@ async function askPorts(
   probe: Probe,
   group: string,
   ports: ReadonlySet<number>,
+  request: LookRequest,
 ): Promise<{ readonly port: number; readonly spoken: Spoken } | null> {
   const found: { port: number; spoken: Spoken }[] = [];
   for (const port of [...ports].sort((x, y) => x - y)) {
-    const spoken = await ask(probe, group, port);
+    const spoken = await ask(probe, group, port, request);
     if (spoken?.speaks === "http") return { port, spoken };
     if (spoken !== null) found.push({ port, spoken });
   }
   return found.find(({ spoken }) => spoken.speaks === "websocket") ?? found[0] ?? null;
 }
 
-async function ask(probe: Probe, group: string, port: number): Promise<Spoken | null> {
-  const { control, layout } = probe;
+async function ask(probe: Probe, group: string, port: number, request: LookRequest): Promise<Spoken | null> {
+  const { layout } = probe;
   const { name: host, definition } = layout.replicasOf(group)[0]!;
-  const { entry, root } = definition as ProgramHost;
+  const { entry, root, env = {} } = definition as ProgramHost;
   const { files, project } = programOf(entry, root);
   const census = probe.censuses.get(host)!; // the program has listened
   const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
   const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
-  const candidates = candidatesOf(
-    sources.map((file) => fs.readFileSync(file, "utf8")),
-    census.routes(),
+  const scripts = request.setup.map(fileOf).filter((file) => !file.includes("node_modules"));
+  const texts = [...new Set([...sources, ...scripts, ...(request.seeds ?? [])])].map((file) =>
+    fs.readFileSync(file, "utf8"),
   );
-  const name = `c${control.hosts.length}`;
-  const options = { argv: [JSON.stringify({ host, port, candidates })], dns: layout.dns };
-  control.addHost({ name, program: guest(ASKS, options), isSupervised: false });
-  control.boot(name, true);
-  await probe.runWhile(ASKING_US, () => control.stateOf(name) === "up");
-  const line = control.world.prints.find((print) => print.host === name && print.text.startsWith("{"));
-  const spoken = line === undefined ? null : (JSON.parse(line.text) as Spoken);
-  if (spoken?.speaks !== "http") return spoken;
-  const withLog = (known: Known): Known =>
-    (known.status ?? 500) < 500 ? known : { ...known, log: logDuring(probe, name, `${known.method} ${known.path}`) };
-  return { ...spoken, requests: spoken.requests.map(withLog) };
-}
-
-/** What the hosts printed, and the error that ended one, between the client's line for a request and its next line. */
-function logDuring({ control }: Probe, client: string, request: string): readonly string[] {
-  const { prints, properties } = control.world;
-  const from = prints.findIndex(({ host, text }) => host === client && text.trim() === request);
-  const to = prints.findIndex(({ host }, i) => i > from && host === client);
-  const isDuring = ({ timeUs }: { readonly timeUs: number }): boolean =>
-    timeUs >= (prints[from]?.timeUs ?? 0) && timeUs <= (prints[to]?.timeUs ?? 0);
-  const crashes = properties.uncaught
-    .filter(isDuring)
-    .flatMap(({ host, error }) => `Uncaught ${error}`.split("\n").map((text) => ({ host, text })));
-  const exits = properties.violations.filter(isDuring).map(({ host, details }) => ({ host, text: String(details) }));
-  return [...prints.slice(from + 1, to), ...crashes, ...exits]
-    .slice(0, PRINTED_MAX)
-    .map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
+  const service = {
+    sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
+    declared: census.routes(),
+    documents: request.documents ?? [],
+  };
+  return onClient(probe, (client) =>
+    speaksOf(client, { host, port }, callerOf(probe, client, { host, port }), service),
+  );
 }
 
 /** Other methods have the right to keep something. */
 async function retentionOf(probe: Probe, findings: Findings, spoken: Looked["spoken"]): Promise<Looked["retention"]> {
   const [group, http] = Object.entries(spoken).find(([, { speaks }]) => speaks === "http") ?? [];
   if (http?.speaks !== "http") return [];
-  const reads = http.requests.filter(({ method, status }) => method === "GET" && status !== null && status < 400);
+  const reads = http.requests.filter(({ method, isAlone }) => method === "GET" && isAlone);
   const address = {
     host: probe.layout.replicasOf(group!)[0]!.name,
     port: (findings.hosts()[group!] as ProgramHost).port!,

@@ -4,6 +4,7 @@ import type { PostgresEngine } from "../../../runtime/guests/index.ts";
 import type { Application, ProgramHost, SetupStep } from "../definition.ts";
 import type { OutsideOptions } from "../outside/call.ts";
 import type { Source } from "../outside/responder.ts";
+import type { Flow, Step } from "../flows/flow.ts";
 
 export type { Application, ProgramHost, Request, SetupStep } from "../definition.ts";
 export type { PostgresEngine };
@@ -21,29 +22,51 @@ export {
 /** What a GET of the same path shows of what was written: the last of it, or all. */
 export type Keeps = "last" | "all";
 
-/** A request that the service knows, with the body that worked best. */
-export type Known = {
+/** What a request has got. */
+export type Answer = {
+  /** Such as "PUT /articles/:slug". */
+  readonly route: string;
   readonly method: string;
   readonly path: string;
-  readonly headers?: { readonly [name: string]: string };
-  readonly body?: PlainJson;
-  /** The path has a guessed value in the place of a parameter. */
-  readonly hasParameters?: true;
   /** Null: it gave no response. */
   readonly status: number | null;
   /** The start of the response, or the network error. */
   readonly text: string;
-  readonly keeps: Keeps | null;
-  /** A repetition with the same key gets the same response, and another key another one. */
-  readonly isIdempotent: boolean;
   /** What the hosts printed during a request that failed. */
   readonly log?: readonly string[];
 };
 
+/** A route that the service has, with the request that worked best. */
+export type Known = Answer & {
+  readonly headers?: { readonly [name: string]: string };
+  readonly body?: PlainJson;
+  /** A failure may be the fault of a guessed parameter or body, or of a missing login. */
+  readonly isGuessed: boolean;
+  readonly isAccepted: boolean;
+  /** It is accepted without a login, and takes nothing from an earlier response. */
+  readonly isAlone: boolean;
+  readonly keeps: Keeps | null;
+  /** A repetition with the same key gets the same response, and another key another one. */
+  readonly isIdempotent: boolean;
+};
+
 export type Spoken =
-  | { readonly speaks: "http"; readonly requests: readonly Known[] }
+  | {
+      readonly speaks: "http";
+      readonly requests: readonly Known[];
+      /** The requests that ended a program, at most one for each route. */
+      readonly crashes: readonly Known[];
+      /** The discovered flow, before its replay. */
+      readonly steps: readonly Step[];
+    }
   | { readonly speaks: "websocket" }
   | { readonly speaks: "tcp" };
+
+/** A step that did not get its status. It is not sent if one of its references has no value. */
+export type Dropped = Answer & { readonly isSent: boolean; readonly isCrash: boolean };
+
+/** `flow` has the steps that work in a new boot, each with its route and status. */
+export type Replayed = { readonly flow: Flow; readonly dropped: readonly Dropped[] };
 
 export type Retention = {
   readonly path: string;
@@ -66,6 +89,12 @@ export type LookRequest = {
   readonly engine: PostgresEngine;
   /** The files from which outside services answer. */
   readonly outside?: Omit<OutsideOptions, "handler" | "guesses">;
+  /** The flows that the project has. Without this field, no flow is replayed. */
+  readonly flows?: readonly Flow[];
+  /** Its OpenAPI documents. */
+  readonly documents?: readonly unknown[];
+  /** The files that may tell of accounts in its seeds. */
+  readonly seeds?: readonly string[];
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
@@ -87,6 +116,8 @@ export type Looked = {
   readonly hosts: Application["hosts"];
   /** What the port of each program speaks; absent for a worker, or where nothing was asked. */
   readonly spoken: { readonly [program: string]: Spoken };
+  /** The flows of the request, in order, and then the discovered ones. Empty if no program speaks HTTP. */
+  readonly replayed: readonly Replayed[];
   readonly missing: readonly Missing[];
   /** The calls to outside services, each with the source of its response. */
   readonly outside?: { readonly [call: string]: Source };

@@ -9,6 +9,7 @@ import type { Address, Host, Net, Program } from "../../../sim/host.ts";
 import { isHandshake } from "../../traffic/tls.ts";
 import { hostWith } from "../connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
+import { fromNewAddress } from "../episodes/tap.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../supervisor.ts";
 import { templateOf } from "../template.ts";
@@ -19,6 +20,8 @@ import { TableCensus } from "./tables.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
+
+type Line = { readonly host: string | null; readonly text: string };
 
 const EVENTS_MAX = 2_000_000;
 const SUPERVISOR_US = 100_000;
@@ -39,6 +42,8 @@ export class Probe {
   /** The ports that each program listens on. */
   readonly ports: Map<string, Set<number>> = new Map();
   readonly timersMs: Set<number> = new Set();
+  /** Those that Redis was given, as far as `takePrints` has seen. */
+  readonly expiriesMs: Set<number> = new Set();
   /** Of the latest boot of each host. */
   readonly censuses: Map<string, Census> = new Map();
   readonly tables: TableCensus = new TableCensus();
@@ -49,6 +54,7 @@ export class Probe {
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
   readonly #stepCount: number;
+  #accepted = 0;
   #strayUs = Number.POSITIVE_INFINITY;
 
   /** Connections to the addresses in `missing` fail as they will in the scenario. */
@@ -125,6 +131,27 @@ export class Probe {
     return `In ${seconds} s no program listened on a port, connected to a server or wrote a file, so there is nothing to test.`;
   }
 
+  /** What the hosts have printed since the last call. The world keeps only so many lines. */
+  takePrints(): Line[] {
+    const prints = this.control.world.prints.splice(0);
+    for (const { text } of prints) {
+      const expiry = /^A key expires after (\d+) ms/.exec(text)?.[1];
+      if (expiry !== undefined) this.expiriesMs.add(Number(expiry));
+    }
+    return prints.filter(({ text }) => !text.startsWith("A key expires"));
+  }
+
+  /** The uncaught errors and exits since the last call. They no longer count as `trouble`. */
+  takeEnds(): Line[] {
+    const { uncaught, violations } = this.control.world.properties;
+    return [
+      ...uncaught
+        .splice(0)
+        .flatMap(({ host, error }) => `Uncaught ${error}`.split("\n").map((text) => ({ host, text }))),
+      ...violations.splice(0).map(({ host, details }) => ({ host, text: String(details) })),
+    ];
+  }
+
   async start(): Promise<void> {
     const { control, layout } = this;
     await this.runWhile(START_US_MAX, () => this.trouble === null && !this.#supervisor.isReady);
@@ -146,7 +173,11 @@ export class Probe {
     return {
       ...net,
       listen: (port, accept, options) => {
-        const listener = net.listen(port, accept, options);
+        const listener = net.listen(
+          port,
+          (connection) => accept(fromNewAddress(connection, ++this.#accepted)),
+          options,
+        );
         if (!this.ports.has(group)) this.readyUs = this.control.nowUs;
         this.ports.set(group, (this.ports.get(group) ?? new Set()).add(listener.address.port));
         return listener;

@@ -7,12 +7,14 @@ import type { Tables } from "./looked.ts";
 const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."`$]+)/gi;
 const EXTENSION = /\bCREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w"-]+)/gi;
 const ABSENCE = /(?<=(?:^|; )ERROR (?:42P01: relation "|1146: Table '))([^"']+)["'] does(?: not|n't) exist/g;
+const ERRORS_MAX = 10;
 
 export class TableCensus {
   readonly extensions: Set<string> = new Set();
   readonly #created: Set<string> = new Set();
   readonly #missed: Set<string> = new Set();
   #error: string | null = null;
+  readonly #errors: string[] = [];
 
   /** A program may look for a table, fail, and then create it. */
   get found(): Tables {
@@ -27,6 +29,12 @@ export class TableCensus {
     if (!outcome.startsWith("ERROR")) addNames(this.#created, text.replace(/[[\]]/g, '"'), CREATION);
     addNames(this.#missed, outcome, /^ERROR \w+: no such table: (\S+)/g);
     this.#error = /^ERROR \w+: (.*)/.exec(outcome)?.[1] ?? this.#error;
+    if (outcome.startsWith("ERROR") && this.#errors.length < ERRORS_MAX) this.#errors.push(outcome);
+  }
+
+  /** Those since the last call, as "ERROR 23502: …". */
+  takeErrors(): string[] {
+    return this.#errors.splice(0);
   }
 
   watched(net: Net): Net {
@@ -45,6 +53,7 @@ export class TableCensus {
       const onRead = (bytes: Uint8Array): void => {
         for (const text of (decode("", to, bytes)?.["responses"] ?? []) as readonly string[]) {
           addNames(this.#missed, text, ABSENCE);
+          if (this.#errors.length < ERRORS_MAX) this.#errors.push(...(text.match(/(?<=^|; )ERROR \w{4,5}: .*/) ?? []));
           this.#error = /(?:^|; )ERROR \w{4,5}: (.*)/.exec(text)?.[1] ?? this.#error;
         }
       };

@@ -1,0 +1,166 @@
+/** Which routes are tested, which are not, and which fail without any fault, as the user sees it. */
+import { methodOf, routeOfStep } from "../../run/services/flows/flow.ts";
+import { type Answer, isWrite, type Known, type Looked } from "../../run/services/look/looked.ts";
+import { escapeControls } from "../../runtime/printable.ts";
+import { counted } from "../report/style.ts";
+
+/** A request that fails without any fault. */
+export type Failure = Answer & Partial<Pick<Known, "body">> & { readonly isCrash: boolean };
+
+export type Coverage = {
+  /** The status of each write route that is tested. */
+  readonly tested: ReadonlyMap<string, number>;
+  /** The response of each other one. */
+  readonly skipped: ReadonlyMap<string, string>;
+};
+
+type Probed = Pick<Looked, "spoken" | "replayed">;
+
+const RESPONSE_CHARS_MAX = 90;
+/** More are only counted. */
+const READS_SHOWN_MAX = 6;
+const SKIPPED_SHOWN_MAX = 12;
+const FLOWS_SHOWN_MAX = 5;
+const FAILURES_SHOWN_MAX = 5;
+const REFUSAL = /\bGuestError: (.*)/;
+
+export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[] {
+  return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
+}
+
+/** Without flows, the requests that need no other are tested. */
+export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
+  const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter((step) => isWrite(methodOf(step)));
+  // A test may expect a refusal.
+  const done = steps.filter(({ status }) => status! < 400);
+  const alone = requestsOf(looked).filter(({ isAlone, method }) => !usesFlows && isAlone && isWrite(method));
+  const tested = new Map([
+    ...done.map((step) => [routeOfStep(step), step.status!] as const),
+    ...alone.map(({ route, status }) => [route, status!] as const),
+  ]);
+  const dropped = looked.replayed.flatMap((each) => each.dropped);
+  const crashes = failuresOf(looked).filter(({ isCrash }) => isCrash);
+  const skipped = requestsOf(looked)
+    .filter(({ method, route }) => isWrite(method) && !tested.has(route))
+    .map((known): [string, string] => {
+      const again = dropped.findLast(({ route }) => route === known.route);
+      if (known.isAccepted && again !== undefined) return [known.route, `in a new boot: ${responseOf(again)}`];
+      if (known.isAccepted && !usesFlows) return [known.route, "it needs a flow, and --durable uses none"];
+      const isCrash = (known.status ?? 0) < 400 && crashes.some(({ route }) => route === known.route);
+      return [known.route, isCrash ? "it ends the program" : responseOf(known)];
+    });
+  return { tested, skipped: new Map(skipped) };
+}
+
+/** The routes of one port. */
+export function routeLines(requests: readonly Known[], { tested }: Coverage): string[] {
+  const reads = requests.filter(({ method }) => !isWrite(method));
+  const isShort = reads.length <= READS_SHOWN_MAX;
+  const shown = requests.filter(({ method, route }) => (isWrite(method) ? tested.has(route) : isShort));
+  const width = Math.max(...shown.map(({ route }) => route.length));
+  const lines = shown.map((known) => {
+    const { route, path, status, keeps, isIdempotent } = known;
+    const notes = [...(keeps === null ? [] : [`read back by GET ${path}`]), ...(isIdempotent ? ["idempotent"] : [])];
+    return [
+      "",
+      route.padEnd(width),
+      tested.get(route) ?? (known.isAccepted ? status : responseOf(known)),
+      ...notes,
+    ].join("  ");
+  });
+  const working = reads.filter(({ isAccepted }) => isAccepted).length;
+  return [...(isShort ? [] : [`  ${working} of ${reads.length} GET routes work`]), ...lines];
+}
+
+/** `record` is the command that records the project's tests; null if it has none, or they have been recorded. */
+export function coverageLines(looked: Probed, { tested, skipped }: Coverage, record: string | null): string[] {
+  const total = tested.size + skipped.size;
+  const pruned = looked.replayed.filter(({ dropped }) => dropped.length > 0);
+  const flows = pruned.slice(0, FLOWS_SHOWN_MAX).map(({ flow, dropped }) => {
+    const { name, steps } = flow;
+    const first = `${dropped[0]!.route}: ${responseOf(dropped[0]!)}`;
+    return escapeControls(
+      `flow ${name}: ${steps.length} of ${counted(steps.length + dropped.length, "step")} work in a new boot (${first})`,
+    );
+  });
+  return [
+    ...flows,
+    ...(pruned.length > flows.length ? [`${counted(pruned.length - flows.length, "other flow")} also lost steps`] : []),
+    ...(total === 0
+      ? []
+      : [`write routes: ${tested.size} of ${total} tested${skipped.size === 0 ? "" : "; not tested:"}`]),
+    ...skippedLines(skipped),
+    ...(skipped.size === 0 || record === null
+      ? []
+      : [`The project's tests may reach more. To use their requests, run ${record}`]),
+  ];
+}
+
+/** If they are many, those with the same response share a line. The scenario lists them all. */
+function skippedLines(skipped: Coverage["skipped"]): string[] {
+  const groups = new Map<string, string[]>();
+  for (const [route, why] of skipped) {
+    const key = skipped.size > SKIPPED_SHOWN_MAX ? why : route;
+    groups.set(key, [...(groups.get(key) ?? []), route]);
+  }
+  const rows = [...groups.values()].map(([first, ...others]) => ({
+    routes: others.length === 0 ? first! : `${first} and ${others.length} more`,
+    why: skipped.get(first!),
+  }));
+  const width = Math.max(...rows.map(({ routes }) => routes.length));
+  return rows.map(({ routes, why }) => `  ${routes.padEnd(width)}  ${why}`);
+}
+
+/** Crashes, and the 5xx statuses and silences of requests without a guessed part. One for each route. */
+export function failuresOf(looked: Probed): Failure[] {
+  const crashes = Object.values(looked.spoken).flatMap((each) => (each.speaks === "http" ? each.crashes : []));
+  const errors = requestsOf(looked).filter(({ status, isGuessed }) => (status ?? 500) >= 500 && !isGuessed);
+  const all = [
+    ...crashes.map((each) => ({ ...each, isCrash: true })),
+    ...looked.replayed.flatMap(({ dropped }) => dropped.filter(({ isCrash }) => isCrash)),
+    ...errors.map((each) => ({ ...each, isCrash: false })),
+  ];
+  return all.filter(({ route }, i) => all.findIndex((other) => other.route === route) === i);
+}
+
+/** The request, the response and the log of each. */
+export function failingLines(failures: readonly Failure[]): string[] {
+  const rest = failures.slice(FAILURES_SHOWN_MAX).map(({ route }) => route);
+  return [
+    ...failures
+      .slice(0, FAILURES_SHOWN_MAX)
+      .flatMap(({ method, path, body, status, text, log = [], isCrash }) => [
+        "",
+        `${method} ${path} ${isCrash ? "ends the program" : "fails"} without any fault`,
+        ...(body === undefined ? [] : [`  guessed body: ${JSON.stringify(body)}`]),
+        `  response: ${status ?? "none,"} ${text.replace(/\s+/g, " ")}`,
+        ...(log.length === 0 ? ["  the log has nothing about it"] : ["  log:", ...log.map((line) => `    ${line}`)]),
+      ]),
+    ...(rest.length === 0 ? [] : ["", `These also fail: ${rest.join(", ")}`]),
+  ];
+}
+
+/** What Seedbed cannot run for this request, such as a native add-on. Such a failure is not the service's. */
+export function refusalOf({ log = [] }: Answer): string | undefined {
+  return REFUSAL.exec(log.join("\n"))?.[1];
+}
+
+/** One line for each cause. */
+export function refusalLines(looked: Probed): string[] {
+  const refusals = [...failuresOf(looked), ...requestsOf(looked)].flatMap((each) => {
+    const refusal = refusalOf(each);
+    return refusal === undefined ? [] : [[refusal, `${each.method} ${each.path} fails. ${refusal}`] as const];
+  });
+  return [...new Map(refusals.toReversed()).values()];
+}
+
+/** The status and the message of a response, on one line. */
+function responseOf({ status, text }: Answer): string {
+  const messages = [
+    ...text.matchAll(/"(?:messages?|msg|errors?|errorMessage|detail|body)":\s*\[?\s*"((?:[^"\\]|\\.)+)"/g),
+  ].map(([, each]) => each!);
+  const longest = messages.sort((x, y) => y.length - x.length)[0]?.replaceAll('\\"', '"');
+  const page = /<pre>(.*?)(?:<br>|<\/pre>)/s.exec(text)?.[1];
+  const message = (longest ?? page ?? text).replace(/\s+/g, " ").trim().slice(0, RESPONSE_CHARS_MAX);
+  return escapeControls(`${status ?? ""} ${message}`.trim());
+}

@@ -1,0 +1,79 @@
+/** What each route is for, judged by its method and path, and the order in which such requests work. */
+import { parametersOf, type Route, resourceOf } from "./routes.ts";
+
+export type Role =
+  | "read"
+  | "sign-up"
+  | "login"
+  | "create"
+  | "update"
+  /** Such as a like, a payment or a request for a new password. */
+  | "action"
+  | "delete"
+  | "refresh"
+  | "credentials"
+  | "logout"
+  | "delete-account";
+
+const SOCIAL = /google|facebook|apple|github|twitter|oauth|saml|sso|magic/;
+const ACCOUNT = /^(?:user|me|profile|account|self|auth)$/;
+const ACTION =
+  /(?:^|[/_-])(?:un\w+|cancel|refund|close|archive|ban|block|reject|revoke|complete|finish|checkout|withdraw\w*|transfers?|forgot|reset|verify|confirm|resend|clear|release|return)(?:$|[/_-])/;
+/** These undo or end something, and so follow the other actions. */
+const ENDING =
+  /(?:^|[/_-])(?:un[a-z]+|cancel|refund|close|archive|ban|block|reject|revoke|clear|release|return)(?:$|[/_-])/;
+const ROLES: readonly Role[] = [
+  ...(["sign-up", "login", "create", "read", "update", "action", "delete"] as const),
+  ...(["refresh", "credentials", "logout", "delete-account"] as const),
+];
+
+export function roleOf({ method, path: given }: Pick<Route, "method" | "path">): Role {
+  const path = given.toLowerCase().replace(/\/$/, "");
+  const isPlain = !path.includes(":");
+  if (/log-?_?out|sign-?_?out/.test(path) || (method === "DELETE" && /\/sessions?$/.test(path))) return "logout";
+  if (method === "GET") return "read";
+  if (method === "DELETE" || /\/(?:delete|remove|destroy)(?:\/:\w+)?$/.test(path))
+    return ACCOUNT.test(resourceOf(path)) && !/accounts\/:/.test(path) ? "delete-account" : "delete";
+  if (/refresh/.test(path)) return "refresh";
+  if (
+    /(?:change|update)[-_/]?(?:password|email)|(?:me|user|profile|account|:\w+)\/(?:password|email)$|password[-_/]?(?:change|update)/.test(
+      path,
+    )
+  )
+    return "credentials";
+  if (method !== "POST") return ENDING.test(path) ? "action" : "update";
+  if (
+    isPlain &&
+    /\/(?:sign[-_]?up|register|registrations?|(?:create|setup)[-_]?admin)(?:\/(?:email|local|user))?$/.test(path)
+  )
+    return "sign-up";
+  if (
+    isPlain &&
+    /\/(?:log[-_]?in|sign[-_]?in|authenticate|auth|sessions?|(?:auth\/|access[-_]?)?tokens?)(?:\/(?:email|local|password))?$/.test(
+      path,
+    ) &&
+    !SOCIAL.test(path)
+  )
+    return "login";
+  return ACTION.test(path) || /:\w+(?:\/\w*[^s/])?$/.test(path) ? "action" : "create";
+}
+
+/** Parents are created before their children, and deleted after them. Otherwise the order of the declarations stays. */
+export function ordered<R extends Pick<Route, "method" | "path">>(routes: readonly R[]): R[] {
+  const keyOf = (route: R): number[] => {
+    const [role, depth] = [roleOf(route), parametersOf(route.path).length];
+    const index = routes.indexOf(route);
+    // Later resources tend to refer to earlier ones. What deletes all of a kind comes last.
+    if (role === "delete") return [ROLES.indexOf(role), -depth, -route.path.split("/").length, -index];
+    if (role === "delete-account") return [ROLES.indexOf(role), -depth, 0, index];
+    return [ROLES.indexOf(role), role === "action" ? Number(ENDING.test(route.path)) : depth, 0, index];
+  };
+  const keys = new Map(routes.map((route) => [route, keyOf(route)]));
+  return routes.toSorted(
+    (x, y) =>
+      keys
+        .get(x)!
+        .map((key, i) => key - keys.get(y)![i]!)
+        .find((each) => each !== 0) ?? 0,
+  );
+}
