@@ -80,3 +80,37 @@ test.each([
   const { code, stdout, stderr } = await record(words);
   expect([code, stdout + stderr, fs.existsSync(file)]).toEqual([expected, expect.stringContaining(message), false]);
 });
+
+/** The outside service is a server of this process, to which every name leads. */
+const CALLER = `const http = require("node:http");
+const server = require("node:net").createServer((socket) => socket.once("data", () => {
+  const body = '{"id":"ch_3Nx7Qa2eZvKYlo2C","client_secret":"hunter2hunter2"}';
+  socket.end("HTTP/1.1 200 OK\\r\\ncontent-type: application/json\\r\\nconnection: close\\r\\n\\r\\n" + body);
+})).listen(0, "127.0.0.1", async () => {
+  require("node:dns").lookup = (_, { all }, done) => setImmediate(done, null, all ? [{ address: "127.0.0.1", family: 4 }] : "127.0.0.1", 4);
+  const base = "http://pay.example:" + server.address().port;
+  await (await fetch(base + "/charges?api_key=hunter3hunter3", { method: "POST", body: new URLSearchParams({ amount: "5" }) })).json();
+  http.request(base + "/hooks/T0aB9xQ2mZ7kLp4Rw8Yc", { method: "POST", headers: { "content-type": "application/json" } }, (response) =>
+    response.resume().on("end", () => server.close()),
+  ).end('{"text":"hi"}');
+});`;
+
+test("record keeps the responses of outside services without secrets, and never replaces one", async () => {
+  const { record, file } = project();
+  const outside = file.replace("flows", "outside");
+  fs.writeFileSync(path.join(path.dirname(file), "caller.cjs"), CALLER);
+  const edited = { request: "POST pay.example/hooks/*", body: "mine" };
+  fs.writeFileSync(outside, JSON.stringify({ format: 1, calls: [edited] }));
+  const { stdout } = await record(["node", "caller.cjs"]);
+  expect(stdout).toContain("2 calls to outside services\n  POST pay.example/charges\n  POST pay.example/hooks/*\n");
+  const text = fs.readFileSync(outside, "utf8");
+  expect(text).not.toContain("hunter");
+  expect(JSON.parse(text).calls).toMatchObject([
+    edited,
+    {
+      request: expect.stringMatching(/^POST pay.example\/charges\?api_key=/),
+      sent: { amount: "5" },
+      body: { id: "ch_3Nx7Qa2eZvKYlo2C" },
+    },
+  ]);
+});

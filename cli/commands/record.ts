@@ -8,6 +8,7 @@ import { type Flow, routeOfStep } from "../../run/services/flows/flow.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { shellPath, shellWord } from "../../runtime/shell.ts";
 import { isWrite } from "../flows/fields.ts";
+import { outsideCallsIn, outsideFileOf, writeOutside } from "../flows/outside.ts";
 import { recordedFlows, withUniqueNames } from "../flows/recorded.ts";
 import { exchangeOf, recordCommandLine } from "../flows/recording.ts";
 import { isUneditedRecording, stamped } from "../flows/stamp.ts";
@@ -43,6 +44,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
     throw new UsageError(`--out: there is no folder ${quoted(path.dirname(file))}.`);
   // A malformed file must not waste a run of the tests.
   flowsIn(file);
+  outsideCallsIn(outsideFileOf(file));
 
   const { end, isInterrupted, logs, isCut } = await recordCommandLine(words, root);
   if (isInterrupted || end === "SIGINT") {
@@ -66,6 +68,8 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   const isWritten = flows.length > 0 && (end === 0 || others.length === earlier.length);
   if (isWritten) say(write(file, others, flows));
   else if (earlier.length > 0) say([`${file} is unchanged`]);
+  const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
+  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf)));
   if (end !== 0) {
     const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
     say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);

@@ -13,10 +13,10 @@ export type Message = {
 };
 
 export type LogLine = {
-  /** The application received the request. */
-  readonly kind: "incoming";
+  /** Whether the application received the request, or sent it to an outside service. */
+  readonly kind: "incoming" | "outgoing";
   readonly method: string;
-  /** The path and the query. */
+  /** The path and the query. That of an outgoing request begins with its host. */
   readonly target: string;
   readonly request: Message;
   readonly status: number;

@@ -4,6 +4,7 @@
  */
 import { ChildProcess } from "node:child_process";
 import * as path from "node:path";
+import { recordClients } from "./clients.ts";
 import { recordHono } from "./hono.ts";
 import { openLog } from "./log.ts";
 import { recordServers } from "./servers.ts";
@@ -19,6 +20,7 @@ declare const SETTINGS: RecorderSettings;
 
 const log = openLog(path.dirname(__filename));
 recordServers(log);
+recordClients(log);
 recordHono(log, SETTINGS.hasHono);
 followChildren(SETTINGS.flag);
 
