@@ -76,7 +76,10 @@ function entryOf({ method, target, headers, body, status, response }: Exchange, 
     if (typeof value === "number") return secrets.of(name, String(value)) === String(value) ? value : 1;
     return typeof value === "string" ? secrets.of(name, value) : value;
   };
-  const sent = masked(body !== null && isText(body) ? bodyOf(body, headerIn(headers, "content-type")) : null, "");
+  const sent = masked(
+    typeof body === "string" && isText(body) ? bodyOf(body, headerIn(headers, "content-type")) : null,
+    "",
+  );
   const isJson = /json/i.test(type ?? "");
   const content = masked(isJson ? bodyOf(response.text, type) : response.text, "");
   // The path of a web hook is its password. An id that the response repeats is none.

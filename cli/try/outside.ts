@@ -2,14 +2,24 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Looked, LookRequest } from "../../run/services/look/looked.ts";
+import { basesOf, documentsIn } from "../../run/services/openapi-file.ts";
+import { isOutsideName } from "../../run/services/outside/call.ts";
+import { documentFilesOf } from "./project-files.ts";
 
-const SOURCES = { handler: "from the handler", recorded: "recorded response", guess: "guessed response" };
+const SOURCES = {
+  handler: "from the handler",
+  recorded: "recorded response",
+  openapi: "response from OpenAPI",
+  guess: "guessed response",
+};
 const CALLS_SHOWN = 20;
 
 export function outsideFilesOf(root: string): NonNullable<LookRequest["outside"]> {
   const names = fs.readdirSync(root).sort();
   const recorded = names.find((name) => name.endsWith(".outside.json"));
-  return recorded === undefined ? {} : { recorded: path.join(root, recorded) };
+  const isPublic = (document: unknown): boolean => basesOf(document).some((base) => isOutsideName(base.split("/")[0]!));
+  const openapi = documentFilesOf(root).filter((file) => documentsIn(file).some(isPublic));
+  return { ...(recorded && { recorded: path.join(root, recorded) }), ...(openapi.length > 0 && { openapi }) };
 }
 
 export function outsideLines(name: string, outside: Looked["outside"] = {}): readonly string[] {

@@ -1,21 +1,16 @@
 /** The files of a project that tell the probe about its requests: OpenAPI documents, and seeds. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseDocument } from "yaml";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { findJsonProblem } from "../../runtime/json-syntax.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { documentsIn } from "../../run/services/openapi-file.ts";
+import { MIB } from "../../runtime/text-file.ts";
 
 const DEPTH_MAX = 6;
 const FILES_MAX = 20_000;
-const BYTES_MAX = 16 * MIB;
 const SEED_BYTES_MAX = MIB;
 const SEEDS_MAX = 40;
-const LEVELS_MAX = 200;
 const SKIPPED = /^(?:\..*|node_modules|coverage|vendor|fixtures|__\w+__)$/;
 const DOCUMENT =
   /(?:^|[._-])(?:openapi|swagger|oas)(?:[._-][\w.-]*)?\.(?:json|ya?ml)$|^(?:api|spec|api-?docs?|api-spec)\.(?:json|ya?ml)$/i;
-const VERSION = /^\W*(?:openapi|swagger)["']?\s*:\s*["']?\d|[{,]\s*"(?:openapi|swagger)"\s*:\s*"\d/m;
 
 export type ProjectFiles = { readonly documents: readonly unknown[]; readonly seeds: readonly string[] };
 
@@ -32,35 +27,8 @@ export function projectFilesOf(root: string): ProjectFiles {
   };
 }
 
-/** None if the file is something else, such as the settings of a generator. */
-function documentsIn(file: string): unknown[] {
-  const text = readTextFile(file, { bytesMax: BYTES_MAX });
-  if (!VERSION.test(text)) return [];
-  const complain = (what: string): never => {
-    throw new UsageError(`${shownPath(file)}: ${what}\nCorrect this OpenAPI document, or give it another name.`);
-  };
-  const document = (/\.json$/i.test(file) ? jsonIn(text, complain) : yamlIn(text, complain)) as {
-    readonly paths?: unknown;
-  };
-  const paths = document?.paths ?? {};
-  if (typeof paths !== "object" || Array.isArray(paths)) complain("paths: expected an object.");
-  return [document];
-}
-
-function jsonIn(text: string, complain: (what: string) => never): unknown {
-  const problem = findJsonProblem(text, LEVELS_MAX, false);
-  return problem === null ? JSON.parse(text) : complain(`line ${problem.line}: ${problem.cause}`);
-}
-
-function yamlIn(text: string, complain: (what: string) => never): unknown {
-  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: "error" });
-  const [error] = document.errors;
-  if (error !== undefined) complain(`line ${error.linePos?.[0].line ?? 1}: ${error.message.split(/ at line |\n/)[0]}.`);
-  try {
-    return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 })));
-  } catch (cause) {
-    return complain(`an alias cannot be resolved: ${(cause as Error).message.split("\n")[0]}.`);
-  }
+export function documentFilesOf(root: string): string[] {
+  return filesIn(root).filter((file) => DOCUMENT.test(path.basename(file)));
 }
 
 /** Those nearest to the root first. Links are not followed. */

@@ -47,6 +47,7 @@ const server = z.strictObject({
 const outside = server.pick({ server: true, at: true }).extend({
   handler: anyFunction.optional(),
   recorded: text.optional(),
+  openapi: texts.optional(),
   guesses: z.boolean().optional(),
 });
 const program = z.strictObject({

@@ -208,7 +208,8 @@ export function withFile(step: SetupStep, change: (file: string) => string): Set
 }
 
 export function withOutsideFiles(host: ServerHost, change: (file: string) => string): ServerHost {
-  return { ...host, ...(host.recorded && { recorded: change(host.recorded) }) };
+  const { recorded, openapi } = host;
+  return { ...host, ...(recorded && { recorded: change(recorded) }), ...(openapi && { openapi: openapi.map(change) }) };
 }
 
 /** Whether the host runs Seedbed's own SQL engine. */

@@ -8,7 +8,8 @@ import { mysqlDatabaseIn } from "../../traffic/mysql.ts";
 import { type Application, fileOf, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
-import type { LookRequest, Missing } from "./looked.ts";
+import type { Source } from "../outside/responder.ts";
+import type { Looked, LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
@@ -27,6 +28,7 @@ export class Findings {
   readonly #programs: Map<string, ProgramHost>;
   readonly #engine: LookRequest["engine"];
   readonly #outside: LookRequest["outside"];
+  readonly #calls: Map<string, Source> = new Map();
   /** The setup has .sql files, which wait for a database. */
   readonly #hasScripts: boolean;
 
@@ -43,6 +45,13 @@ export class Findings {
     return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
   }
 
+  /** What all probes together have shown. The OpenAPI files stay only if one has answered: most describe the application. */
+  settled(): Pick<Looked, "hosts" | "outside"> {
+    const isDescribed = [...this.#calls.values()].includes("openapi");
+    for (const [name, { openapi: _, ...others }] of isDescribed ? [] : this.#servers) this.#servers.set(name, others);
+    return { hosts: this.hosts(), outside: Object.fromEntries(this.#calls) };
+  }
+
   setPort(program: string, port: number): void {
     this.#programs.set(program, { port, ...this.#programs.get(program)! });
   }
@@ -50,6 +59,7 @@ export class Findings {
   /** Returns whether the probe has seen a new address or extension. Servers come first: a program may need them to listen. */
   learn(probe: Probe): boolean {
     const { strays, ports, tables } = probe;
+    for (const [call, source] of probe.outside?.sources ?? []) this.#calls.set(call, source);
     if (this.#addSqlite(probe) && this.#hasScripts) return true;
     const found = [...strays].map(([address, stray]) => ({
       address,

@@ -52,7 +52,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
       throw new UsageError(
         "--setup names an .sql file, but no program connected to Postgres or MySQL, or opened SQLite.",
       );
-    if (looked !== null) return looked;
+    if (looked !== null) return { ...looked, ...findings.settled() };
   }
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
 }
@@ -84,7 +84,6 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     spoken,
     replayed: [],
     missing: findings.missing,
-    outside: Object.fromEntries(probe.outside?.sources ?? []),
     tables: probe.tables.found,
     stepsDone: probe.stepsDone,
     timeoutsMs,
@@ -92,7 +91,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     // The emulators' data would pass for growth.
     retention:
       layout.nodes.some(({ definition }) => isServer(definition)) ||
-      sqliteHostOf(findings.hosts()) !== undefined ||
+      probe.databases.some(([, files]) => files.length > 0) ||
       probe.strays.size > 0
         ? null
         : await retentionOf(probe, findings, spoken),

@@ -44,6 +44,8 @@ export type OutsideOptions = {
   readonly handler?: (request: OutsideRequest, context: OutsideContext) => OutsideResponse | undefined;
   /** For `server: "http"`: a file of responses that `seedbed record` has written, relative to the scenario. */
   readonly recorded?: string;
+  /** For `server: "http"`: the OpenAPI documents of outside services, relative to the scenario. */
+  readonly openapi?: readonly string[];
   /** For `server: "http"`: answers any other call with 200, the fields of its request and a new `id`. */
   readonly guesses?: boolean;
 };

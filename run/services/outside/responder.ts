@@ -1,7 +1,9 @@
 /** Finds the response to a call among the sources of an outside host. */
 import { createHash } from "node:crypto";
 import { isThenable } from "../../../nemesis/issue.ts";
+import { shownPath, UsageError } from "../../../runtime/errors.ts";
 import { runAs } from "../../../runtime/guards.ts";
+import { basesOf, documentsIn } from "../openapi-file.ts";
 import {
   callRoute,
   membersOf,
@@ -10,9 +12,10 @@ import {
   type OutsideRequest,
   type OutsideResponse,
 } from "./call.ts";
+import { describedResponse } from "./described.ts";
 import { mistakeIn, RESPONSE, type RecordedCall, readRecorded, recordedResponse } from "./recorded.ts";
 
-export type Source = "handler" | "recorded" | "guess";
+export type Source = "handler" | "recorded" | "openapi" | "guess";
 
 export type Answer =
   | { readonly source: Source; readonly response: OutsideResponse }
@@ -33,15 +36,25 @@ export function responderOf(options: OutsideOptions): Responder {
   return responders.get(options)!;
 }
 
-function makeResponder({ handler, recorded, guesses = false }: OutsideOptions): Responder {
+function makeResponder({ handler, recorded, openapi = [], guesses = false }: OutsideOptions): Responder {
   const calls: readonly RecordedCall[] = recorded === undefined ? [] : readRecorded(recorded);
+  const documents = openapi.map(documentOf);
   return {
-    hash: calls.length === 0 ? null : createHash("sha256").update(JSON.stringify(calls)).digest("hex"),
+    hash:
+      calls.length + documents.length === 0
+        ? null
+        : createHash("sha256")
+            .update(JSON.stringify([...calls, ...documents]))
+            .digest("hex"),
     answer: (request, context) => {
       const handled = handler === undefined ? undefined : handle(handler, request, context);
       if (handled !== undefined) return handled;
       const response = recordedResponse(calls, request, context.number);
       if (response !== undefined) return { source: "recorded", response };
+      for (const document of documents) {
+        const described = describedResponse(document, request, context.number);
+        if (described !== undefined) return { source: "openapi", response: described };
+      }
       if (guesses) return { source: "guess", response: guess(request, context) };
       return {
         cause: `no response is known for the outside call ${callRoute(request)}`,
@@ -49,6 +62,16 @@ function makeResponder({ handler, recorded, guesses = false }: OutsideOptions): 
       };
     },
   };
+}
+
+function documentOf(file: string): unknown {
+  const [document] = documentsIn(file);
+  if (document === undefined)
+    throw new UsageError(`${shownPath(file)} is no OpenAPI document: it has no field openapi or swagger.`);
+  if (basesOf(document).length > 0) return document;
+  throw new UsageError(
+    `${shownPath(file)}: servers: expected the address of the service, such as "https://api.example.com/v1".`,
+  );
 }
 
 function handle(

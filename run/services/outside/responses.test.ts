@@ -4,7 +4,9 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "../../../tests/cli/seedbed.ts";
 import { callRoute, hasEffectByDefault } from "./call.ts";
+import { describedResponse } from "./described.ts";
 import { readRecorded, recordedResponse, recordedText } from "./recorded.ts";
+import { responderOf } from "./responder.ts";
 import { parseRequest } from "./wire.ts";
 
 const asked = (method, path, body = null) => ({ method, host: "pay.example", path, query: {}, headers: {}, body });
@@ -60,4 +62,67 @@ test("a request is incomplete until its last byte, and other bytes never throw",
     fc.assert(damage, { seed: 1, numRuns: 300 });
   }
   expect(parseRequest(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))).toEqual({ refused: "HTTP/2 or gRPC" });
+});
+
+const CHARGE = { $ref: "#/components/schemas/charge" };
+const ok = (media) => ({ responses: { 400: {}, 201: { content: { "application/json": media } } } });
+const DOCUMENT = {
+  openapi: "3.0.0",
+  servers: [{ url: "https://pay.example/v1/" }],
+  paths: {
+    "/charges": { post: ok({ schema: CHARGE }) },
+    "/charges/{id}": { get: ok({ schema: CHARGE }) },
+    "/charges/total": { get: ok({ example: { total: 3 } }) },
+  },
+  components: {
+    schemas: {
+      charge: {
+        required: ["id"],
+        properties: {
+          id: { type: "string" },
+          amount: { type: "integer" },
+          status: { enum: ["failed", "paid"] },
+          last: CHARGE,
+        },
+      },
+    },
+  },
+};
+
+test("an OpenAPI document answers with an example, or with a sample that has the request's values", () => {
+  const answer = (...request) => describedResponse(DOCUMENT, asked(...request), 7);
+  expect(answer("POST", "/v1/charges", { amount: "500" })).toEqual({
+    status: 201,
+    body: { id: "text000007", amount: 500, status: "paid", last: { id: "text000007" } },
+  });
+  expect(answer("GET", "/v1/charges/ch_1").body.id).toBe("ch_1");
+  expect(answer("GET", "/v1/charges/total").body).toEqual({ total: 3 });
+  expect([answer("DELETE", "/v1/charges/1"), answer("POST", "/charges")]).toEqual([undefined, undefined]);
+});
+
+test("a document of any shape never throws, and one without an address is refused", () => {
+  const keys = fc.constantFrom(
+    ..."type items properties allOf oneOf required enum examples content schema responses 200".split(" "),
+  );
+  const { part } = fc.letrec((tie) => ({
+    part: fc.oneof(
+      { maxDepth: 4 },
+      fc.constantFrom(null, 1, "array", CHARGE),
+      fc.array(tie("part"), { maxLength: 2 }),
+      fc.dictionary(keys, tie("part"), { maxKeys: 4 }),
+    ),
+  }));
+  const places = fc.constantFrom(
+    (post) => post,
+    (response) => ({ responses: { 200: response } }),
+    ok,
+    (schema) => ok({ schema }),
+  );
+  const answers = fc.property(part, places, (given, place) => {
+    describedResponse({ ...DOCUMENT, paths: { "/charges": { post: place(given) } } }, asked("POST", "/v1/charges"), 1);
+  });
+  fc.assert(answers, { seed: 1, numRuns: 500 });
+  const file = path.join(temporaryFolder(), "pay.yaml");
+  fs.writeFileSync(file, "openapi: 3.0.0\npaths: {}\n");
+  expect(() => responderOf({ openapi: [file] })).toThrow("servers: expected the address of the service");
 });
