@@ -53,7 +53,8 @@ export function declaredFlows(requests: readonly Declared[], name: string, sourc
     else if (steps.length >= STEPS_MAX / 2) omissions.add(`beyond the first ${STEPS_MAX / 2}`, step.request);
     else steps.push(step);
   }
-  const flows = steps.length === 0 ? [] : [{ name, source, steps: repeatable(steps, signUpAmong(steps), secrets) }];
+  const complete = repeatable(withLateDeletions(steps), signUpAmong(steps), secrets);
+  const flows = steps.length === 0 ? [] : [{ name, source, steps: complete }];
   return { flows, notices: [...omissions.lines, ...accountNotices(flows)] };
 }
 
@@ -127,10 +128,25 @@ function ordered(steps: readonly Step[]): Step[] {
     if (isFree && (!isScripted || isLoginLate) && (isSignUp(step) || isLogin(step))) return isSignUp(step) ? 0 : 1;
     return isScripted ? 3 : ({ POST: 2, DELETE: 4 }[methodOf(step)] ?? 3);
   };
-  return steps
-    .map((step, i) => ({ step, rank: rankOf(step, i) }))
-    .sort((x, y) => x.rank - y.rank)
-    .map(({ step }) => step);
+  return sortedBy(steps, rankOf);
+}
+
+/** A folder often ends by deleting what the next folder uses. Such a deletion waits for the last write that uses it. */
+function withLateDeletions(steps: readonly Step[]): Step[] {
+  const placeOf = (step: Step, i: number): number => {
+    const creator = methodOf(step) === "DELETE" ? referencesOf({ request: step.request }).at(-1) : undefined;
+    const isUser = (other: Step): boolean =>
+      isWrite(other) && methodOf(other) !== "DELETE" && referencesOf({ ...other, headers: {} }).includes(creator!);
+    const isOfCreation = creator !== undefined && /\}\}\/?$/.test(barePathOf(step));
+    const isReferredTo = (): boolean => steps.some((other) => referencesOf(other).includes(step.name!));
+    return isOfCreation && !isReferredTo() ? Math.max(i, steps.findLastIndex(isUser) + 0.5) : i;
+  };
+  return sortedBy(steps, placeOf);
+}
+
+function sortedBy(steps: readonly Step[], rankOf: (step: Step, i: number) => number): Step[] {
+  const ranked = steps.map((step, i) => ({ step, rank: rankOf(step, i) }));
+  return ranked.sort((x, y) => x.rank - y.rank).map(({ step }) => step);
 }
 
 /** Refers to the last login and creation where the user would paste a token or an id. `try` corrects the field. */
@@ -153,6 +169,9 @@ function withGuesses(step: Step, earlier: readonly Step[]): Step {
   };
   return mapFields(step, ({ place, name, value }) => {
     if (typeof value === "number") return value;
+    const scheme =
+      name === "authorization" && login !== SOME_LOGIN ? /^(Bearer|Token) [^{]*$/i.exec(value)?.[1] : undefined;
+    if (scheme !== undefined) return `${scheme} {{${login}.body.token}}`;
     const isOldId = place === "path" && (/^(?:\d+|[\da-f]{24})$/.test(value) || UUID.test(value));
     if (isOldId && creatorOf(name) !== undefined) return `{{${creatorOf(name)}.body.id}}`;
     return value

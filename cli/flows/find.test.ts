@@ -139,6 +139,19 @@ test("the .http files of a folder share an environment and a login, and pasted v
   ]);
 });
 
+test("a deletion waits for the last write that uses its resource", () => {
+  const requests = [
+    "# @name new\nPOST /items",
+    "DELETE /items/{{new.response.body.id}}",
+    'POST /cart\n\n{"itemId":{{itemId}}}',
+  ];
+  expect(stepsIn({ "a.http": requests.join("\n###\n") }).map(({ request }) => request)).toEqual([
+    "POST /items",
+    "POST /cart",
+    "DELETE /items/{{items.body.id}}",
+  ]);
+});
+
 test("a Postman collection inherits auth, follows its scripts and takes the local environment", () => {
   const environment = (name, base) => ({
     name,

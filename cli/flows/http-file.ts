@@ -11,7 +11,7 @@ type Line = { readonly text: string; readonly number: number };
 /** Gives the text of a file that a request includes, or null. */
 type Include = (file: string) => string | null;
 
-const METHODS = "GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|CONNECT|TRACE|QUERY|GRAPHQL|GRPC|WEBSOCKET";
+const METHODS = "GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|CONNECT|TRACE|GRAPHQL|GRPC|WEBSOCKET";
 const REQUEST_LINE = new RegExp(String.raw`^(?:(${METHODS})\s+(?=\S)|(?=https?://|\{\{|/\w|localhost\b))(.*)$`, "i");
 const VARIABLE = /^@([^\s=]+)\s*=\s*(.*)$/;
 const COMMENT = /^\s*(?:#|\/\/)/;

@@ -1,4 +1,4 @@
-/** Marks recorded flows in their `source`, so that `record` replaces only those that nobody has edited. */
+/** Marks recorded flows in their `source`, so that `record` replaces only those that are unedited. */
 import { crc32 } from "node:zlib";
 import type { Flow } from "../../run/services/flows/flow.ts";
 

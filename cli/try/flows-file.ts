@@ -22,9 +22,9 @@ export class FlowsFile {
     this.own = this.#all.filter((flow) => STAMP.exec(flow.source ?? "")?.[1] !== checksum(flow));
   }
 
-  /** The flows to replay. One that was imported and then edited is not imported again. */
-  with(imported: readonly Flow[]): Flow[] {
-    return [...this.own, ...imported.filter(({ name }) => !this.own.some((each) => each.name === name))];
+  /** A flow that was imported and then edited is not imported again. */
+  newAmong(imported: readonly Flow[]): Flow[] {
+    return imported.filter(({ name }) => !this.own.some((each) => each.name === name));
   }
 
   /** What the file is to hold. `replayed` begins with the user's own flows. A flow without a write is left out. */

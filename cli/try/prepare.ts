@@ -88,7 +88,7 @@ export function prepare(
   const imported = usesFlows ? findFlows(project.root, args.flows) : { flows: [], notices: [] };
   if (!isRepeated) say(imported.notices);
   const known = {
-    ...(usesFlows ? { flows: flowsFile.with(imported.flows) } : {}),
+    ...(usesFlows ? { flows: flowsFile.own, drafts: flowsFile.newAmong(imported.flows) } : {}),
     ...(given === null ? projectFilesOf(project.root) : {}),
   };
   const look = (setup: Setup): Looked => {
@@ -117,7 +117,8 @@ export function prepare(
   const coverage = coverageOf(looked, usesFlows);
   const tests =
     usesFlows && !flowsFile.own.some(isRecorded) && coverage.skipped.size > 0 ? commandToRecord(project.root) : null;
-  const record = tests === null ? null : terminal.command(`record -- ${tests}`);
+  const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
+  const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
   say([...foundLines(looked, coverage), ...coverageLines(looked, coverage, record), ...engine]);
   const flows = flowsFile.flowsAfter(looked.replayed);
   const hasWrites = coverage.tested.size > 0;

@@ -1,4 +1,4 @@
-/** `record` on the tests of a service whose only write needs a code that no guess finds. */
+/** `record` and `try` on the tests of a service whose only write needs a code that no guess finds. */
 import { expect } from "vitest";
 import type { Project } from "./project.ts";
 
@@ -32,4 +32,6 @@ export async function recordExample(project: Project): Promise<void> {
   expect(await own.expect("seedbed record -- npm test")).toMatch(
     /kept 1 flow.*POST \/vouchers.*wrote shop\.flows\.json/s,
   );
+  const output = await own.expect("seedbed try --seeds 1 --base acceptance --workers 1");
+  expect(output).toMatch(/write routes: 1 of 1 tested/);
 }

@@ -57,9 +57,10 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
 }
 
-async function withFlows(looked: Looked | null, { flows }: LookRequest, booted: Booted): Promise<Looked | null> {
+async function withFlows(looked: Looked | null, request: LookRequest, booted: Booted): Promise<Looked | null> {
+  const { flows, drafts = [] } = request;
   if (looked?.trouble !== null || flows === undefined) return looked;
-  const replayed = await replayAll(flows, looked, booted);
+  const replayed = await replayAll(flows, drafts, looked, booted);
   return replayed === null ? null : { ...looked, replayed };
 }
 

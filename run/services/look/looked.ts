@@ -91,6 +91,8 @@ export type LookRequest = {
   readonly outside?: Omit<OutsideOptions, "handler" | "guesses">;
   /** The flows that the project has. Without this field, no flow is replayed. */
   readonly flows?: readonly Flow[];
+  /** Flows from other files, which are replayed after `flows`. Their paths and references may be corrected. */
+  readonly drafts?: readonly Flow[];
   /** Its OpenAPI documents. */
   readonly documents?: readonly unknown[];
   /** The files that may tell of accounts in its seeds. */

@@ -3,6 +3,7 @@ import type { Address } from "../../../sim/host.ts";
 import { isWrite, type ProgramHost } from "../definition.ts";
 import { type Flow, methodOf, routeOfStep } from "../flows/flow.ts";
 import { callerOf, onClient } from "./discovery/caller.ts";
+import { withFittingPaths } from "./discovery/fit.ts";
 import { replay } from "./discovery/replay.ts";
 import type { Looked, Replayed } from "./looked.ts";
 import type { Probe } from "./probe.ts";
@@ -17,12 +18,19 @@ const FIRST_NUMBER = 1_001;
 /** A dropped step may have had an effect on which a later one relied. */
 const PASSES_MAX = 3;
 
-/** One result for each of `given`, in order, and then one for each discovered flow that is needed. */
-export async function replayAll(given: readonly Flow[], looked: Looked, booted: Booted): Promise<Replayed[] | null> {
+/** One result for each of `own` and `drafts`, in order, and then one for each discovered flow that is needed. */
+export async function replayAll(
+  own: readonly Flow[],
+  drafts: readonly Flow[],
+  looked: Looked,
+  booted: Booted,
+): Promise<Replayed[] | null> {
   const services = Object.entries(looked.spoken).flatMap(([name, each]) =>
     each.speaks === "http" ? [{ name, ...each }] : [],
   );
   const routes = services.flatMap(({ requests }) => requests.map(({ route }) => route));
+  const fitted = drafts.map((flow) => withFittingPaths(flow, routes));
+  const given = [...own, ...fitted];
   const front = Object.keys(looked.hosts).find((name) => "port" in looked.hosts[name]!);
   const inOneBoot = (flows: readonly Flow[]): Promise<Replayed[] | null> =>
     booted((probe) =>
@@ -34,7 +42,15 @@ export async function replayAll(given: readonly Flow[], looked: Looked, booted: 
         const calls = new Map(services.map(({ name }) => [name, callerOf(probe, host, addressOf(name))]));
         const results: Replayed[] = [];
         for (const flow of flows)
-          results.push(await replay(flow, ({ to = front! }) => calls.get(to), routes, FIRST_NUMBER + results.length));
+          results.push(
+            await replay(
+              flow,
+              ({ to = front! }) => calls.get(to),
+              routes,
+              FIRST_NUMBER + results.length,
+              fitted.includes(flow),
+            ),
+          );
         return results;
       }),
     );

@@ -1,21 +1,26 @@
 /** Sends the steps of a flow without faults, and leaves out those that do not get their status. */
+import type { PlainJson } from "../../../../checkers/history.ts";
 import { type Flow, isExpected, methodOf, pathOf, routeOfStep, type Step } from "../../flows/flow.ts";
-import { Session } from "../../flows/session.ts";
+import { jsonOrText, Session } from "../../flows/session.ts";
 import type { Dropped, Replayed } from "../looked.ts";
 import type { Call } from "./caller.ts";
 import { answerOf } from "./discover.ts";
+import { withFittingFields } from "./fit.ts";
 import { matches } from "./routes.ts";
 
-/** `routes`: the names of those that the service has. `number` stands for `$n`. */
+/** `routes`: the names of those that the service has. `number` stands for `$n`. `isDraft`: references may be corrected. */
 export async function replay(
   flow: Flow,
   callOf: (step: Step) => Call | undefined,
   routes: readonly string[],
   number: number,
+  isDraft: boolean,
 ): Promise<Replayed> {
   let session = new Session(number);
   const [steps, dropped]: [Step[], Dropped[]] = [[], []];
-  for (const given of flow.steps) {
+  const bodies = new Map<string, PlainJson>();
+  for (const written of flow.steps) {
+    const given = isDraft ? withFittingFields(written, bodies) : written;
     const step = { ...given, route: routeAmong(routes, given) };
     const [request, call] = [session.requestOf(step), callOf(step)];
     const head = { route: step.route, method: methodOf(step), path: pathOf(step) };
@@ -27,6 +32,8 @@ export async function replay(
     const outcome = await call(request);
     if (isExpected(step, outcome.response.status) && !outcome.isCrash) {
       session = session.after(step, outcome.response);
+      if (step.name !== undefined && outcome.response.status !== null)
+        bodies.set(step.name, jsonOrText(outcome.response.text));
       steps.push({ ...step, status: outcome.response.status! });
     } else dropped.push({ ...head, ...answerOf(outcome), isSent: true, isCrash: outcome.isCrash });
   }
