@@ -47,7 +47,7 @@ async function tryOnce(
   choice: EngineChoice,
   isRepeated: boolean,
 ): Promise<number> {
-  const { scenario, retention, isFailing, lacksWrites } = prepare(args, terminal, choice, isRepeated);
+  const { scenario, retention, isFailing, failing, lacksWrites } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
@@ -87,10 +87,11 @@ async function tryOnce(
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
   await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
+  if (failing.length > 0) terminal.out(`failing without any fault, as shown above: ${failing.join(", ")}\n`);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   const step = lacksWrites ? "correct the skipped requests in" : "add your own invariants to";
   terminal.out(`\nnext: ${step} ${scenario}, then run\n  ${go}\n`);
-  return worstExit([exitCode, ofEpisodes]);
+  return worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);
 }
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */

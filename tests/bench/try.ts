@@ -1,5 +1,5 @@
 /**
- * `seedbed try` on a payments service with Postgres, from the command to the explained failure. The package is built and
+ * `seedbed try` on a payments service with Postgres, from the command to its finding, and the speed of episodes. The package is built and
  * installed in a temporary project, so this needs the npm registry. Memory and processor time are read from Linux's /proc.
  */
 import { execFileSync, spawn } from "node:child_process";
@@ -10,7 +10,7 @@ import { EXIT } from "../../runtime/errors.ts";
 import { processorMs } from "../../runtime/spawn.ts";
 import { readPage } from "../docs/pages.ts";
 import { plainEnv, stage } from "../package/pack.ts";
-import { row } from "./measure.ts";
+import { median, row } from "./measure.ts";
 import { benchPostgresEngines } from "./postgres-engines.ts";
 
 const PACKAGES = [
@@ -19,7 +19,17 @@ const PACKAGES = [
 ];
 const SAMPLE_MS = 100;
 /** Each phase begins with this word on stderr. */
-const PHASES = ["probing", "injecting", "explaining"];
+const PHASES = ["probing", "running episodes", "found: "];
+
+const EPISODES = `import { run } from "seedbed";
+import scenario from "./payments.scenario.mjs";
+const runs = [];
+for (let i = 0; i < 11; i++) {
+  const startMs = performance.now();
+  const { episodes } = await run(scenario, { seed: "episodes/1" });
+  runs.push({ episodes: episodes.episodes, ms: performance.now() - startMs });
+}
+console.log(JSON.stringify(runs));`;
 
 type Usage = { readonly isWorker: boolean; readonly processorMs: number; readonly peakBytes: number };
 
@@ -29,6 +39,7 @@ export async function benchTry(): Promise<void> {
   try {
     const project = installed(folder);
     await measure(project);
+    measureEpisodes(project);
     benchPostgresEngines(project);
   } finally {
     fs.rmSync(folder, { recursive: true });
@@ -72,19 +83,33 @@ async function measure(project: string): Promise<void> {
   const sampling = setInterval(() => sample(child.pid!, usages), SAMPLE_MS);
   const code = await new Promise((resolve) => child.on("close", resolve));
   clearInterval(sampling);
-  if (code !== EXIT.failed || !output.includes("(src/index.ts:24) to db: insert"))
+  if (code !== EXIT.failed || !/src\/index\.ts:24 +insert/.test(output))
     throw new Error(`try did not explain the double payment:\n${output}`);
   const all = [...usages.values()];
   const peaks = (some: readonly Usage[]): string => some.map(({ peakBytes }) => Math.round(peakBytes / 1e6)).join(", ");
   const [largest] = all.filter(({ isWorker }) => !isWorker).sort((x, y) => y.peakBytes - x.peakBytes);
-  row("from the command to the explained failure", seconds(), `load average before: ${load.toFixed(1)}`);
-  for (const [phase, at] of begun) row(`  ${phase} begins at`, at);
+  row("from the command to the first finding", begun.get(PHASES[2]!)!, `load average before: ${load.toFixed(1)}`);
+  for (const phase of PHASES.slice(0, 2)) row(`  ${phase} begins at`, begun.get(phase)!);
+  row("  the command ends at", seconds());
   row(
     "processor time of all processes",
     `${(all.reduce((sum, each) => sum + each.processorMs, 0) / 1000).toFixed(1)} s`,
   );
   row("peak memory of each worker, MB", peaks(all.filter(({ isWorker }) => isWorker)));
   row("peak memory of the largest other process, MB", peaks([largest!]));
+}
+
+/** Wall time of one process, which includes the boots and its Postgres. The first run loads and compiles the code. */
+function measureEpisodes(project: string): void {
+  fs.writeFileSync(path.join(project, "episodes.mjs"), EPISODES);
+  const env = { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" };
+  const [cold, ...warm] = JSON.parse(execFileSync(process.execPath, ["episodes.mjs"], { cwd: project, env, encoding: "utf8" })) as {
+    readonly episodes: number;
+    readonly ms: number;
+  }[];
+  const rate = ({ episodes, ms }: (typeof warm)[number]): number => (1000 * episodes) / ms;
+  row("episodes a second on one worker", median(warm.map(rate)).toFixed(0), `${cold!.episodes} in a run, with its finding`);
+  row("  in a worker's first run", rate(cold!).toFixed(0));
 }
 
 /** Of a process and all its descendants. */

@@ -14,6 +14,15 @@ export function EpisodesView({ episodes }: { readonly episodes: PageEpisodes }):
       {gaps.map((gap) => (
         <p key={gap}>Not covered: {gap}</p>
       ))}
+      {findings.length > 1 && (
+        <ol>
+          {findings.map(({ accept, title }) => (
+            <li key={accept}>
+              <a href={`#${anchorOf(accept)}`}>{title}</a>
+            </li>
+          ))}
+        </ol>
+      )}
       {findings.map((finding) => (
         <FindingView key={finding.accept} finding={finding} />
       ))}
@@ -29,12 +38,16 @@ export function EpisodesView({ episodes }: { readonly episodes: PageEpisodes }):
   );
 }
 
+function anchorOf(accept: string): string {
+  return accept.replace(/\W+/g, "-");
+}
+
 function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
   const { check, title, requests, steps, rows, remedy, accept, replay } = finding;
   const columnOf = (who: string | undefined): string =>
     who === undefined ? "remark" : requests.length === 1 ? "wide" : who === "A" ? "a" : "b";
   return (
-    <section class="broken finding">
+    <section class="broken finding" id={anchorOf(accept)}>
       <h2>
         {title} <small>{check}</small>
       </h2>

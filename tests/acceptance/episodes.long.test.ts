@@ -1,0 +1,80 @@
+/** Plain `try` finds a bug of each kind without an invariant, and the fixed twins hold. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { readPage } from "../docs/pages.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const PACKAGES = [
+  ...["express@5.3.0", "pg@8.23.1", "drizzle-orm@0.45.2", "bullmq@6.1.2", "ioredis@5.11.1"],
+  ...["express-session@1.19.0", "connect-redis@8.1.0", "redis@4.7.1"],
+];
+const TRY = "seedbed try --seeds 1 --base episodes --workers 1";
+
+const project = Project.create();
+beforeAll(async () => {
+  await project.expect(`${NPM_INSTALL} --ignore-scripts --legacy-peer-deps ${tarball()} ${PACKAGES.join(" ")}`);
+}, 600_000);
+afterAll(() => project.remove(), 120_000);
+
+function service(name, hasSchema = false) {
+  const folder = project.at(name);
+  folder.write({
+    "package.json": JSON.stringify({ name, main: `${name}.cjs` }),
+    [`${name}.cjs`]: readPage(`tests/acceptance/episodes/${name}.cjs`),
+    ...(hasSchema && { "schema.sql": readPage("tests/acceptance/episodes/schema.sql") }),
+  });
+  return folder;
+}
+
+const acceptedBy = (output) => [...output.matchAll(/accept: \["(.*)"\]/g)].map(([, entry]) => entry).sort();
+
+function edit(folder, file, text, replacement) {
+  expect(folder.read(file)).toContain(text);
+  folder.write({ [file]: folder.read(file).replace(text, replacement) });
+}
+
+test("each check finds its bug behind the login, once, and none in the twin", async () => {
+  const folder = service("shop", true);
+  const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
+  expect(acceptedBy(output)).toEqual([
+    "acknowledged-survives: POST /reviews in reviews",
+    "all-or-nothing: POST /orders",
+    "as-if-serial: a lost update of POST /deposits in users",
+    "as-if-serial: duplicate rows in users",
+    "no-new-errors: POST /tags violates a unique constraint",
+    "releases-resources: the pool of POST /coupons",
+    "safe-to-retry: PUT /products/:id/star",
+  ]);
+  expect(output).toMatch(/A: \S*shop\.cjs:\d+.* SELECT id FROM users .*\n {2}B: .*SELECT id .*\n {2}B: .*INSERT .*\n {2}A: .*INSERT/);
+  expect(output).toMatch(/found:\n +users id=\d+: balance 0 -> 1\n {2}A then B:\n +users id=\d+: balance 0 -> 2\n/);
+  expect(output).toMatch(/episodes: 7 findings; covered all \d+ schedules of 7 write routes/);
+  expect(folder.read(".seedbed/runs/latest/junit.xml")).toContain("duplicate rows in users");
+  expect(folder.has(/^report: (.*)/m.exec(output)[1])).toBe(true);
+
+  const [, repro] = /duplicate rows in users.*?replay: npx seedbed replay (\S+)/s.exec(output.slice(output.indexOf("as-if-serial:")));
+  const shrunk = /\S*shrunk\.json/.exec(await folder.expect(`seedbed shrink ${repro} --workers 1`, 1))[0];
+  expect(JSON.parse(folder.read(shrunk)).input.workload).toMatchObject([{ f: "race", key: "POST /signup" }]);
+  await folder.expect(`seedbed keep ${shrunk}`);
+
+  edit(folder, "shop.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+  const held = JSON.parse((await folder.run("seedbed campaign shop.scenario.mjs --seeds 1 --base episodes --workers 1 --json")).stdout);
+  expect(held).toMatchObject({ verdict: "held", scenarios: [{ corpusRuns: 1, episodes: { findings: [], gaps: [] } }] });
+}, 900_000);
+
+test("files are data too, and findings can be accepted", async () => {
+  const folder = service("notes");
+  const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
+  expect(found).toEqual(["all-or-nothing: POST /notes", "as-if-serial: a lost update of POST /notes in files in /app/"]);
+  const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
+  edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
+  expect(await folder.expect(campaign)).toContain("note: accepted: all-or-nothing: POST /notes");
+  edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+  expect(await folder.expect(campaign)).not.toContain("accepted");
+}, 600_000);
+
+test.each([
+  ["cart", "as-if-serial: a lost update of POST /cart in sess:* in Redis (expiring)"],
+  ["ledger", "releases-resources: the pool of POST /reviews"],
+  ["mail", "recovers: an outage of redis"],
+])("the reported bug of the package in %s is found", async (name, finding) => {
+  expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual([finding]);
+}, 600_000);
