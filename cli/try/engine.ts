@@ -55,7 +55,7 @@ export class EngineChoice {
     if (this.#engine === "installed")
       return [
         `Postgres is a private server of the installed version ${installed!.version}: transactions overlap, with real locks`, // it has served the probe
-        "  It has no disk faults, and lost updates need an invariant. --engine seedbed has both, but less SQL.",
+        "  It has no disk faults. --engine seedbed has them, but less SQL.",
       ];
     if (this.#engine === "seedbed")
       return [

@@ -63,7 +63,7 @@ test("each check finds its bug behind the login, once, and none in the twin", as
 test("files are data too, and findings can be accepted", async () => {
   const folder = service("notes");
   const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
-  expect(found).toEqual(["all-or-nothing: POST /notes", "as-if-serial: a lost update of POST /notes in files in /app/"]);
+  expect(found).toEqual(["all-or-nothing: POST /notes", "as-if-serial: a lost update of POST /notes in files in /app/notes/", "no-new-errors: errors of POST /notes"]);
   const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
   edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
   expect(await folder.expect(campaign)).toContain("note: accepted: all-or-nothing: POST /notes");

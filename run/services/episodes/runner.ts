@@ -112,6 +112,8 @@ export class Runner {
         `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault.`,
       );
     if (f !== "other") this.#report.routes.add(bench.route);
+    if (bench.profiles.every((each) => each.change.changed.length === 0))
+      this.onGap(`the flow ${JSON.stringify(flow.name)} changes no stored data, so only its errors are checked`);
     if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
     for (const name of bench.noise.collections)
       this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
