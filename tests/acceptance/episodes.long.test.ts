@@ -44,26 +44,36 @@ test("each check finds its bug behind the login, once, and none in the twin", as
     "releases-resources: the pool of POST /coupons",
     "safe-to-retry: PUT /products/:id/star",
   ]);
-  expect(output).toMatch(/A: \S*shop\.cjs:\d+.* SELECT id FROM users .*\n {2}B: .*SELECT id .*\n {2}B: .*INSERT .*\n {2}A: .*INSERT/);
+  expect(output).toMatch(
+    /A: \S*shop\.cjs:\d+.* SELECT id FROM users .*\n {2}B: .*SELECT id .*\n {2}B: .*INSERT .*\n {2}A: .*INSERT/,
+  );
   expect(output).toMatch(/found:\n +users id=\d+: balance 0 -> 1\n {2}A then B:\n +users id=\d+: balance 0 -> 2\n/);
   expect(output).toMatch(/episodes: 7 findings; covered all \d+ schedules of 7 write routes/);
   expect(folder.read(".seedbed/runs/latest/junit.xml")).toContain("duplicate rows in users");
   expect(folder.has(/^report: (.*)/m.exec(output)[1])).toBe(true);
 
-  const [, repro] = /duplicate rows in users.*?replay: npx seedbed replay (\S+)/s.exec(output.slice(output.indexOf("as-if-serial:")));
+  const [, repro] = /duplicate rows in users.*?replay: npx seedbed replay (\S+)/s.exec(
+    output.slice(output.indexOf("as-if-serial:")),
+  );
   const shrunk = /\S*shrunk\.json/.exec(await folder.expect(`seedbed shrink ${repro} --workers 1`, 1))[0];
   expect(JSON.parse(folder.read(shrunk)).input.workload).toMatchObject([{ f: "race", key: "POST /signup" }]);
   await folder.expect(`seedbed keep ${shrunk}`);
 
   edit(folder, "shop.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
-  const held = JSON.parse((await folder.run("seedbed campaign shop.scenario.mjs --seeds 1 --base episodes --workers 1 --json")).stdout);
+  const held = JSON.parse(
+    (await folder.run("seedbed campaign shop.scenario.mjs --seeds 1 --base episodes --workers 1 --json")).stdout,
+  );
   expect(held).toMatchObject({ verdict: "held", scenarios: [{ corpusRuns: 1, episodes: { findings: [], gaps: [] } }] });
 }, 900_000);
 
 test("files are data too, and findings can be accepted", async () => {
   const folder = service("notes");
   const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
-  expect(found).toEqual(["all-or-nothing: POST /notes", "as-if-serial: a lost update of POST /notes in files in /app/notes/", "no-new-errors: errors of POST /notes"]);
+  expect(found).toEqual([
+    "all-or-nothing: POST /notes",
+    "as-if-serial: a lost update of POST /notes in files in /app/notes/",
+    "no-new-errors: errors of POST /notes",
+  ]);
   const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
   edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
   expect(await folder.expect(campaign)).toContain("note: accepted: all-or-nothing: POST /notes");
@@ -75,6 +85,10 @@ test.each([
   ["cart", "as-if-serial: a lost update of POST /cart in sess:* in Redis (expiring)"],
   ["ledger", "releases-resources: the pool of POST /reviews"],
   ["mail", "recovers: an outage of redis"],
-])("the reported bug of the package in %s is found", async (name, finding) => {
-  expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual([finding]);
-}, 600_000);
+])(
+  "the reported bug of the package in %s is found",
+  async (name, finding) => {
+    expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual([finding]);
+  },
+  600_000,
+);

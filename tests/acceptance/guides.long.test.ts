@@ -46,7 +46,9 @@ test.each([
       .find((text) => text.includes(`js ${name}/invariant`))!;
     const [tryIt, campaign] = [...section.matchAll(/`npx (seedbed [^`]*)`/g)].map(([, command]) => command!);
     const flags = "--base guide --workers 1";
-    await folder.expect(`${tryIt} --seeds 1 ${flags}`);
+    expect(await folder.expect(`${tryIt} ${flags}`, 1)).toContain(
+      name === "shop" ? "all-or-nothing: " : "acknowledged-survives: ",
+    );
     const replaceIn = (file: string, text: string, by: string): void => {
       expect(folder.read(file)).toContain(text);
       folder.write({ [file]: folder.read(file).replace(text, by) });

@@ -26,8 +26,13 @@ function bank(name: string, text = "", replacement = ""): Project {
 }
 
 test("try finds a lost update without an invariant, and shows the statements of both transactions", async () => {
-  const output = (await bank("wrong").expect(`${TRY} --seeds 5`, 1)).replace(/\s+/g, " ");
-  expect(output).toContain("Postgres is Seedbed's SQL engine");
+  const folder = bank("wrong");
+  expect(await folder.expect(TRY, 1)).toMatch(/Postgres is Seedbed's SQL engine.*a lost update in accounts/s);
+  const campaign =
+    "seedbed campaign bank.scenario.mjs --episodes skip --seeds 5 --base bank --bail --shrink-budget 10s";
+  await folder.expect(`${campaign} --workers 1`, 1);
+  const explain = "seedbed explain .seedbed/runs/latest/failures/*/shrunk.json --workers 1";
+  const output = (await folder.expect(explain, 1)).replace(/\s+/g, " ");
   expect(output).toContain("no-lost-update fails: a committed change of accounts.balance was overwritten");
   // The second wording is for a run that shrinking had no time for.
   expect(output).toMatch(/Fails without any injected fault|Needs no fault/);

@@ -103,12 +103,18 @@ async function measure(project: string): Promise<void> {
 function measureEpisodes(project: string): void {
   fs.writeFileSync(path.join(project, "episodes.mjs"), EPISODES);
   const env = { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" };
-  const [cold, ...warm] = JSON.parse(execFileSync(process.execPath, ["episodes.mjs"], { cwd: project, env, encoding: "utf8" })) as {
+  const [cold, ...warm] = JSON.parse(
+    execFileSync(process.execPath, ["episodes.mjs"], { cwd: project, env, encoding: "utf8" }),
+  ) as {
     readonly episodes: number;
     readonly ms: number;
   }[];
   const rate = ({ episodes, ms }: (typeof warm)[number]): number => (1000 * episodes) / ms;
-  row("episodes a second on one worker", median(warm.map(rate)).toFixed(0), `${cold!.episodes} in a run, with its finding`);
+  row(
+    "episodes a second on one worker",
+    median(warm.map(rate)).toFixed(0),
+    `${cold!.episodes} in a run, with its finding`,
+  );
   row("  in a worker's first run", rate(cold!).toFixed(0));
 }
 
