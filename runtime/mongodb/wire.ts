@@ -14,6 +14,8 @@ export type Message = {
 /** Seedbed's own commands: they read all collections, and change them as `load` of the server describes. */
 export const DUMP = "seedbedDump";
 export const RESTORE = "seedbedRestore";
+/** Makes the next command on its connection exceed its time limit. It gets no reply. */
+export const FAIL_NEXT = "seedbedFailNext";
 /** As `$db`: the first database that the programs have used. No real one can have this name. */
 export const MAIN_DATABASE = "$main";
 

@@ -13,6 +13,7 @@ import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchMongodb } from "./mongodb.ts";
 import { benchMysql } from "./mysql.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
@@ -39,6 +40,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
   ["try", benchTry],
+  ["mongodb", benchMongodb],
   ["serve", benchServe],
   ["ranges", benchRanges],
   ["gateway", benchGateway],

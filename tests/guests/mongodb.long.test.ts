@@ -7,11 +7,12 @@ import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { folderWith } from "../../cli/try/project.fixture.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { hasMongodb } from "../../runtime/guests/servers/mongodb/commands.fixture.ts";
-import { repository } from "../docs/pages.ts";
+import { readPage, repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 import { install } from "./install.fixture.ts";
 
 const FOLDER = "tests/guests/mongodb";
+const SIGNUP = /```js signup\/server.js\n(.*?)```/s.exec(readPage("docs/mongodb.md"))![1]!;
 
 /** The servers' directories go here, where those of other tests do not. */
 let temporary = "";
@@ -61,6 +62,27 @@ test("without mongod, try says how to install it", () => {
 });
 
 describe.skipIf(!hasMongodb)("with mongod", () => {
+  test("try finds the duplicate users of the example, and none with a unique index", () => {
+    const { code, output } = seedbed(projectWith({ "server.js": SIGNUP }), "try --base a --seeds 1 -j 1");
+    expect(output).toMatch(
+      /duplicate rows in users.* server\.js:10 find users \{email: .* -> no documents.*unique index/,
+    );
+    expect(code).toBe(EXIT.failed);
+    const fixed = SIGNUP.replace("type: String", "type: String, unique: true");
+    expect(seedbed(projectWith({ "server.js": fixed }), "try --base a --seeds 1 -j 1")).toMatchObject({
+      code: EXIT.held,
+    });
+  });
+
+  test("try names what it cannot simulate, after a login over TLS at another port", () => {
+    const server = `const url = "mongodb://app:" + process.env.DB_PASSWORD + "@db.example.com:1234/?tls=true&authMechanism=SCRAM-SHA-1";
+      new (require("mongodb").MongoClient)(url).db().collection("jobs").watch().next();`;
+    expect(seedbed(projectWith({ "server.js": server, ".env": "DB_PASSWORD=secret" }), "try")).toEqual({
+      code: EXIT.usage,
+      output: expect.stringContaining("cannot simulate the stage $changeStream of MongoDB (in: aggregate jobs"),
+    });
+  });
+
   test("a service with a login, a template and transactions holds, repeats in another process, and leaves nothing", async () => {
     const scenario = path.join(repository, FOLDER, "bank.scenario.mjs");
     const { code, output } = seedbed(

@@ -8,7 +8,7 @@ import type { TappedConnection } from "./tapped-connection.ts";
 
 /** More than the connections of any usual pool. */
 const REPEATS_MAX = 110;
-const TAKING = /^(?:BEGIN|START TRANSACTION)|advisory|\bNX\b/i;
+const TAKING = /^(?:BEGIN|START TRANSACTION)|starts transaction|advisory|\bNX\b/i;
 
 export async function leak(context: Context): Promise<void> {
   const { bench, solo } = context;

@@ -3,7 +3,7 @@ import type { Collection } from "../../../checkers/states/state.ts";
 
 const PLAIN_READ = /^SELECT\b(?!.*(?:\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|\bLOCK IN\b|_lock\b))/i;
 const NO_WRITE =
-  /^(?:SELECT|BEGIN|START|COMMIT|ROLLBACK|H?M?GET|HGETALL|EXISTS|find|aggregate|read|stat|size|close)\b/i;
+  /^(?:SELECT|BEGIN|START|COMMIT|ROLLBACK|H?M?GET|HGETALL|EXISTS|find|aggregate|count|distinct|getMore|(?:commit|abort)Transaction|read|stat|size|close)\b/i;
 
 export function mentions(text: string, { name, word = name }: Collection): boolean {
   if (word.endsWith("/")) return text.includes(word);

@@ -195,15 +195,21 @@ function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Fin
   const isDuplicate = inserted.some(({ collection }) =>
     effect.some((each) => each.isAdded && each.collection.name === collection.name),
   );
-  const remedyOr = (ofRows: string): string => {
+  const isInDocuments = extra.concat(missing).every(({ collection }) => collection.key?.[0] === "_id");
+  const remedyOr = (ofRows: string, ofDocuments: string): string => {
     if (isInRedis) return "change the key with one atomic command or a script, or under WATCH.";
-    return isInFiles ? "let one request at a time read and write the file, with a queue or a mutex." : ofRows;
+    return isInFiles
+      ? "let one request at a time read and write the file, with a queue or a mutex."
+      : isInDocuments
+        ? ofDocuments
+        : ofRows;
   };
   if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
     return {
       cause: `duplicate rows in ${namesOf(inserted)}`,
       remedy: remedyOr(
         "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
+        "add a unique index and handle its error 11000.",
       ),
     };
   if (inserted.length > 0 && missing.every(({ isAdded }) => !isAdded))
@@ -211,12 +217,14 @@ function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Fin
       cause: `rows in ${places} that no serial order leaves`,
       remedy: remedyOr(
         "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
+        "put the check into the filter of the update, or update the checked document in the same transaction.",
       ),
     };
   return {
     cause: `a lost update of ${route} in ${places}`,
     remedy: remedyOr(
       "compute the value in the UPDATE (n = n + 1), or read the row FOR UPDATE in the same transaction.",
+      "change the document with one update ($inc, $push), or put the version that was read into its filter.",
     ),
   };
 }
@@ -236,6 +244,12 @@ function errorOf(
     .map(({ reply }) => reply ?? "")
     .filter((reply) => reply.startsWith("ERROR"))
     .join();
+  if (/ERROR 112\b/.test(errors) && !/E11000/.test(errors))
+    return {
+      cause: `${route} is not retried after a conflict`,
+      title,
+      remedy: "use withTransaction, which retries after a write conflict.",
+    };
   if (/deadlock|serialize/i.test(errors))
     return {
       cause: `${route} is not retried after a conflict`,
@@ -246,7 +260,7 @@ function errorOf(
     return {
       cause: `${route} violates a unique constraint`,
       title,
-      remedy: "handle the violation as the check before it would, or use ON CONFLICT.",
+      remedy: `handle the violation as the check before it would, or use ${/E11000/.test(errors) ? "an upsert" : "ON CONFLICT"}.`,
     };
   // The transaction that this needs is also the remedy for a crash there.
   if (methodOf(failed) === "GET" && victim === 1)

@@ -56,6 +56,8 @@ export class Tap {
   /** Between `begin` and `end`. */
   #isFollowing = false;
   readonly connections: Set<TappedConnection> = new Set();
+  /** The open transactions of MongoDB, which belong to no connection, each with its first message. */
+  readonly sessions: Map<string, Message> = new Map();
   /** The programs whose present boot listens on a port. */
   readonly listening: Set<string> = new Set();
   readonly files: Map<string, FileSystem> = new Map();
@@ -98,7 +100,11 @@ export class Tap {
   /** The message that began each. */
   get transactions(): Message[] {
     const ofSqlite = [...this.#sqlite.values()].flatMap(({ transactions }) => transactions);
-    return [...[...this.connections].flatMap(({ transaction }) => transaction ?? []), ...ofSqlite];
+    return [
+      ...[...this.connections].flatMap(({ transaction }) => transaction ?? []),
+      ...ofSqlite,
+      ...this.sessions.values(),
+    ];
   }
 
   release(): void {
@@ -116,6 +122,7 @@ export class Tap {
     if (this.#sqlite.delete(name)) sqliteOn(this.files.get(name)!).databases = null;
     if (this.held?.message.from === name) this.held = null;
     for (const each of this.connections) if (each.from === name) this.connections.delete(each);
+    for (const [id, { from }] of this.sessions) if (from === name) this.sessions.delete(id);
   }
 
   /** Call it at the boot of a program with this port. */

@@ -1,7 +1,10 @@
 /** One outgoing connection of a program under the tap: cuts its bytes into messages, and matches their replies. */
 import { message as postgresMessage } from "../../../runtime/guests/servers/postgres/wire.ts";
+import { document } from "../../../runtime/mongodb/bson.ts";
+import { FAIL_NEXT, message as mongodbMessage } from "../../../runtime/mongodb/wire.ts";
 import { COMMAND, command, errorPayload, framed, packetIn } from "../../../runtime/mysql/wire.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
+import { transactionStepOf, UNACKNOWLEDGED } from "../../traffic/mongodb.ts";
 import { isBookkeeping } from "../../traffic/mysql.ts";
 import { PUSHED } from "../../traffic/redis.ts";
 import { isHandshake } from "../../traffic/tls.ts";
@@ -14,9 +17,15 @@ const HOUSEKEEPING =
 const BOUNDARY = /(?:^|;)\s*(?:(BEGIN|START TRANSACTION|MULTI)|COMMIT|END|ROLLBACK(?! TO)|ABORT|EXEC|DISCARD)\b/gi;
 
 /** How to make a statement fail as its timeout would: `request` replaces it, and `reply` what the server answers. */
-type Failure = { readonly request: Buffer; readonly reply: (received: Buffer) => Buffer | undefined };
+type Failure = {
+  readonly request: Buffer;
+  /** The statement itself follows `request`. */
+  readonly isPrefix?: true;
+  readonly reply: (received: Buffer) => Buffer | undefined;
+};
 
 const FAILURES: { readonly [protocol: string]: Failure } = {
+  mongodb: { request: mongodbMessage(document({ [FAIL_NEXT]: 1 })), isPrefix: true, reply: (received) => received },
   mysql: {
     // The transaction goes on.
     request: framed([command(COMMAND.query, "DO 0")], 0),
@@ -109,8 +118,9 @@ export class TappedConnection {
     if (failure === undefined || this.#partial !== null || others.length > 0 || !first) return false;
     // A COMMIT that fails would have ended its transaction.
     if ([...first.text.matchAll(BOUNDARY)].some(([, begins]) => begins === undefined)) return false;
+    if (/^(?:commit|abort)Transaction/.test(first.text)) return false;
     this.#failing = { failure, received: Buffer.alloc(0) };
-    this.#queue = [() => this.#connection.write(failure.request)];
+    this.#queue = [() => this.#connection.write(failure.request), ...(failure.isPrefix ? this.#queue! : [])];
     return true;
   }
 
@@ -135,7 +145,7 @@ export class TappedConnection {
       const message = this.#partial ?? (HOUSEKEEPING.test(text) ? null : this.#send(text));
       if (message !== null) message.text = text;
       this.#partial = null;
-      this.#waiting.push(message);
+      if (!text.endsWith(UNACKNOWLEDGED)) this.#waiting.push(message);
     }
   }
 
@@ -165,9 +175,19 @@ export class TappedConnection {
       if (!message) continue;
       message.reply = reply;
       this.#tap.answer(message);
-      for (const [, begins] of message.text.matchAll(BOUNDARY))
-        this.transaction = begins === undefined || reply.startsWith("ERROR") ? null : message;
+      if (this.#protocol === "mongodb") this.#followSession(message, reply);
+      else
+        for (const [, begins] of message.text.matchAll(BOUNDARY))
+          this.transaction = begins === undefined || reply.startsWith("ERROR") ? null : message;
     }
     return bytes;
+  }
+
+  /** MongoDB aborts a transaction at its first error. */
+  #followSession(message: Message, reply: string): void {
+    const { id, step } = transactionStepOf(message.text) ?? {};
+    if (id === undefined) return;
+    if (reply.startsWith("ERROR") || step === "commits" || step === "aborts") this.#tap.sessions.delete(id);
+    else if (step === "starts") this.#tap.sessions.set(id, message);
   }
 }

@@ -10,6 +10,8 @@ export const bank = application({
       env: { MONGODB_URL: "mongodb://bank:p%40ss@localhost/bank?replicaSet=main&w=majority" },
     },
   },
+  operations: 12,
+  timeouts: ["3s"],
   setup: ["./seed.cjs"],
   requests: { "PUT /transfers/$id": { body: { from: "$key" } }, "POST /visits": {}, "GET /transfers": {} },
   invariants: [

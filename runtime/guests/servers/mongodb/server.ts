@@ -15,6 +15,7 @@ import {
 import { commandText } from "../../../mongodb/text.ts";
 import {
   DUMP,
+  FAIL_NEXT,
   MESSAGE_BYTES_MAX,
   RESTORE,
   Framer,
@@ -41,6 +42,7 @@ type Client = {
   /** The first one is in progress. */
   readonly requests: Message[];
   isGone: boolean;
+  failsNext: boolean;
 };
 
 /** A command that waits for a transaction, or whose reply is kept back until `wake`. */
@@ -92,7 +94,7 @@ export class Server {
   #accept(connection: Connection, flags: Flags): ConnectionHandlers {
     const framer = new Framer();
     const login = new Login(this.#host, flags, ++this.#connections);
-    const client: Client = { connection, login, requests: [], isGone: false };
+    const client: Client = { connection, login, requests: [], isGone: false, failsNext: false };
     // As in MongoDB, a write that waits goes on without its client, and a transaction outlives its connections.
     const onGone = (): void => {
       client.isGone = true;
@@ -115,6 +117,11 @@ export class Server {
   #advance(client: Client): void {
     while (client.requests.length > 0 && !this.#waits.has(client)) {
       const { body, isLegacy } = client.requests[0]!;
+      if (nameOf(body) === FAIL_NEXT) {
+        client.failsNext = true;
+        client.requests.shift();
+        continue;
+      }
       const own = client.login.reply(body, this.#mongod.hello);
       if (own === undefined && isLegacy) refuse(`the command ${nameOf(body)} in the legacy OP_QUERY message`);
       const reply = own ?? this.#ownReply(body) ?? this.#begin(client, body);
@@ -154,6 +161,11 @@ export class Server {
     }
     // A cursor without a session would survive the run.
     command.set("lsid", this.#sessionOf(command.get("lsid")));
+    if (client.failsNext) {
+      client.failsNext = false;
+      if (command.has("autocommit")) this.#transactions.abort(command.get("lsid"));
+      return EXPIRED;
+    }
     this.#cursors.toServer(command);
     const holders = this.#transactions.blocking(command);
     if (holders.length === 0) return this.#delayed(client, command, this.#execute(client, command));

@@ -1,0 +1,49 @@
+/** The cost of a run of one service on the installed MongoDB and on the installed Postgres. Needs the npm registry. */
+import * as fs from "node:fs";
+import { run } from "../../run/execute.ts";
+import { application } from "../../run/services/application.ts";
+import { installedMongodb } from "../../runtime/guests/servers/mongodb/program.ts";
+import { installedPostgres } from "../../runtime/installed.ts";
+import { install } from "../guests/install.fixture.ts";
+import { median, row } from "./measure.ts";
+
+const RUNS = 24;
+/** The first runs compile, and start mongod. */
+const WARM_UP = 4;
+const TICK_MS = 10;
+const SERVERS = [{ server: "mongodb" }, { server: "postgres", engine: "installed" }] as const;
+
+export async function benchMongodb(): Promise<void> {
+  if (process.platform !== "linux" || installedMongodb() === null || installedPostgres() === null)
+    return row("skipped", "", "it needs Linux, mongod and Postgres");
+  install("tests/guests/mongodb");
+  const requests = { "PUT /$id": {}, "GET /": {} };
+  const all = SERVERS.map((db) => {
+    const api = { entry: "../guests/mongodb/orders.cjs", port: 80, argv: [db.server] };
+    const scenario = application({ name: db.server, hosts: { db, api }, requests });
+    return { scenario, wallMs: [] as number[], processorMs: [] as number[] };
+  });
+  for (let seed = 0; seed < RUNS; seed++)
+    for (const { scenario, wallMs, processorMs } of all) {
+      const [startMs, usedMs] = [performance.now(), treeMs(process.pid)];
+      const { verdict } = await run(scenario, { seed: String(seed) });
+      // A run that ends early does not count.
+      if (seed < WARM_UP || verdict !== "held") continue;
+      wallMs.push(performance.now() - startMs);
+      processorMs.push(treeMs(process.pid) - usedMs);
+    }
+  for (const { scenario, wallMs, processorMs } of all)
+    row(
+      `${scenario.name}: processor time of a run, with the server's`,
+      `${median(processorMs)} ms`,
+      `${Math.round(median(wallMs))} ms of wall time; median of ${wallMs.length} runs`,
+    );
+}
+
+/** Of a process and all its descendants, also those that have ended. */
+function treeMs(pid: number): number {
+  const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
+  const ticks = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12, 16).map(Number);
+  const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+  return [...ticks.map((each) => each * TICK_MS), ...children.map(Number).map(treeMs)].reduce((sum, ms) => sum + ms);
+}
