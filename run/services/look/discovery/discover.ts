@@ -70,7 +70,7 @@ export async function discover(call: Call, { sources, declared, documents: files
       return [];
     return [{ ...knownOf(route, attempt), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
   });
-  const crashes = [...explorer.crashes].map(([route, attempt]) => knownOf(route, attempt));
+  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
   const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));
   return isHttp ? { speaks: "http", requests, crashes, steps } : { speaks: "tcp" };

@@ -2,17 +2,18 @@
 import type { PlainJson } from "../../../../checkers/history.ts";
 import type { Step } from "../../flows/flow.ts";
 import type { Answered } from "../../flows/http.ts";
-import { jsonOrText, Session } from "../../flows/session.ts";
+import { jsonOrText } from "../../flows/session.ts";
 import { filled } from "../../http-request.ts";
 import { type Account, agreed, leavesOf, MAIN, OTHER, type Scheme, SEEDED, tokensIn } from "./accounts.ts";
-import type { Call, Outcome } from "./caller.ts";
+import type { Call } from "./caller.ts";
 import { Guess } from "./guess.ts";
 import { harvest } from "./harvest.ts";
 import type { Field } from "./hints.ts";
+import { Journal } from "./journal.ts";
 import { type Role, roleOf } from "./order.ts";
 import { type Entity, PERSON, Pool } from "./pool.ts";
 import { nameOf, type Route, resourceOf } from "./routes.ts";
-import { type Attempt, type Encoding, isAccepted, search, type Target } from "./search.ts";
+import { type Attempt, type Encoding, isAccepted, isDenied, search, type Target } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { isWrapperIn, knownValues, type Situation } from "./supply.ts";
 import { type Supply, valuesOf } from "./values.ts";
@@ -37,14 +38,10 @@ const FORM = "application/x-www-form-urlencoded";
 const VERBS: { readonly [method: string]: string } = { GET: "get", PUT: "put", PATCH: "patch", DELETE: "delete" };
 
 export class Explorer {
-  readonly steps: Step[] = [];
+  readonly journal: Journal;
   readonly optional: Set<Step> = new Set();
   readonly pool: Pool = new Pool();
   readonly accounts: Account[] = [];
-  /** The first request of each route that ended a program. */
-  readonly crashes: Map<Route, Attempt> = new Map();
-  session: Session = new Session(1);
-  readonly #call: Call;
   readonly #sources: Sources;
   #schemes: readonly Scheme[];
   readonly #secrets: Map<string, string> = new Map();
@@ -56,7 +53,7 @@ export class Explorer {
   #anonymousCsrf: string | undefined;
 
   constructor(call: Call, sources: Sources, schemes: readonly Scheme[]) {
-    this.#call = call;
+    this.journal = new Journal(call);
     this.#sources = sources;
     this.#schemes = schemes;
     this.#keyHeader = sources.headers(/^(?:x-)?idempotency-key$/)[0];
@@ -90,7 +87,7 @@ export class Explorer {
       },
       known: (path) => knownValues(situation, path),
       idsOf: (name) => this.#sources.idsOf(name),
-      choicesOf: (name) => this.#sources.choicesOf(name),
+      choicesOf: (name, isSure) => this.#sources.choicesOf(name, isSure),
       isWrapper: (name) => isWrapperIn(situation, name),
     };
     const fields = this.#fields.get(route) ?? route.fields;
@@ -106,10 +103,12 @@ export class Explorer {
       isUpdate: role === "update",
       encodings: this.#encodingsOf(route, hasBody),
       send: (target, body, encoding) =>
-        this.#send(route, this.#stepOf({ name, route, query }, target, body, encoding), target),
-      sentAs: (template) => String(filled(template, this.session.number)),
+        this.journal.send(route, this.#stepOf({ name, route, query }, target, body, encoding), target),
+      sentAs: (template) => String(filled(template, this.journal.number)),
       renew,
     });
+    const { scheme } = attempt.target;
+    if (scheme !== null && !isDenied(attempt.outcome)) this.#schemes = distinct([scheme, ...this.#schemes]);
     if (!isAccepted(attempt.outcome)) return { ...attempt, created: undefined };
     if (guess !== null && !guess.isEmpty) this.#fields.set(route, guess.fields);
     if (guess !== null && !guess.isEmpty && (role === "create" || role === "sign-up"))
@@ -122,10 +121,8 @@ export class Explorer {
     const { target, outcome } = attempt;
     const response = outcome.response as Answered;
     const step = { ...attempt.step, status: response.status };
-    const { account, scheme } = target;
-    this.steps.push(step);
-    this.session = this.session.after(step, response);
-    if (scheme !== null) this.#schemes = distinct([scheme, ...this.#schemes]);
+    const { account } = target;
+    this.journal.append(step, response);
     const { csrf, ...tokens } = tokensIn(step.name!, response);
     // It begins with its own prefix.
     if (tokens.access !== undefined && /(?:"|^)(?:Bearer|Token|JWT) [\w.-]{8,}(?:"|$)/.test(response.text))
@@ -157,7 +154,7 @@ export class Explorer {
         role: role!,
         kind,
         owner: owner ?? account?.name ?? MAIN,
-        number: this.session.number,
+        number: this.journal.number,
       }),
     };
   }
@@ -219,21 +216,6 @@ export class Explorer {
     };
   }
 
-  async #send(route: Route, step: Step, target: Target): Promise<Attempt> {
-    const request = this.session.requestOf(step);
-    if ("missing" in request) throw new Error(`The reference ${request.missing} of a discovered step has no value.`);
-    // A service may remember the key of a failed attempt, with its response.
-    const key = this.#keyHeader !== undefined && this.#keyHeader in request.headers ? this.#keyHeader : undefined;
-    const count = this.#tags.set("", (this.#tags.get("") ?? 0) + Number(key !== undefined)).get("");
-    const sent =
-      key === undefined
-        ? request
-        : { ...request, headers: { ...request.headers, [key]: `${request.headers[key]}${count}` } };
-    const outcome: Outcome = await this.#call(sent, true);
-    if (outcome.isCrash && !this.crashes.has(route)) this.crashes.set(route, { target, step, outcome });
-    return { target, step, outcome };
-  }
-
   #encodingsOf(route: Route, hasBody: boolean): Encoding[] {
     if (!hasBody) return ["json"];
     const hasForms = /urlencoded|formbody|parseBody|formData\(|URLSearchParams/.test(this.#sources.text);
@@ -269,7 +251,7 @@ export class Explorer {
         ? `${role} ${account!.name}`
         : `${role === "create" ? "create" : (VERBS[method] ?? "")} ${last}`;
     const stem = wordsOf(own).replace(/ (\w)/g, (_, first: string) => first.toUpperCase()) || "step";
-    const count = this.steps.filter(({ name }) => name === stem || name!.startsWith(`${stem}-`)).length;
+    const count = this.journal.steps.filter(({ name }) => name === stem || name!.startsWith(`${stem}-`)).length;
     return count === 0 ? stem : `${stem}-${count + 1}`;
   }
 }

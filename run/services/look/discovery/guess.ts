@@ -59,7 +59,7 @@ export class Guess {
   }
 
   /** Adds the fields that the service looked for. Returns whether the body has changed. */
-  learn({ paths, isListed }: Reads): boolean {
+  learn({ paths, isListed }: Reads, isAccepted = false): boolean {
     const before = JSON.stringify(this.body);
     const isBelow = (parent: readonly string[], path: readonly string[]): boolean =>
       path.length > parent.length && parent.every((part, i) => part === path[i]);
@@ -69,7 +69,9 @@ export class Guess {
       const isUnopened =
         JSON.stringify(this.#rendered(slot.path, this.#valueOf(slot)!)) === "{}" &&
         !paths.some((path) => isBelow(slot.path, path));
-      if (isRead && isUnopened && !isListed && slot.hint.type === undefined) this.#skip(slot);
+      // Otherwise the service may have refused another field first.
+      const wasReached = isAccepted || paths.at(-1)?.join(".") === slot.path.join(".");
+      if (isRead && wasReached && isUnopened && !isListed && slot.hint.type === undefined) this.#skip(slot);
     }
     for (const path of paths) this.#put(path, {});
     return JSON.stringify(this.body) !== before;

@@ -151,7 +151,7 @@ class Search {
     const { reads } = accepted.outcome;
     if (guess === null || !this.#isBare() || this.#encoding === "text") return accepted;
     if (!reads.isParsed && encodings.includes("text")) this.#encoding = "text";
-    else if (!guess.learn(reads) && !(reads.isListed && this.#addOtherFields())) return accepted;
+    else if (!guess.learn(reads, true) && !(reads.isListed && this.#addOtherFields())) return accepted;
     renew();
     let attempt: Attempt | null = await this.#corrected(accepted.target);
     while (attempt !== null && !this.#isOver(attempt)) attempt = await this.#varied(attempt);

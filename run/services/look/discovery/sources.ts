@@ -60,8 +60,9 @@ export class Sources {
     return this.#hints.get(name)!;
   }
 
-  /** The members of lists and enumerations that are named after the field, and the texts that it is compared with. */
-  choicesOf(name: string): PlainJson[] {
+  /** The members of lists and enumerations that are named after the field, and the texts that it is compared with.
+   * With `isSure`, only those of a list in which the program looks it up. */
+  choicesOf(name: string, isSure: boolean): PlainJson[] {
     const word = wordsOf(name).split(" ").map(escaped).join("_?");
     const lists = new RegExp(
       `${word}\\w*["']?[^\\n[({]{0,24}[[({]+(\\s*(?:\\w+\\s*[:=]\\s*)?["'][^\\])}]{1,300})`,
@@ -69,7 +70,7 @@ export class Sources {
     );
     const included = new RegExp(`\\[([^\\]]{1,200})\\]\\.includes\\([\\w.]*${word}\\)`, "gi");
     const compared = new RegExp(`\\b${word}\\s*[!=]==?\\s*(["']\\w+["'])`, "gi");
-    const found = [included, lists, compared].flatMap((pattern) =>
+    const found = (isSure ? [included] : [included, lists, compared]).flatMap((pattern) =>
       [...this.#whole.matchAll(pattern)]
         .map(([, list]) => choicesIn(list!))
         .filter((each) => each.length > 1 || pattern === compared),

@@ -31,7 +31,7 @@ export class Tour {
   /** Without the reads and spare resources that turned out to be of no use, and without names that nothing refers to. */
   get steps(): Step[] {
     const used = new Set<string>();
-    const kept = this.#explorer.steps.toReversed().flatMap((step) => {
+    const kept = this.#explorer.journal.steps.toReversed().flatMap((step) => {
       const { name, ...nameless } = step;
       if (this.#explorer.optional.has(step) && !used.has(name!)) return [];
       for (const each of referencesOf(step)) used.add(each);
@@ -68,7 +68,10 @@ export class Tour {
     );
     let hasLeft = false;
     for (const route of closing) {
-      if (hasLeft && main !== undefined) await this.#logIn(main);
+      if (hasLeft && main !== undefined) {
+        await this.#fetchCsrf(main);
+        await this.#logIn(main);
+      }
       const isOwn = main !== undefined && !route.path.includes(":");
       // The account of the seeds must stay as it is, so that the flow can run again.
       if (isOwn && main.name === SEEDED && ["credentials", "delete-account"].includes(roleOf(route))) continue;
@@ -135,7 +138,7 @@ export class Tour {
       const open = left.filter((route) => !this.#works(route));
       for (const route of open) await this.#write(route);
       const lastSuccess = open.findLastIndex((route) => this.#works(route));
-      left = open.slice(0, Math.max(0, lastSuccess)).filter((route) => !this.#explorer.crashes.has(route));
+      left = open.slice(0, Math.max(0, lastSuccess)).filter((route) => !this.#explorer.journal.crashes.has(route));
     }
   }
 

@@ -11,7 +11,7 @@ export type Supply = {
   readonly known: (path: readonly string[]) => { readonly values: readonly PlainJson[]; readonly isFinal?: boolean };
   /** The keys that seeds give to the rows of this kind. */
   readonly idsOf: (kind: string) => readonly string[];
-  readonly choicesOf: (name: string) => readonly PlainJson[];
+  readonly choicesOf: (name: string, isSure: boolean) => readonly PlainJson[];
   /** Whether a field of this name probably wraps the others, as in `{ user: { … } }`. */
   readonly isWrapper: (name: string) => boolean;
 };
@@ -120,7 +120,7 @@ function byName(name: string, { format, min, max }: Hint, { tag, choicesOf, idsO
   if (FLAG.test(words)) return [!HARMFUL_FLAG.test(words)];
   if (STOCK.test(words)) return [Math.min(max ?? 100, Math.max(min ?? 0, 100))];
   if (NUMERIC.test(words)) return [Math.max(min ?? 1, 1), String(Math.max(min ?? 1, 1))];
-  return CHOSEN.test(words) ? choicesOf(name).slice(0, 4) : [];
+  return choicesOf(name, !CHOSEN.test(words)).slice(0, 4);
 }
 
 /** A unique word, then one of letters alone, then a sentence. */
