@@ -23,12 +23,13 @@ export const SERVERS: {
   redis: { title: "Redis", port: 6379, host: "redis" },
   mongodb: { title: "MongoDB", port: 27_017, host: "mongo" },
   etcd: { title: "etcd", port: 2379, host: "etcd" },
+  smtp: { title: "SMTP", port: 25, host: "mail" },
   http: { title: "outside HTTP services", port: 443, host: "outside" },
 };
 
 /** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
 export type ServerHost = OutsideOptions & {
-  readonly server: "postgres" | "mysql" | "mongodb" | "redis" | "etcd" | "http";
+  readonly server: "postgres" | "mysql" | "mongodb" | "redis" | "etcd" | "smtp" | "http";
   /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */

@@ -31,6 +31,7 @@ import { OutsideService } from "./outside/service.ts";
 import { databaseFor, runScript } from "./mysql-query.ts";
 import { askPostgres } from "./postgres-query.ts";
 import { realServerOf } from "./real-servers.ts";
+import { smtpServer } from "./smtp.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
 import { executeOnSqlite } from "./sqlite.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
@@ -285,6 +286,7 @@ function serverOf(definition: ServerHost, channels: readonly string[], image?: s
   if (real !== undefined) return real.program(argv, image);
   if (engine === "seedbed") return postgres({ engine, argv, channels });
   if (server === "postgres") return postgres({ argv });
+  if (server === "smtp") return smtpServer(argv);
   if (server === "etcd") return etcd({ argv });
   const flags = Object.entries(REDIS_FLAGS).flatMap(([name, value]) => [`--${name}`, value]);
   return guest(redisServer, { argv: [...flags, ...argv] });

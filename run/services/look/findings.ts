@@ -9,6 +9,7 @@ import { type Application, fileOf, type ProgramHost, SERVERS, type ServerHost } 
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
 import type { Source } from "../outside/responder.ts";
+import { SMTP_TLS } from "../smtp.ts";
 import type { Looked, LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
@@ -70,7 +71,7 @@ export class Findings {
     for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
     for (const { address, protocol, stray } of servers)
-      this.#addServer(address, protocol as ServerHost["server"], protocol === "mysql" ? databaseFlags(stray) : []);
+      this.#addServer(address, protocol as ServerHost["server"], protocol === "mysql" ? databaseFlags(stray) : stray.port === 465 ? [SMTP_TLS] : []);
     if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];

@@ -6,9 +6,14 @@ import { isPostgres } from "../../traffic/postgres.ts";
 import { isRedis } from "../../traffic/redis.ts";
 
 const BY_PORT: { readonly [port: number]: string } = {
+  25: "smtp",
+  465: "smtp",
+  587: "smtp",
+  1025: "smtp",
   1433: "SQL Server",
   1883: "MQTT",
   2379: "etcd",
+  2525: "smtp",
   3306: "mysql",
   4222: "NATS",
   5432: "postgres",
@@ -19,7 +24,7 @@ const BY_PORT: { readonly [port: number]: string } = {
   27017: "mongodb",
 };
 
-/** "postgres", "mysql", "mongodb", "redis", "etcd", the name of another protocol, or null. */
+/** "postgres", "mysql", "mongodb", "redis", "etcd", "smtp", the name of another protocol, or null. */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
   if (isMongodb(bytes)) return "mongodb";
