@@ -29,6 +29,7 @@ const NOWHERE = "/seedbed-asks-for-what-is-not-there";
 const TEXT_MAX = 500;
 const LOG_LINES_MAX = 8;
 const TOKEN_HEADER = /^(?:x-[\w-]*(?:token|key|auth\w*)|(?:auth|access|api)-?(?:token|key)|token|jwt)$/;
+const QUERY = /\b(?:req|request|ctx)\.query\b|\bQuery\)?\(|searchParams/;
 const NO_TRAITS: Traits = { keeps: null, isIdempotent: false };
 
 export async function speaksOf(host: Host, to: Address, call: Call, service: Service): Promise<Spoken> {
@@ -68,9 +69,9 @@ export async function discover(call: Call, { sources, declared, documents: files
     const attempt = tour.results.get(route);
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
       return [];
-    return [{ ...knownOf(route, attempt), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
+    return [{ ...knownOf(route, attempt, sources), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
   });
-  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt));
+  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
   const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));
   return isHttp ? { speaks: "http", requests, crashes, steps } : { speaks: "tcp" };
@@ -107,17 +108,19 @@ function exists({ isGuessed, isDoubtful, path }: Route, outcome: Outcome, nowher
   return !isUnknown && (isDoubtful !== true || isAccepted(outcome));
 }
 
-function knownOf(route: Route, { step, outcome }: Attempt): Known {
+function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): Known {
   const { headers, body } = step;
   const { reads } = outcome;
   const usesBody = body !== undefined && (!reads.isParsed || reads.isListed || reads.paths.length > 0);
+  // The request has no query, and the handler may have expected one.
+  const lacksQuery = QUERY.test(text) && /undefined|NaN|is required/i.test(outcome.log.join() + textOf(outcome.response));
   return {
     route: nameOf(route),
     method: methodOf(step),
     path: referencesOf({ request: step.request }).length === 0 ? pathOf(step) : outcome.request.path,
     ...(headers === undefined ? {} : { headers }),
     ...(body === undefined ? {} : { body }),
-    isGuessed: usesBody || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
+    isGuessed: usesBody || lacksQuery || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
     isAccepted: isAccepted(outcome),
     isAlone: false,
     ...answerOf(outcome),

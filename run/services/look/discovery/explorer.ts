@@ -47,6 +47,7 @@ export class Explorer {
   readonly #secrets: Map<string, string> = new Map();
   /** Of the requests that have worked, by route and by kind of resource. */
   readonly #fields: Map<Route | string, readonly Field[]> = new Map();
+  readonly #deadEnds: Set<string> = new Set();
   readonly #tags: Map<string, number> = new Map();
   readonly #keyHeader: string | undefined;
   readonly #csrfHeader: string;
@@ -85,6 +86,7 @@ export class Explorer {
       get tag() {
         return tag;
       },
+      resource: kind,
       known: (path) => knownValues(situation, path),
       idsOf: (name) => this.#sources.idsOf(name),
       choicesOf: (name, isSure) => this.#sources.choicesOf(name, isSure),
@@ -100,7 +102,8 @@ export class Explorer {
       targets: this.#targetsOf(situation, visit),
       guess,
       otherFields: hasBody ? this.#otherFields(route, role, kind) : [],
-      isUpdate: role === "update",
+      role,
+      deadEnds: this.#deadEnds,
       encodings: this.#encodingsOf(route, hasBody),
       send: (target, body, encoding) =>
         this.journal.send(route, this.#stepOf({ name, route, query }, target, body, encoding), target),
@@ -162,7 +165,7 @@ export class Explorer {
   /** By account, and for the first account with each way to send its token. */
   #targetsOf({ route, role, account }: Situation, { account: only, about }: Visit): Target[] {
     const self = account?.name ?? MAIN;
-    const isForOthers = ["action", "create", "delete", "delete-account"].includes(role);
+    const isForOthers = ["action", "sanction", "create", "delete", "delete-account"].includes(role);
     const owners = (kind: string): string[] => (PERSON.test(kind) && isForOthers ? [OTHER, self] : [self, OTHER]);
     const all = this.pool.pathsOf(
       route,

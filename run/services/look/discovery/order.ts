@@ -10,6 +10,8 @@ export type Role =
   /** Such as a like, a payment or a request for a new password. */
   | "action"
   | "delete"
+  /** Such as a ban, which may lock an account out. */
+  | "sanction"
   | "refresh"
   | "credentials"
   | "logout"
@@ -18,13 +20,13 @@ export type Role =
 const SOCIAL = /google|facebook|apple|github|twitter|oauth|saml|sso|magic/;
 const ACCOUNT = /^(?:user|me|profile|account|self|auth)$/;
 const ACTION =
-  /(?:^|[/_-])(?:un\w+|cancel|refund|close|archive|ban|block|reject|revoke|complete|finish|checkout|withdraw\w*|transfers?|forgot|reset|verify|confirm|resend|clear|release|return)(?:$|[/_-])/;
+  /(?:^|[/_-])(?:un\w+|cancel|refund|close|archive|block|reject|revoke|complete|finish|checkout|withdraw\w*|transfers?|forgot|reset|verify|confirm|resend|clear|release|return)(?:$|[/_-])/;
 /** These undo or end something, and so follow the other actions. */
 const ENDING =
-  /(?:^|[/_-])(?:un[a-z]+|cancel|refund|close|archive|ban|block|reject|revoke|clear|release|return)(?:$|[/_-])/;
+  /(?:^|[/_-])(?:un[a-z]+|cancel|refund|close|archive|block|reject|revoke|clear|release|return)(?:$|[/_-])/;
 const ROLES: readonly Role[] = [
   ...(["sign-up", "login", "create", "read", "update", "action", "delete"] as const),
-  ...(["refresh", "credentials", "logout", "delete-account"] as const),
+  ...(["refresh", "credentials", "logout", "sanction", "delete-account"] as const),
 ];
 
 export function roleOf({ method, path: given }: Pick<Route, "method" | "path">): Role {
@@ -34,6 +36,7 @@ export function roleOf({ method, path: given }: Pick<Route, "method" | "path">):
   if (method === "GET") return "read";
   if (method === "DELETE" || /\/(?:delete|remove|destroy)(?:\/:\w+)?$/.test(path))
     return ACCOUNT.test(resourceOf(path)) && !/accounts\/:/.test(path) ? "delete-account" : "delete";
+  if (/(?:^|[/_-])(?:(?:un)?(?:ban|suspend)|[dr]eactivate)(?:$|[/_-])/.test(path)) return "sanction";
   if (/refresh/.test(path)) return "refresh";
   if (
     /(?:change|update)[-_/]?(?:password|email)|(?:me|user|profile|account|:\w+)\/(?:password|email)$|password[-_/]?(?:change|update)/.test(
@@ -65,6 +68,7 @@ export function ordered<R extends Pick<Route, "method" | "path">>(routes: readon
     const index = routes.indexOf(route);
     // Later resources tend to refer to earlier ones. What deletes all of a kind comes last.
     if (role === "delete") return [ROLES.indexOf(role), -depth, -route.path.split("/").length, -index];
+    if (role === "sanction") return [ROLES.indexOf(role), Number(/\b(?:un|re)/.test(route.path)), 0, index];
     if (role === "delete-account") return [ROLES.indexOf(role), -depth, 0, index];
     return [ROLES.indexOf(role), role === "action" ? Number(ENDING.test(route.path)) : depth, 0, index];
   };

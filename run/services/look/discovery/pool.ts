@@ -105,7 +105,10 @@ export class Pool {
     let all = [{ path, entities: [] as (Entity | null)[], rank: 0 }];
     for (const name of parametersOf(path)) {
       const marker = new RegExp(`:${name}\\b`);
-      const kind = resourceOf(path.slice(0, path.search(marker)));
+      // In /users/ban/:id the last segment names no resource.
+      const segments = path.slice(0, path.search(marker)).replace(/^.*:\w+/, "").split("/").map(kindOf);
+      const last = resourceOf(path.slice(0, path.search(marker)));
+      const kind = this.has(last) ? last : (segments.findLast((each) => each !== "" && this.has(each)) ?? last);
       const choices = this.#choicesOf(name, kind, owners);
       const literal =
         /id$/i.test(name) || choices.length === 0

@@ -14,7 +14,7 @@ export type Reads = {
 
 /** Frameworks, loggers and the language look for these. */
 const INCIDENTAL =
-  /^(?:[_$@].*|then|catch|toJSON|length|constructor|prototype|inspect|pipe|nodeType|tagName|asymmetricMatch|isJoi|csrf_?[tT]oken|access_token|errors?|stack)$/;
+  /^(?:[_$@].*|then|catch|toJSON|length|constructor|prototype|inspect|pipe|nodeType|tagName|asymmetricMatch|isJoi|csrf_?[tT]oken|access_token|apikey|errors?|stack)$/;
 
 /** `body` is the text that `send` sends. */
 export async function watchingReads<T>(body: string | undefined, send: () => Promise<T>): Promise<[T, Reads]> {

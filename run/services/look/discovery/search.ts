@@ -6,7 +6,9 @@ import { type Outcome, textOf } from "./caller.ts";
 import { complaintsIn } from "./complaints.ts";
 import type { Guess } from "./guess.ts";
 import type { Field } from "./hints.ts";
+import type { Role } from "./order.ts";
 import type { Filled } from "./pool.ts";
+import { REFERRING } from "./values.ts";
 
 /** Who sends a request, and for what. `token` is a reference. */
 export type Target = {
@@ -25,7 +27,9 @@ export type Task = {
   readonly guess: Guess | null;
   /** What to send if the service does not say what it wants: the fields of a similar request. */
   readonly otherFields: readonly Field[];
-  readonly isUpdate: boolean;
+  readonly role: Role;
+  /** The signatures of the failures that no variation has helped. The search adds to them. */
+  readonly deadEnds: Set<string>;
   /** The others are tried if the service does not parse the first. */
   readonly encodings: readonly Encoding[];
   readonly send: (target: Target, body: PlainJson | undefined, encoding: Encoding) => Promise<Attempt>;
@@ -135,10 +139,15 @@ class Search {
     if (reads.paths.length === 0 && (reads.isListed || !reads.isParsed) && this.#addOtherFields())
       return this.#corrected(failed.target);
     if (reads.isParsed && reads.paths.length === 0 && !reads.isListed) return null;
+    const references = JSON.stringify(guess.body).match(/\{\{.*?\}\}/g) ?? [];
+    const isAboutPath = response.status === 404 && failed.step.route!.includes(":") && !guess.fields.some(({ path }) => REFERRING.test(path.at(-1) ?? ""));
+    const signature = JSON.stringify([failed.step.request, references, response.status, reads.paths, response.text.replace(/[\da-f-]*\d[\da-f-]*/g, "")]);
+    if (isAboutPath || this.#task.deadEnds.has(signature)) return null;
+    this.#task.deadEnds.add(signature);
     for (const _ of guess.variations(reads)) {
       const attempt = await this.#send(failed.target);
-      if (isAccepted(attempt.outcome)) return attempt;
-      if (this.#isOver(attempt)) return null;
+      if (isAccepted(attempt.outcome)) this.#task.deadEnds.delete(signature);
+      if (this.#isOver(attempt)) return isAccepted(attempt.outcome) ? attempt : null;
       const isFurther = attempt.outcome.reads.paths.length > reads.paths.length;
       if (isFurther) return this.#learn(attempt.outcome) ? this.#corrected(failed.target) : attempt;
     }
@@ -149,7 +158,7 @@ class Search {
   async #enriched(accepted: Attempt): Promise<Attempt> {
     const { guess, encodings, renew } = this.#task;
     const { reads } = accepted.outcome;
-    if (guess === null || !this.#isBare() || this.#encoding === "text") return accepted;
+    if (guess === null || !this.#isBare() || this.#task.role === "sanction" || this.#encoding === "text") return accepted;
     if (!reads.isParsed && encodings.includes("text")) this.#encoding = "text";
     else if (!guess.learn(reads, true) && !(reads.isListed && this.#addOtherFields())) return accepted;
     renew();
@@ -168,9 +177,9 @@ class Search {
 
   /** The account's own password changes nothing either. */
   #isBare(): boolean {
-    const { guess, isUpdate } = this.#task;
+    const { guess, role } = this.#task;
     return (
-      guess!.isEmpty || (isUpdate && guess!.size === 1 && guess!.fields.some(({ path }) => path.at(-1) === "password"))
+      guess!.isEmpty || (role === "update" && guess!.size === 1 && guess!.fields.some(({ path }) => path.at(-1) === "password"))
     );
   }
 
@@ -186,6 +195,8 @@ class Search {
     const complaints = isRefusal
       ? all.filter(({ path, verdict }) => reads.isListed && path.length > 0 && verdict === "missing")
       : all;
+    // The options of a ban may widen it to the account itself.
+    if (this.#task.role === "sanction" && !complaints.some(({ verdict }) => verdict === "missing")) return false;
     if (isError) renew(); // it may have stored something
     if (complaints.some(({ verdict }) => verdict === "taken") && !guess.isEmpty && this.#renewals++ < RENEWALS_MAX) {
       const before = JSON.stringify(guess.body);

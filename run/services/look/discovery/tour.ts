@@ -63,7 +63,7 @@ export class Tour {
   async tearDown(): Promise<void> {
     await this.#inRounds(this.#with("delete"));
     const [main] = this.#explorer.accounts;
-    const closing = (["refresh", "credentials", "logout", "delete-account"] as const).flatMap((role) =>
+    const closing = (["refresh", "credentials", "logout", "sanction", "delete-account"] as const).flatMap((role) =>
       this.#with(role),
     );
     let hasLeft = false;
@@ -75,6 +75,11 @@ export class Tour {
       const isOwn = main !== undefined && !route.path.includes(":");
       // The account of the seeds must stay as it is, so that the flow can run again.
       if (isOwn && main.name === SEEDED && ["credentials", "delete-account"].includes(roleOf(route))) continue;
+      hasLeft = false;
+      if (roleOf(route) === "sanction") {
+        await this.#write(route);
+        continue;
+      }
       const { outcome } = await this.#visit(route, isOwn ? { account: main } : {});
       hasLeft = isAccepted(outcome) && roleOf(route) !== "refresh";
     }

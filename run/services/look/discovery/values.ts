@@ -7,6 +7,8 @@ import { distinct, kindOf, wordsOf } from "./words.ts";
 export type Supply = {
   /** Letters that keep the unique values of this request apart from those of other steps. */
   readonly tag: string;
+  /** The kind that the route is about. */
+  readonly resource: string;
   /** References, and the values of an account. With `isFinal`, no other value makes sense. */
   readonly known: (path: readonly string[]) => { readonly values: readonly PlainJson[]; readonly isFinal?: boolean };
   /** The keys that seeds give to the rows of this kind. */
@@ -30,7 +32,7 @@ const STOCK = /\b(?:stock|balance|capacity|seats|inventory|available|limit|credi
 const NUMERIC =
   /\b(?:amount|price|cost|qty|quantity|count|cents|version|rating|score|points|position|duration|weight|delta|lat|lng|latitude|longitude|size|stars)\b/;
 const FLAG =
-  /^(?:is|has|can|allow|accept|agree)\b|\b(?:done|completed?|published|active|enabled|public|verified|terms|remember)$/;
+  /^(?:is|has|can|allow|accept|agree)\b|\b(?:done|completed?|published|active|enabled|public|verified|terms|remember|banned|blocked|disabled|deleted|archived|locked|private)$/;
 const HARMFUL_FLAG = /ban|block|disab|delet|archiv|lock|private|suspend/;
 const CHOSEN = /\b(?:status|state|type|kind|role|priority|gender|visibility|level|method|category|plan|mode)$/;
 const BY_NAME: readonly (readonly [RegExp, readonly PlainJson[]])[] = [
@@ -97,7 +99,7 @@ export function isReference(value: PlainJson): boolean {
   return typeof value === "string" && value.startsWith("{{");
 }
 
-function byName(name: string, { format, min, max }: Hint, { tag, choicesOf, idsOf }: Supply): PlainJson[] {
+function byName(name: string, { format, min, max }: Hint, { tag, resource, choicesOf, idsOf }: Supply): PlainJson[] {
   const words = wordsOf(name);
   const link = [`https://example.com/${tag}$id`];
   if (format === "uuid" || REFERRING.test(name) || /^(?:from|to)$/.test(name)) {
@@ -113,6 +115,7 @@ function byName(name: string, { format, min, max }: Hint, { tag, choicesOf, idsO
     /\b(?:ur[li]|link|website|image|avatar|photo|picture|target|homepage)$/.test(words)
   )
     return link;
+  if (/^(?:domain|host ?name|fqdn)$/.test(/^(?:address|name)$/.test(words) ? resource : words)) return [`d${tag}$id.example.com`];
   if (format === "phone") return ["+1202555010$key"];
   const listed = BY_NAME.find(([pattern]) => pattern.test(words))?.[1];
   if (format === "date") return [...(listed ?? LATER)].filter((each) => String(each).length === 10);
