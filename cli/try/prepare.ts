@@ -91,11 +91,12 @@ export function prepare(
     ...(usesFlows ? { flows: flowsFile.own, drafts: flowsFile.newAmong(imported.flows) } : {}),
     ...(given === null ? projectFilesOf(project.root) : {}),
   };
-  const look = (setup: Setup): Looked => {
+  const look = (setup: Setup, mayMigrate = false): Looked => {
     const request = {
       programs,
       ...setup,
       ...known,
+      mayMigrate,
       client: given,
       engine: choice.engine,
       outside: outsideFilesOf(project.root),
@@ -103,11 +104,13 @@ export function prepare(
     const found = (isNumbered ? lookAtNumbered : lookAt)(request);
     if (!("refusal" in found)) return found;
     choice.fallBack(found.refusal);
-    return look(setup);
+    return look(setup, mayMigrate);
   };
-  const first = look({ setup: steps });
-  const { setup, ...looked } =
-    steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say });
+  const first = look({ setup: steps }, steps.length === 0);
+  const last = steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say });
+  const lacksReplay =
+    steps.length + last.setup.length === 0 && first.tables.missing.length > 0 && first.trouble === null;
+  const { setup, ...looked } = lacksReplay ? { ...look({ setup: [] }), setup: [] } : last;
   const advice = postgresLines(looked);
   const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {

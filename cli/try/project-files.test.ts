@@ -5,7 +5,11 @@ import { folderWith } from "./project.fixture.ts";
 import { projectFilesOf } from "./project-files.ts";
 
 test("OpenAPI documents are found by their names and contents", () => {
-  const files = { "docs/openapi.yml": "openapi: 3.0.0\npaths: {}", "swagger.json": { swagger: "2.0" }, "api.json": "{" };
+  const files = {
+    "docs/openapi.yml": "openapi: 3.0.0\npaths: {}",
+    "swagger.json": { swagger: "2.0" },
+    "api.json": "{",
+  };
   expect(projectFilesOf(folderWith(files)).documents).toEqual([{ swagger: "2.0" }, { openapi: "3.0.0", paths: {} }]);
 });
 
@@ -21,7 +25,9 @@ test.each([
 test("a flow that try has written is its own until it is edited", () => {
   const stem = path.join(folderWith({}), "a");
   const file = new FlowsFile(stem);
-  const [flow] = file.flowsAfter([{ flow: { name: "one", steps: [{ request: "POST /", body: { 2: 1, a: [] } }] }, dropped: [] }]);
+  const [flow] = file.flowsAfter([
+    { flow: { name: "one", steps: [{ request: "POST /", body: { 2: 1, a: [] } }] }, dropped: [] },
+  ]);
   const edited = { ...flow, name: "two", steps: [{ request: "POST /other" }] };
   file.write([flow, edited]);
   expect(new FlowsFile(stem).own).toEqual([edited]);

@@ -60,7 +60,9 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ),
     ...block(
       "invariants: [",
-      [...servers].flatMap((server) => (server === "etcd" || server === "smtp" ? [] : [comment(`${EXAMPLES[server]},`)])),
+      [...servers].flatMap((server) =>
+        server === "etcd" || server === "smtp" ? [] : [comment(`${EXAMPLES[server]},`)],
+      ),
       "],",
     ),
     ...(remembers === null ? [] : [`checks: [remembers(${literal(remembers)})],`]),

@@ -42,7 +42,9 @@ function converse(connection: Connection, startTls: (() => void) | null): Connec
     }
     const [verb, method = "", initial] = line.toUpperCase().split(" ");
     if (login.length === 0 && verb === "AUTH")
-      login = [...(method === "LOGIN" ? ["334 VXNlcm5hbWU6", "334 UGFzc3dvcmQ6"] : ["334 "]), "235 Accepted"].slice(initial === undefined ? 0 : 1);
+      login = [...(method === "LOGIN" ? ["334 VXNlcm5hbWU6", "334 UGFzc3dvcmQ6"] : ["334 "]), "235 Accepted"].slice(
+        initial === undefined ? 0 : 1,
+      );
     if (login.length > 0) return login.shift();
     isInMessage = verb === "DATA";
     if (isInMessage) return "354 Go ahead";

@@ -24,7 +24,11 @@ export function withTls(host: Host, protocol: Terminated, onlyPort?: number): Ho
 }
 
 /** The handlers of one connection, from its next bytes on. */
-export function terminate(connection: Connection, server: ConnectionHandlers, protocol: Terminated): ConnectionHandlers {
+export function terminate(
+  connection: Connection,
+  server: ConnectionHandlers,
+  protocol: Terminated,
+): ConnectionHandlers {
   let expected: "client-hello" | "finished" | "data" = "client-hello";
   let input: Buffer = Buffer.alloc(0);
   /** Takes one message of the handshake from the input. False if it needs more bytes. */

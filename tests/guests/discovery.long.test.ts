@@ -32,7 +32,9 @@ test("discovery reaches the routes behind a token, reports the one that exits, a
   const requests = `POST http://localhost/signup\nContent-Type: application/json\n\n${body}\n\n###\nPOST http://localhost/wallets\n`;
   enter("token", { "api.http": requests });
   const { output, failing, isFailing, flows } = prepared();
-  expect(output).toMatch(/write routes: 13 of 15 tested; not tested:\n.*redeem +500 .*\n.*notes +it ends the program\n/);
+  expect(output).toMatch(
+    /write routes: 13 of 15 tested; not tested:\n.*redeem +500 .*\n.*notes +it ends the program\n/,
+  );
   expect(output).toMatch(/flow api: 1 of 2 steps work in a new boot \(POST \/wallets: 401/);
   expect(output).toContain("api: api ended by itself, with process.exit(7).");
   expect([failing, isFailing, flows.map(({ name }) => name)]).toEqual([["POST /notes"], false, ["api", "discovered"]]);

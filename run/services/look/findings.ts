@@ -71,7 +71,11 @@ export class Findings {
     for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
     for (const { address, protocol, stray } of servers)
-      this.#addServer(address, protocol as ServerHost["server"], protocol === "mysql" ? databaseFlags(stray) : stray.port === 465 ? [SMTP_TLS] : []);
+      this.#addServer(
+        address,
+        protocol as ServerHost["server"],
+        protocol === "mysql" ? databaseFlags(stray) : stray.port === 465 ? [SMTP_TLS] : [],
+      );
     if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];

@@ -60,6 +60,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
 async function withFlows(looked: Looked | null, request: LookRequest, booted: Booted): Promise<Looked | null> {
   const { flows, drafts = [] } = request;
   if (looked?.trouble !== null || flows === undefined) return looked;
+  if (request.mayMigrate === true && looked.tables.missing.length > 0) return looked;
   const replayed = await replayAll(flows, drafts, looked, booted);
   return replayed === null ? null : { ...looked, replayed };
 }

@@ -91,6 +91,8 @@ export type LookRequest = {
   readonly outside?: Omit<OutsideOptions, "handler" | "guesses">;
   /** The flows that the project has. Without this field, no flow is replayed. */
   readonly flows?: readonly Flow[];
+  /** If a table is missing, the application will be probed again with its migrations. So no flow is replayed then. */
+  readonly mayMigrate?: boolean;
   /** Flows from other files, which are replayed after `flows`. Their paths and references may be corrected. */
   readonly drafts?: readonly Flow[];
   /** Its OpenAPI documents. */

@@ -113,14 +113,16 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
   const { reads } = outcome;
   const usesBody = body !== undefined && (!reads.isParsed || reads.isListed || reads.paths.length > 0);
   // The request has no query, and the handler may have expected one.
-  const lacksQuery = QUERY.test(text) && /undefined|NaN|is required/i.test(outcome.log.join() + textOf(outcome.response));
+  const lacksQuery =
+    QUERY.test(text) && /undefined|NaN|is required/i.test(outcome.log.join() + textOf(outcome.response));
   return {
     route: nameOf(route),
     method: methodOf(step),
     path: referencesOf({ request: step.request }).length === 0 ? pathOf(step) : outcome.request.path,
     ...(headers === undefined ? {} : { headers }),
     ...(body === undefined ? {} : { body }),
-    isGuessed: usesBody || lacksQuery || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
+    isGuessed:
+      usesBody || lacksQuery || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
     isAccepted: isAccepted(outcome),
     isAlone: false,
     ...answerOf(outcome),

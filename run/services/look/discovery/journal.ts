@@ -69,5 +69,7 @@ export class Journal {
 /** A service may remember the idempotency key of a failed attempt, with its response. */
 function withNewKey(request: HttpRequest, count: number): HttpRequest {
   const key = Object.keys(request.headers).find((name) => name.includes("idempoten"));
-  return key === undefined ? request : { ...request, headers: { ...request.headers, [key]: `${request.headers[key]}${count}` } };
+  return key === undefined
+    ? request
+    : { ...request, headers: { ...request.headers, [key]: `${request.headers[key]}${count}` } };
 }

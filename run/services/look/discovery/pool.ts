@@ -106,7 +106,11 @@ export class Pool {
     for (const name of parametersOf(path)) {
       const marker = new RegExp(`:${name}\\b`);
       // In /users/ban/:id the last segment names no resource.
-      const segments = path.slice(0, path.search(marker)).replace(/^.*:\w+/, "").split("/").map(kindOf);
+      const segments = path
+        .slice(0, path.search(marker))
+        .replace(/^.*:\w+/, "")
+        .split("/")
+        .map(kindOf);
       const last = resourceOf(path.slice(0, path.search(marker)));
       const kind = this.has(last) ? last : (segments.findLast((each) => each !== "" && this.has(each)) ?? last);
       const choices = this.#choicesOf(name, kind, owners);

@@ -91,6 +91,11 @@ test("requests are ordered so that each finds what it needs", () => {
   expect(ordered(routes).map(nameOf)).toEqual(names);
 });
 
+test("the names of headers are read whole", () => {
+  const sources = new Sources([`req.get("X-Token"); c.req.header("Idempotency-Key"); req.headers.token`]);
+  expect(sources.headers(/token|key/)).toEqual(["x-token", "idempotency-key", "token"]);
+});
+
 test("seeds give accounts, administrators first, and the keys of rows", () => {
   const seeds = `[{ email: "ann@example.com", password: 'a"b1' }, { email: "bo@example.com", password: "secret", role: "admin" }]
     INSERT INTO accounts VALUES ('cash', 0), ('bank', 9); INSERT INTO tags (name) VALUES ('red');`;

@@ -140,8 +140,17 @@ class Search {
       return this.#corrected(failed.target);
     if (reads.isParsed && reads.paths.length === 0 && !reads.isListed) return null;
     const references = JSON.stringify(guess.body).match(/\{\{.*?\}\}/g) ?? [];
-    const isAboutPath = response.status === 404 && failed.step.route!.includes(":") && !guess.fields.some(({ path }) => REFERRING.test(path.at(-1) ?? ""));
-    const signature = JSON.stringify([failed.step.request, references, response.status, reads.paths, response.text.replace(/[\da-f-]*\d[\da-f-]*/g, "")]);
+    const isAboutPath =
+      response.status === 404 &&
+      failed.step.route!.includes(":") &&
+      !guess.fields.some(({ path }) => REFERRING.test(path.at(-1) ?? ""));
+    const signature = JSON.stringify([
+      failed.step.request,
+      references,
+      response.status,
+      reads.paths,
+      response.text.replace(/[\da-f-]*\d[\da-f-]*/g, ""),
+    ]);
     if (isAboutPath || this.#task.deadEnds.has(signature)) return null;
     this.#task.deadEnds.add(signature);
     for (const _ of guess.variations(reads)) {
@@ -158,7 +167,8 @@ class Search {
   async #enriched(accepted: Attempt): Promise<Attempt> {
     const { guess, encodings, renew } = this.#task;
     const { reads } = accepted.outcome;
-    if (guess === null || !this.#isBare() || this.#task.role === "sanction" || this.#encoding === "text") return accepted;
+    if (guess === null || !this.#isBare() || this.#task.role === "sanction" || this.#encoding === "text")
+      return accepted;
     if (!reads.isParsed && encodings.includes("text")) this.#encoding = "text";
     else if (!guess.learn(reads, true) && !(reads.isListed && this.#addOtherFields())) return accepted;
     renew();
@@ -179,7 +189,8 @@ class Search {
   #isBare(): boolean {
     const { guess, role } = this.#task;
     return (
-      guess!.isEmpty || (role === "update" && guess!.size === 1 && guess!.fields.some(({ path }) => path.at(-1) === "password"))
+      guess!.isEmpty ||
+      (role === "update" && guess!.size === 1 && guess!.fields.some(({ path }) => path.at(-1) === "password"))
     );
   }
 

@@ -83,7 +83,7 @@ export class Sources {
   /** The names of headers that the program mentions. */
   headers(pattern: RegExp): string[] {
     const named = [
-      ...this.text.matchAll(/["'`]((?:\w+-)+\w+)["'`]|(?:headers\.|(?:headers\[|header\(|req\.get\()["'`])(\w+)/gi),
+      ...this.text.matchAll(/["'`]((?:\w+-)+\w+)["'`]|(?:headers\.|(?:headers\[|header\(|req\.get\()["'`])([\w-]+)/gi),
     ];
     return distinct(
       named.map(([, dashed, word]) => (dashed ?? word)!.toLowerCase()).filter((name) => pattern.test(name)),

@@ -115,7 +115,8 @@ function byName(name: string, { format, min, max }: Hint, { tag, resource, choic
     /\b(?:ur[li]|link|website|image|avatar|photo|picture|target|homepage)$/.test(words)
   )
     return link;
-  if (/^(?:domain|host ?name|fqdn)$/.test(/^(?:address|name)$/.test(words) ? resource : words)) return [`d${tag}$id.example.com`];
+  if (/^(?:domain|host ?name|fqdn)$/.test(/^(?:address|name)$/.test(words) ? resource : words))
+    return [`d${tag}$id.example.com`];
   if (format === "phone") return ["+1202555010$key"];
   const listed = BY_NAME.find(([pattern]) => pattern.test(words))?.[1];
   if (format === "date") return [...(listed ?? LATER)].filter((each) => String(each).length === 10);
