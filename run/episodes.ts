@@ -48,6 +48,8 @@ export type EpisodeRuns = { readonly count: number; readonly scenarioOf: (number
 
 const WIDTH_MAX = 140;
 const REPLY_MIN = 24;
+/** A longer source line gets a line of its own. */
+const SITE_MAX = 44;
 
 export function episodeSeed(number: number): string {
   return `episodes/${number}`;
@@ -59,10 +61,11 @@ export function episodeNumber(seed: string): number | null {
 }
 
 export function findingLines({ check, title, requests, steps, rows, remedy, accept }: Finding): string[] {
-  const stepLines = ({ who, text, reply, site }: FindingStep): string[] =>
-    who === undefined
-      ? [`     (${text})`]
-      : exchangeLines(`  ${who}: ${site === undefined ? "" : `${site}  `}${text}`, reply);
+  const stepLines = ({ who, text, reply, site = "" }: FindingStep): string[] => {
+    if (who === undefined) return [cut(`     (${text})`, WIDTH_MAX)];
+    if (site.length <= SITE_MAX) return exchangeLines(`  ${who}: ${site === "" ? "" : `${site}  `}${text}`, reply);
+    return [...exchangeLines(`  ${who}: ${text}`, reply), `       at ${site}`];
+  };
   return [
     `${check}: ${title}`,
     ...requests.flatMap(({ text, response }, i) => exchangeLines(`  ${"AB"[i]} = ${text}`, response)),

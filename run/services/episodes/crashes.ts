@@ -14,14 +14,17 @@ import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 import type { Message } from "./tap.ts";
 
 /** `holdAt` is null for the moment of the response. */
-type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean };
+type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean; readonly isComplete?: true };
 
 const KILLS_MAX = 8;
 /** The user gets these again by logging in. */
 const CREDENTIALS = /session|token/i;
 
-export async function crash(context: Context): Promise<void> {
+/** With `isAlways` it also kills after A is complete, which shows a program that loses its data when it starts. */
+export async function crash(context: Context, isAlways: boolean): Promise<void> {
   const points = await crashPointsOf(context);
+  if (isAlways && context.solo.change.changed.length > 0 && !points.some(({ isAcknowledged }) => isAcknowledged))
+    points.push({ holdAt: null, isAcknowledged: true, isComplete: true });
   if (points.length > KILLS_MAX)
     context.onGap(
       `${context.bench.route} has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
@@ -132,6 +135,9 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
   if (!hasSucceeded(execution.sent[0]!)) return;
   const mismatch = await bench.mismatchOf(execution, [await undisturbed(context)], lastingOf(context));
   if (mismatch === null) return;
+  if (point.isComplete === true) {
+    if (mismatch.references[0]!.difference.missing.length === 0) return;
+  } else if (await isOfRestart(context, execution, "after")) return;
   const isRepeated =
     mismatch.references[0]!.difference.missing.length === 0 ||
     messagesOf(execution).some(({ from }) => from !== messagesOf(execution)[0]!.from);
@@ -141,9 +147,22 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
     title: `a kill after the response to ${bench.route} leaves other data in ${placesOf(mismatch)}`,
     remedy: isRepeated
       ? "make the job safe to repeat: record that it is done in the transaction that does it, or use an idempotency key."
-      : "await the write before responding, or hand it to a durable queue.",
+      : "await the write before responding, or hand it to a durable queue. Keep the data when the program starts.",
     ...evidenceOf(execution, mismatch),
   });
+}
+
+/** Whether a restart before or after a whole A has the same effect, because the program changes data when it starts. */
+async function isOfRestart(context: Context, execution: Execution, when: "before" | "after"): Promise<boolean> {
+  const { bench } = context;
+  const { lab } = bench;
+  const script = async (session: Session): Promise<readonly Sent[]> => {
+    const sent = when === "after" ? await (await undisturbed(context)).script(session) : null;
+    await lab.kill(lab.programs);
+    if (await lab.untilUp()) await lab.sleep(lab.recoveryUs);
+    return sent ?? bench.once.script(session);
+  };
+  return (await bench.mismatchOf(execution, [{ key: `a restart ${when} A`, label: "", script }], lastingOf(context))) === null;
 }
 
 /** A alone, with as much time afterwards as a program gets after a kill. */
@@ -202,7 +221,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   );
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
-  if (mismatch === null) return;
+  if (mismatch === null || (await isOfRestart(context, execution, "before"))) return;
   const call = repeatedCallIn(mismatch, bench.step);
   if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;

@@ -10,7 +10,7 @@ export type EpisodeValue = {
   /** For a race: the step that runs while this one is held. */
   readonly with?: number;
   readonly hasOtherValues?: true;
-  /** For an outage: it is tested even if the step has no work after its response. */
+  /** For a crash or an outage: it is tested even if the step has no work after its response. */
   readonly isAlways?: true;
 };
 
@@ -62,7 +62,7 @@ function episodesOf(flow: Flow, index: number, isFirst: boolean): PlannedOperati
     operationOf("race", flow, index, { with: index }),
     ...(hasValues ? [operationOf("race", flow, index, { with: index, hasOtherValues: true })] : []),
     operationOf("repeat", flow, index),
-    operationOf("crash", flow, index),
+    operationOf("crash", flow, index, isFirst ? { isAlways: true } : {}),
     ...partnersOf(flow, index).map((other) => operationOf("race", flow, index, { with: other })),
     operationOf("leak", flow, index),
     operationOf("outage", flow, index, isFirst ? { isAlways: true } : {}),

@@ -35,7 +35,7 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
     await loseReplies(context);
   },
   leak,
-  crash,
+  crash: (context, { isAlways }) => crash(context, isAlways === true),
   outage: (context, { isAlways }) => outage(context, isAlways === true),
   // A read that changes something, such as a cache, a counter or a session.
   other: async (context, { step }) => {
