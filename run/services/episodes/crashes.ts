@@ -162,7 +162,10 @@ async function isOfRestart(context: Context, execution: Execution, when: "before
     if (await lab.untilUp()) await lab.sleep(lab.recoveryUs);
     return sent ?? bench.once.script(session);
   };
-  return (await bench.mismatchOf(execution, [{ key: `a restart ${when} A`, label: "", script }], lastingOf(context))) === null;
+  return (
+    (await bench.mismatchOf(execution, [{ key: `a restart ${when} A`, label: "", script }], lastingOf(context))) ===
+    null
+  );
 }
 
 /** A alone, with as much time afterwards as a program gets after a kill. */

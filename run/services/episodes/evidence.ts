@@ -16,6 +16,7 @@ export const NOT_SENT = "(not sent)";
 const TEXT_MAX = 150;
 const REPLY_MAX = 90;
 const VALUE_MAX = 36;
+const TOKEN = /\$(?:2[aby]|argon2\w+)\$[\w$./+=,]+|eyJ[\w.-]{20,}|[A-Za-z\d][A-Za-z\d-]{27,}/g;
 const PAGE_MAX = 5_000;
 const SHORT_STEPS = 6;
 const STEPS_MAX = 24;
@@ -197,7 +198,12 @@ function shortSql(text: string): string {
     );
 }
 
+/** The start of a key, a hash or a token is enough to tell it from others. */
+function shortToken(word: string): string {
+  return (word.match(/\d+/g)?.length ?? 0) < 3 ? word : `${word.slice(0, word.startsWith("$") ? 12 : 8)}…`;
+}
+
 function cut(text: string, max: number): string {
-  const flat = text.replace(/\s+/g, " ").trim();
+  const flat = text.replace(/\s+/g, " ").replace(TOKEN, shortToken).trim();
   return flat.length > max ? `${flat.slice(0, max - 1)}…` : flat;
 }

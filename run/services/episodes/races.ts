@@ -1,22 +1,13 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
-import type { Finding } from "../../episodes.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
-import {
-  type Execution,
-  hasSucceeded,
-  isError,
-  type Mismatch,
-  messagesOf,
-  type Reference,
-  statusesOf,
-} from "./bench.ts";
-import { type Context, halfDoneCause, holdsOf, withoutJobs } from "./episode.ts";
-import { counterpartOf, evidenceOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
+import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
+import { anomalyOf, errorOf } from "./causes.ts";
+import { type Context, holdsOf, withoutJobs } from "./episode.ts";
+import { evidenceOf } from "./evidence.ts";
 import type { Sent } from "./lab.ts";
 import { isPlainRead, mayWrite, mentions } from "./messages.ts";
 import { affects, NUMBER } from "./profile.ts";
-import { CALL_REMEDY } from "./repeated-calls.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean };
@@ -175,107 +166,9 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
   if (victim >= 0)
     context.onFinding({
       check: "no-new-errors",
-      ...errorOf(context, pair, execution, victim),
+      ...errorOf([bench.step, pair.other], execution, victim),
       ...evidenceOf(execution),
     });
   else if (!pair.isSame || swapped !== statusesOf(serial[0]!))
     context.onNote(`${routes} at once get ${statusesOf(execution)}, which no serial order gives; the data is right`);
-}
-
-function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Finding, "cause" | "remedy"> {
-  const { effect, difference } = nearestOf(mismatch);
-  const { extra, missing } = difference;
-  const places = placesOf(mismatch);
-  const isInRedis = extra.concat(missing).every(({ collection }) => / in Redis/.test(collection.name));
-  const isInFiles = places.startsWith("files in ");
-  const inserted = extra.filter((each) => each.isAdded && counterpartOf(each, mismatch.found) === undefined);
-  const call = inserted.find(({ collection }) => collection.isOutside)?.collection.name;
-  if (call !== undefined && isSelf && !missing.some(({ collection }) => collection.name === call))
-    return { cause: `a second call of ${call}`, remedy: CALL_REMEDY };
-  const isDuplicate = inserted.some(({ collection }) =>
-    effect.some((each) => each.isAdded && each.collection.name === collection.name),
-  );
-  const isInDocuments = extra.concat(missing).every(({ collection }) => collection.key?.[0] === "_id");
-  const remedyOr = (ofRows: string, ofDocuments: string): string => {
-    if (isInRedis) return "change the key with one atomic command or a script, or under WATCH.";
-    return isInFiles
-      ? "let one request at a time read and write the file, with a queue or a mutex."
-      : isInDocuments
-        ? ofDocuments
-        : ofRows;
-  };
-  if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
-    return {
-      cause: `duplicate rows in ${namesOf(inserted)}`,
-      remedy: remedyOr(
-        "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
-        "add a unique index and handle its error 11000.",
-      ),
-    };
-  if (inserted.length > 0 && missing.every(({ isAdded }) => !isAdded))
-    return {
-      cause: `rows in ${places} that no serial order leaves`,
-      remedy: remedyOr(
-        "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
-        "put the check into the filter of the update, or update the checked document in the same transaction.",
-      ),
-    };
-  return {
-    cause: `a lost update of ${route} in ${places}`,
-    remedy: remedyOr(
-      "compute the value in the UPDATE (n = n + 1), or read the row FOR UPDATE in the same transaction.",
-      "change the document with one update ($inc, $push), or put the version that was read into its filter.",
-    ),
-  };
-}
-
-function errorOf(
-  { bench }: Context,
-  { other }: Pair,
-  execution: Execution,
-  victim: number,
-): Pick<Finding, "cause" | "title" | "remedy"> {
-  const [failed, rival] = victim === 0 ? [bench.step, other] : [other, bench.step];
-  const [route, rivalRoute] = [routeOfStep(failed), routeOfStep(rival)];
-  const { status } = execution.sent[victim]!.response!;
-  const what = execution.crashes.length > 0 ? "ends the program" : status === null ? "hangs" : `gets ${status}`;
-  const title = `${route} ${what} when it overlaps ${failed === rival ? "itself" : rivalRoute}`;
-  const errors = messagesOf(execution)
-    .map(({ reply }) => reply ?? "")
-    .filter((reply) => reply.startsWith("ERROR"))
-    .join();
-  if (/ERROR 112\b/.test(errors) && !/E11000/.test(errors))
-    return {
-      cause: `${route} is not retried after a conflict`,
-      title,
-      remedy: "use withTransaction, which retries after a write conflict.",
-    };
-  if (/deadlock|serialize/i.test(errors))
-    return {
-      cause: `${route} is not retried after a conflict`,
-      title,
-      remedy: "lock rows in one order, and retry the transaction after a deadlock or a serialization failure.",
-    };
-  if (/unique|duplicate/i.test(errors))
-    return {
-      cause: `${route} violates a unique constraint`,
-      title,
-      remedy: `handle the violation as the check before it would, or use ${/E11000/.test(errors) ? "an upsert" : "ON CONFLICT"}.`,
-    };
-  // The transaction that this needs is also the remedy for a crash there.
-  if (methodOf(failed) === "GET" && victim === 1)
-    return { cause: halfDoneCause(rivalRoute), title, remedy: `put the writes of ${rivalRoute} into one transaction.` };
-  if (methodOf(rival) === "DELETE")
-    return {
-      cause: `errors during ${rivalRoute}`,
-      title,
-      remedy: "answer 404 or 409 when the row is gone, or lock it for the whole request.",
-    };
-  return {
-    cause: `errors of ${route}`,
-    title,
-    remedy: messagesOf(execution).every(({ connection }) => connection === null)
-      ? "write a temporary file and rename it, one request at a time."
-      : "do the reads and writes that belong together in one transaction, with a row lock.",
-  };
 }
