@@ -16,6 +16,7 @@ test.each([
   ['Config validation error: "JWT_SECRET" is required', true],
   ["Invalid environment variables", true],
   ["Missing API_KEY", true],
+  ["querySrv ENODATA _mongodb._tcp.cluster0.example.com", true],
   ["Cannot find module './routes'", false],
   ["ENOENT: missing file", false],
   ['TypeError [ERR_INVALID_ARG_TYPE]: The "path" argument must be of type string', false],

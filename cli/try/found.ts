@@ -15,6 +15,10 @@ const ABOUT_VARIABLES = [
 const HINTS: readonly (readonly [patterns: readonly RegExp[], hint: string])[] = [
   [[/Cannot find module '\.prisma\/|did not initialize yet/], "Generate Prisma's client first: npx prisma generate"],
   [[/Cannot find module '\.\.?\//], "try runs no build step. If one generates that file, run it once yourself."],
+  [
+    [/querySrv \w+ _mongodb\._tcp/],
+    "A mongodb+srv:// URL is not resolved. Pass a plain one: --env NAME=mongodb://localhost/app",
+  ],
   [ABOUT_VARIABLES, "If it needs environment variables, put them in .env or pass them with --env NAME=value."],
 ];
 

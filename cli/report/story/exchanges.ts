@@ -68,7 +68,8 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
         ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
       };
       for (const list of [exchanges, transaction]) list?.push(exchange);
-      if (!request.endsWith(UNACKNOWLEDGED)) queue.push(exchange);
+      if (request.endsWith(UNACKNOWLEDGED)) Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
+      else queue.push(exchange);
       const isCommit = own?.step === "commits" || /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
       if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
       if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(key);

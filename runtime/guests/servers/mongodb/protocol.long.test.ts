@@ -1,6 +1,11 @@
 /** The installed MongoDB behind the simulated network. SEEDBED_MONGODB_BIN chooses the version. */
-import { describe, expect, test } from "vitest";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { at } from "../../../mongodb/bson.ts";
+import { bsonOf } from "../../../mongodb/json.ts";
+import { FAIL_NEXT, message, parse } from "../../../mongodb/wire.ts";
 import { ending, hasMongodb, play, replayed, session, starting, within } from "./commands.fixture.ts";
 
 const insert = (...documents) => ({ insert: "c", documents });
@@ -16,6 +21,19 @@ const MANY = Array.from({ length: 60 }, (_, i) => ({
   t: `red blue w${i}`,
   up: [i + 1, i + 2],
 }));
+
+test("a mongod that does not start makes the run unknown, with its output", async () => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-"));
+  fs.chmodSync(folder, 0o755);
+  const script = '#!/bin/sh\n[ "$1" = --version ] && echo "db version v8.0.0" || echo "no such library"';
+  fs.writeFileSync(path.join(folder, "mongod"), script, { mode: 0o755 });
+  vi.stubEnv("SEEDBED_MONGODB_BIN", folder);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    fs.rmSync(folder, { recursive: true });
+  });
+  expect((await play(({ sleep }) => sleep(1))).refusal).toMatch(/^MongoDB did not start: .*(?:no such library|denied)/);
+});
 
 describe.skipIf(!hasMongodb)("the installed MongoDB", () => {
   test("ids and times come from the simulation, and text that looks like them stays", async () => {
@@ -197,6 +215,22 @@ describe.skipIf(!hasMongodb)("the installed MongoDB", () => {
       return [await text(INCREMENT, session(1)), ...commits, await text(FIND)];
     });
     expect(texts).toEqual(["matched 1, modified 1", "ERROR 251", "ok", "{_id: 1, n: 1}, {_id: 3}"]);
+  });
+
+  test("a command that is made to fail has no effect, and aborts its transaction", async () => {
+    const texts = await replayed(async ({ text, host }) => {
+      await text(insert({ _id: 1, n: 0 }), starting(1));
+      const command = new Map([...bsonOf({ ...INCREMENT, $db: "app" }), ...Object.entries(within(1))]);
+      const failed = await new Promise((resolve) =>
+        host.net
+          .connect({ host: "db", port: 27_017 }, () => ({ onData: (bytes) => resolve(parse(Buffer.from(bytes)).body) }))
+          .then((connection) =>
+            connection.write(Buffer.concat([bsonOf({ [FAIL_NEXT]: 1 }), command].map((each) => message(each)))),
+          ),
+      );
+      return [failed.get("code"), (await text(COMMIT, ending(1))).slice(0, 9), await text(FIND)];
+    });
+    expect(texts).toEqual([50, "ERROR 251", "no documents"]);
   });
 
   test("TTL indexes expire documents once a virtual minute", async () => {
