@@ -87,7 +87,7 @@ export function errorOf(
     return {
       cause: `${route} violates a unique constraint`,
       title,
-      remedy: `handle the violation as the check before it would, or use ${/E11000/.test(errors) ? "an upsert" : "ON CONFLICT"}.`,
+      remedy: `handle the violation as the check before it would, or use ${/E11000/.test(errors) ? "an upsert" : /ERROR 1062/.test(errors) ? "ON DUPLICATE KEY UPDATE" : "ON CONFLICT"}.`,
     };
   // The transaction that this needs is also the remedy for a crash there.
   if (methodOf(failed) === "GET" && victim === 1)

@@ -192,8 +192,8 @@ function shortSql(text: string): string {
     .replace(/\b(SELECT) (?:(?!\bFROM\b).){40,}?\s(FROM)\b/gi, "$1 … $2")
     .replace(/\b(RETURNING) .{20,}/i, "$1 …")
     .replace(/\b(INSERT INTO \S+) ?\([^()]{40,}\)/i, "$1 (…)")
-    .replace(/ AS "\w+"|"public"\./gi, "")
-    .replace(/"(\w+)"/g, (whole, name: string) =>
+    .replace(/ AS ["`]\w+["`]|"public"\./gi, "")
+    .replace(/["`](\w+)["`]/g, (whole, name: string) =>
       /^(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b/i.test(text) ? name : whole,
     );
 }

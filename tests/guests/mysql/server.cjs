@@ -4,6 +4,8 @@ const { json } = require("node:stream/consumers");
 const mysql = require("mysql2/promise");
 
 const pool = mysql.createPool(process.env.DATABASE_URL ?? "mysql://shop:shop@localhost:3307/shop");
+// The session of a client that has vanished would keep its locks for hours.
+pool.on("connection", (connection) => connection.query("SET wait_timeout = 20", () => {}));
 const lock = process.env.FIXED ? " FOR UPDATE" : "";
 const timeout = 2000;
 

@@ -101,5 +101,7 @@ test("seeds give accounts, administrators first, and the keys of rows", () => {
     INSERT INTO accounts VALUES ('cash', 0), ('bank', 9); INSERT INTO tags (name) VALUES ('red');`;
   const sources = new Sources([], [seeds]);
   expect(sources.seeded().map(({ password }) => password)).toEqual(["secret", 'a"b1']);
+  const hashed = new Sources([], [`{ email: "cy@example.com", password: "$2b$10$abc" }; scryptHash('Secret1$')`]);
+  expect(hashed.seeded()).toEqual([{ email: "cy@example.com", password: "Secret1$" }]);
   expect([sources.idsOf("account"), sources.idsOf("tag")]).toEqual([["cash", "bank"], []]);
 });

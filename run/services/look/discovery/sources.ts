@@ -14,7 +14,7 @@ const DECLARED = new RegExp(`(\\w+)["']?:\\s*(?:${LIBRARY}(?![oO]bject)|\\{\\s*t
 const SCHEMA = /\bconst\s+(\w+)\s*=\s*(?:\w+\.[oO]bject\()?\{[\s\S]{0,2000}?\}\)?;/g;
 const COLUMN_TYPE = "(?:big|small)?int(?:eger)?|numeric|decimal|double|bool(?:ean)?|uuid|timestamp\\w*|date";
 const ADDRESS = /["'`]([\w.+-]+@[\w-]+(?:\.[\w-]+)+)["'`]|username["']?\s*[:=]\s*["'`](\w+)["'`]/g;
-const PASSWORD = /(?:passw(?:or)?d\w*["']?\s*[:=]\s*|hash\w*\(\s*)(["'`])((?:(?!\1)[^\s\\$]){3,40})\1/gi;
+const PASSWORD = /(?:passw(?:or)?d\w*["']?\s*[:=]\s*|hash\w*\(\s*)(["'`])(?!\$)((?:(?!\1|\$\{)[^\s\\]){3,40})\1/gi;
 /** The fields of one account lie within so many characters. */
 const RECORD_CHARS = 150;
 const SEEDED_MAX = 5;
