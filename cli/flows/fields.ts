@@ -14,7 +14,7 @@ export type Field = {
 export const PASSWORD_NAME: RegExp = /pass(?:word|wd|phrase|code)|pwd|(?:^|_)pass$/i;
 export const ACCOUNT_NAME: RegExp =
   /e-?mail(?:_?address)?\]?$|(?:user|nick|login)_?name\]?$|^(?:login|handle|user|identifier)$/i;
-export const JWT: RegExp = /eyJ[\w-]+\.[\w-]+\.[\w-]*/;
+export const JWT: RegExp = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/;
 
 const LOGIN_PATH =
   /(?:log-?_?in|sign-?_?in|sessions?|tokens?|auth|authenticate|auth\/local)(?:\/(?:e?mail|local))?\/?$/i;
@@ -25,7 +25,7 @@ export function mapFields(step: Step, change: (field: Field) => string | number)
   const inTarget = (place: "path" | "query", name: string, text: string): string => {
     const value = decoded(place === "query" ? text.replaceAll("+", " ") : text);
     const changed = text === "" ? value : String(change({ place, name: decoded(name), owner: "", value }));
-    return changed === value ? text : changed.replace(/\{\{.*?\}\}|[%/?#&+= ]/g, escaped);
+    return changed === value ? text : changed.replace(/\{\{[^{}]*\}\}|[%/?#&+= ]/g, escaped);
   };
   const inBody = (value: PlainJson, name: string, owner: string): PlainJson => {
     if (Array.isArray(value)) return value.map((item) => inBody(item, name, owner));

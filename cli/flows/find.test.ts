@@ -219,6 +219,12 @@ test("a HAR file keeps only the application's requests, and its cookies go to th
   );
 });
 
+test("a HAR file may have parsed values in a body", () => {
+  const postData = { mimeType: "application/json", params: [{ name: "count", value: 2 }, { name: "empty" }] };
+  const entries = [{ request: { method: "POST", url: "http://localhost/a", postData }, response: { status: 200 } }];
+  expect(stepsIn({ "a.har": { log: { entries } } })[0].body).toEqual({ count: "2", empty: "" });
+});
+
 test("a HAR file that was exported without credentials gets the token of its login", () => {
   const login = entry("POST", "http://localhost/login", { body: { password: "x" }, answer: { accessToken: JWT } });
   const steps = stepsIn({ "a.har": { log: { entries: [login, entry("DELETE", "http://localhost/cart")] } } });

@@ -12,7 +12,9 @@ import { Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
 const text = z.string().nullish();
-const pairs = z.array(z.object({ name: z.string(), value: text, fileName: text })).nullish();
+/** Some exporters parse the values of a body. */
+const anyText = z.preprocess((value) => (typeof (value ?? "") === "string" ? value : JSON.stringify(value)), text);
+const pairs = z.array(z.object({ name: z.string(), value: anyText.optional(), fileName: text })).nullish();
 const entry = z.object({
   startedDateTime: text,
   request: z.object({

@@ -59,7 +59,7 @@ export function linked(exchanges: readonly Exchange[], omissions: Omissions): Li
 /** Whether the step carries a credential that the application must have issued, and no reference supplies. */
 export function hasForeignToken(step: Step): boolean {
   return fieldsOf(step).some(({ place, name, value }) => {
-    const text = String(value).replace(/\{\{.*?\}\}/g, "");
+    const text = String(value).replace(/\{\{[^{}]*\}\}/g, "");
     if (JWT.test(text)) return true;
     if (place === "path" || /^Basic /i.test(text)) return false;
     if (name !== "cookie") return /^authorization$|token$/i.test(name) && looksRandom(text.replace(/^\w+ /, ""));

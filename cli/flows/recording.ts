@@ -1,6 +1,7 @@
 /** Runs the user's command with the recorder, and reads what it has logged. */
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
+import { createRequire } from "node:module";
 import * as os from "node:os";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -57,7 +58,10 @@ export function exchangeOf({ method, target, request, status, response }: LogLin
 async function installRecorder(folder: string, root: string): Promise<NodeJS.ProcessEnv> {
   const file = path.join(folder, "recorder.cjs");
   const flag = `--require ${JSON.stringify(file)}`;
-  const hasHono = [root, ...workspacesOf(root)].some((each) => fs.existsSync(path.join(each, "node_modules", "hono")));
+  const places = [root, ...workspacesOf(root)].flatMap(
+    (each) => createRequire(path.join(each, "package.json")).resolve.paths("hono") ?? [],
+  );
+  const hasHono = places.some((each) => fs.existsSync(path.join(each, "hono")));
   const entry = fileURLToPath(new URL(`recorder/main${path.extname(import.meta.url)}`, import.meta.url));
   const define = { SETTINGS: JSON.stringify({ flag, hasHono } satisfies RecorderSettings) };
   await (await loadEsbuild()).build({

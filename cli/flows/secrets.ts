@@ -63,7 +63,7 @@ export class Secrets {
 
   /** Free text, XML, or JSON that does not parse. */
   #ofText(text: string): string {
-    const named = /(<([\w:-]+)[^<>]*>)([^<>]+)(?=<\/)|("([\w-]+)"\s*:\s*")((?:[^"\\]|\\.)*)/g;
+    const named = /(<([\w:-]+)(?:\s[^<>]*)?>)([^<>]+)(?=<\/)|("([\w-]+)"\s*:\s*")((?:[^"\\]|\\.)*)/g;
     const masked = text.replace(named, (_, tag, tagName, content, key, keyName, value) =>
       tag === undefined ? key + this.of(keyName, value) : tag + this.of(tagName, content),
     );

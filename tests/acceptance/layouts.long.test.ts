@@ -30,7 +30,6 @@ const WITH_PACKAGES: readonly FeatureName[] = [
   "postgres",
   "builtInGuest",
   "vitest",
-  "record",
   "dashboard",
   "queue",
 ];
@@ -71,7 +70,16 @@ const LAYOUTS: readonly Layout[] = [
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
-    features: [...WITH_PACKAGES, "coverage", "services", "postgresEngine", "crashCheck", "supervisor", "mysql"],
+    features: [
+      ...WITH_PACKAGES,
+      "coverage",
+      "record",
+      "services",
+      "postgresEngine",
+      "crashCheck",
+      "supervisor",
+      "mysql",
+    ],
   },
   {
     name: "in an npm workspace, next to the oldest versions, which are not hoisted",
