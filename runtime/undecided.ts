@@ -18,6 +18,9 @@ export const SQL_ENGINE = "sql-engine";
 /** The property of a run in which a program used a feature of SQLite that is not simulated. */
 export const SQLITE = "sqlite";
 
+/** The kind of the observations of the statements that SQLite has executed. */
+export const SQLITE_STATEMENT = "guest.sqlite";
+
 /** The property of a run with a call that the host of outside services cannot answer. */
 export const OUTSIDE = "outside";
 

@@ -5,7 +5,7 @@ import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const PACKAGES = [
   ...["express@5.3.0", "pg@8.23.1", "drizzle-orm@0.45.2", "bullmq@6.1.2", "ioredis@5.11.1"],
-  ...["express-session@1.19.0", "connect-redis@8.1.0", "redis@4.7.1"],
+  ...["express-session@1.19.0", "connect-redis@8.1.0", "redis@4.7.1", "better-sqlite3@12.6.2", "stripe@23.4.0"],
 ];
 const TRY = "seedbed try --seeds 1 --base episodes --workers 1";
 
@@ -79,6 +79,20 @@ test("files are data too, and findings can be accepted", async () => {
   expect(await folder.expect(campaign)).toContain("note: accepted: all-or-nothing: POST /notes");
   edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
   expect(await folder.expect(campaign)).not.toContain("accepted");
+}, 600_000);
+
+test("a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin", async () => {
+  const folder = service("pay");
+  folder.write({ "schema.sql": readPage("tests/acceptance/episodes/pay.sql") });
+  const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
+  expect(acceptedBy(output)).toEqual([
+    "all-or-nothing: POST /transfers",
+    "all-or-nothing: PUT /orders/:id/payment",
+    "as-if-serial: a second call of POST api.stripe.com/v1/charges",
+    "safe-to-retry: a lost reply to POST api.stripe.com/v1/charges in PUT /orders/:id/payment",
+  ]);
+  edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+  await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
 }, 600_000);
 
 test.each([

@@ -13,6 +13,7 @@ import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchDependencies } from "./dependencies.ts";
 import { benchMongodb } from "./mongodb.ts";
 import { benchMysql } from "./mysql.ts";
 import { benchRanges } from "./ranges.ts";
@@ -41,6 +42,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["guests", benchGuests],
   ["try", benchTry],
   ["mongodb", benchMongodb],
+  ["dependencies", benchDependencies],
   ["serve", benchServe],
   ["ranges", benchRanges],
   ["gateway", benchGateway],

@@ -1,6 +1,7 @@
 /** The cost of a run of one service on the installed MongoDB and on the installed Postgres. Needs the npm registry. */
 import * as fs from "node:fs";
 import { run } from "../../run/execute.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { application } from "../../run/services/application.ts";
 import { installedMongodb } from "../../runtime/guests/servers/mongodb/program.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
@@ -18,11 +19,16 @@ export async function benchMongodb(): Promise<void> {
     return row("skipped", "", "it needs Linux, mongod and Postgres");
   install("tests/guests/mongodb");
   const requests = { "PUT /$id": {}, "GET /": {} };
-  const all = SERVERS.map((db) => {
+  const scenarios = SERVERS.map((db) => {
     const api = { entry: "../guests/mongodb/orders.cjs", port: 80, argv: [db.server] };
-    const scenario = application({ name: db.server, hosts: { db, api }, requests });
-    return { scenario, wallMs: [] as number[], processorMs: [] as number[] };
+    return application({ name: db.server, hosts: { db, api }, requests });
   });
+  await compareRuns(scenarios);
+}
+
+/** Runs them in turns, and prints a row for each. */
+export async function compareRuns(scenarios: readonly Scenario[]): Promise<void> {
+  const all = scenarios.map((scenario) => ({ scenario, wallMs: [] as number[], processorMs: [] as number[] }));
   for (let seed = 0; seed < RUNS; seed++)
     for (const { scenario, wallMs, processorMs } of all) {
       const [startMs, usedMs] = [performance.now(), treeMs(process.pid)];

@@ -1,4 +1,4 @@
-/** The published clients of SQLite and of Stripe, as guests. */
+/** The published clients of SQLite, as guests. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, test } from "vitest";

@@ -22,7 +22,7 @@ import { lostUpdateSteps } from "./lost-update.ts";
 import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
-import { WITHOUT_DISK } from "../../../runtime/undecided.ts";
+import { SQLITE_STATEMENT, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import { Terms } from "./terms.ts";
 import { Timeline } from "./timeline.ts";
 import { ms } from "./words.ts";
@@ -65,7 +65,7 @@ export function storyOf(
     texts.map((text) => ({ part, text, step: null }));
   // A program without observations is explained by its requests. Those of its database do not count.
   const ofService = recording.reports.some(
-    ({ kind, fields }) => fields !== null && kind !== ACCESS && kind !== WITHOUT_DISK,
+    ({ kind, fields }) => fields !== null && ![ACCESS, WITHOUT_DISK, SQLITE_STATEMENT].includes(kind),
   )
     ? null
     : (lostUpdateSteps(trace, evidence) ??

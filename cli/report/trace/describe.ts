@@ -1,5 +1,6 @@
 /** Records of a trace in words: who did what, to whom. */
 import { show } from "../../../checkers/history.ts";
+import { SQLITE } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { counted } from "../numbers.ts";
 
@@ -36,7 +37,13 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "host.pause": () => "is paused",
   "host.resume": ({ waited }) => `resumes (${counted(Number(waited), "queued event")})`,
   "host.wipe": () => "has its disk wiped",
-  "host.log": ({ message, ...details }) => `logs: ${message}${rest(details)}`,
+  "host.log": ({ message, ...details }) => {
+    const { protocol, to, requests, responses, code } = details;
+    if (protocol !== SQLITE) return `logs: ${message}${rest(details)}`;
+    return requests === undefined
+      ? `gets from ${to}: ${responses}`
+      : `asks ${to}${code === undefined ? "" : ` (${code})`}: ${requests}`;
+  },
   "host.print": ({ text }) => `prints: ${text}`,
   "host.observe": ({ observed, ...fields }) => `reports ${observed}${rest(fields)}`,
   "nemesis.strike": ({ kind, hosts, links }) => `injects ${kind}${targets(hosts, links)}`,

@@ -54,6 +54,7 @@ export class Lab {
     const { control, layout, supervisor, tap } = parts;
     this.#parts = parts;
     this.tap = tap;
+    tap.eventUs = () => control.nowUs;
     this.settleUs = parts.settleUs;
     this.recoveryUs = 2 * parts.timeoutUs + parts.settleUs;
     supervisor.onEnd = (name, reason) => {

@@ -31,7 +31,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   const pair = pairOf(context, partner);
   // Between two synchronous statements A may wait for something that is no message, such as a password hash.
   const hasGaps = messagesOf(solo).length === 0 || messagesOf(solo).some(({ sqlite }) => sqlite?.isSynchronous);
-  const holds = [...(hasGaps ? [null] : []), ...distinctHolds(context, partner)];
+  const holds = [...distinctHolds(context, partner), ...(hasGaps ? [null] : [])];
   const raceAll = async (counts: boolean): Promise<void> => {
     for (const holdAt of holds) {
       if (context.isDone()) return;

@@ -47,6 +47,8 @@ export class Tap {
   failing: Message | null = null;
   /** A and B were sent at once, and neither is held. */
   isAtOnce = false;
+  /** The time of the present event. The clock of a host goes on while a call blocks. */
+  eventUs: () => number = () => 0;
   /** Counts messages and replies. */
   activity = 0;
   /** The requests that are in progress and can send. */

@@ -12,13 +12,14 @@ import type { Message, Tap, Who } from "./tap.ts";
 /** What drivers and pools send on their own. */
 const HOUSEKEEPING = /^(?:PRAGMA\b|SELECT (?:\d+|sqlite_version\(\));?$)/i;
 
-export class TappedSqlite implements Watcher<Message> {
+export class TappedSqlite implements Watcher<Message, Who | undefined> {
   readonly #tap: Tap;
   readonly #host: Host;
   /** The message that began each open transaction. */
   readonly #begun: Map<Connection, Message> = new Map();
   /** Of each connection, at its last commit. */
   readonly #changes: WeakMap<Connection, number> = new WeakMap();
+  #resumed: { readonly atUs: number; readonly who: Who | undefined } | null = null;
   #last: { readonly atUs: number; readonly message: Message } | null = null;
 
   constructor(tap: Tap, host: Host) {
@@ -34,11 +35,22 @@ export class TappedSqlite implements Watcher<Message> {
     return this.#tap.isFollowing;
   }
 
-  gate(text: string, site: string | undefined, pass: () => void): Message | undefined {
+  /** What the program does in the event of a result belongs to the request that has waited for it. */
+  caller(): Who | undefined {
+    const { running } = this.#tap;
+    if (this.#resumed?.atUs === this.#tap.eventUs()) return this.#resumed.who;
+    return running.length === 1 ? running[0] : undefined;
+  }
+
+  resume(who: Who | undefined): void {
+    this.#resumed = { atUs: this.#tap.eventUs(), who };
+  }
+
+  gate(text: string, site: string | undefined, who: Who | undefined, pass: () => void): Message | undefined {
     const [tap, host] = [this.#tap, this.#host];
     const message = HOUSEKEEPING.test(text)
       ? undefined
-      : tap.send(host, host.name, null, text, pass, { site, sqlite: {} });
+      : tap.send(host, host.name, null, text, pass, { site, who, sqlite: {} });
     if (message === undefined || tap.held?.message !== message) pass();
     return message;
   }
@@ -75,7 +87,7 @@ export class TappedSqlite implements Watcher<Message> {
 
   #sendAtOnce(text: string, site: string | undefined): Message {
     const [tap, host] = [this.#tap, this.#host];
-    const atUs = host.clock.monotonicUs();
+    const atUs = tap.eventUs();
     const earlier = this.#last !== null && tap.log.includes(this.#last.message) ? this.#last : null;
     // The statements of one event belong to one request. Two requests that were sent at once take turns.
     const inTurn: Who = earlier?.message.who === "A" ? "B" : "A";

@@ -1,8 +1,8 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { MODULE_LOADED } from "../../../runtime/guests/modules/loader.ts";
-import { type Executed, SQLITE_STATEMENT, sqliteOn } from "../../../runtime/guests/sqlite/databases.ts";
+import { type Executed, sqliteOn } from "../../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../../runtime/guests/timer-census.ts";
-import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
+import { SQLITE_STATEMENT, UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Engine } from "../../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../../sim/host.ts";

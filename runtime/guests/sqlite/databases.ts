@@ -4,7 +4,7 @@ import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import type { Channel } from "../../../sim/host.ts";
 import { guestCallSite, scrutiny } from "../../event-hooks.ts";
-import { SQLITE, UNDECIDED, type Undecided } from "../../undecided.ts";
+import { SQLITE, SQLITE_STATEMENT, UNDECIDED, type Undecided } from "../../undecided.ts";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -14,18 +14,18 @@ import { guestFiles } from "./files.ts";
 import type { Work } from "./sqlite3-statement.ts";
 import { Vfs } from "./vfs.ts";
 
-/** The kind of the observations of `Executed`. */
-export const SQLITE_STATEMENT = "guest.sqlite";
-
 /** `file` is empty for a database in memory. */
 export type Executed = { readonly file: string; readonly text: string; readonly outcome: string };
 
 /** Follows the statements of a host. */
-export type Watcher<Gated = unknown> = {
+export type Watcher<Gated = unknown, Caller = unknown> = {
   /** The result is called with the outcome. `gated` is what `gate` has returned for it. It may throw SqliteFailure. */
   onStatement(connection: Connection, text: string, site: string | undefined, gated?: Gated): (outcome: string) => void;
   /** Called before a thread takes up a statement. It may call `pass` in a later event. */
-  gate(text: string, site: string | undefined, pass: () => void): Gated | undefined;
+  gate(text: string, site: string | undefined, caller: Caller, pass: () => void): Gated | undefined;
+  /** On whose behalf the program is running. `resume` gets it back before the result of the work that starts now. */
+  caller(): Caller;
+  resume(caller: Caller): void;
   /** Whether it wants the lines of the program that send statements. */
   wantsSites(): boolean;
 };
@@ -57,6 +57,7 @@ export class Databases implements Owner {
   readonly #disk: SqliteOnDisk;
   readonly #channel: Channel<Executed>;
   readonly #numbers: WeakMap<Connection, number> = new WeakMap();
+  readonly #origins: WeakMap<object, { readonly site: string | undefined; readonly caller: unknown }> = new WeakMap();
   #count = 0;
   /** The line that has asked for the work which a thread does now. */
   #site: string | undefined;
@@ -115,19 +116,22 @@ export class Databases implements Owner {
     };
   }
 
-  /** The same work, whose statements belong to the line that is running now. */
+  /** The same work. Its statements belong to the line that was running at the first call. */
   located<T>(work: Work<T>): Work<T> {
-    return Object.assign(work, { site: this.#siteNow() });
+    if (!this.#origins.has(work))
+      this.#origins.set(work, { site: this.#siteNow(), caller: this.#disk.watcher?.caller() });
+    return work;
   }
 
   /** Does the work in a later event, as a thread would. `text` is its statement, if it has one. */
   inThread<T>(text: string | null, work: Work<T>, done: (failure: SqliteFailure | null, result: T) => void): void {
     const { host, soon } = this.#boot;
-    const site = Reflect.get(work, "site") as string | undefined;
+    const { site, caller } = this.#origins.get(this.located(work))!;
     let waitedUs = 0;
     let gated: unknown;
     const advance = (): void => {
       let step: IteratorResult<number, T>;
+      this.#disk.watcher?.resume(caller);
       [this.#site, this.#gated] = [site, waitedUs === 0 ? gated : undefined];
       try {
         step = work.next(true);
@@ -149,7 +153,7 @@ export class Databases implements Owner {
       soon(advance, this.#threadFreeUs - nowUs);
     };
     if (text === null || this.#disk.watcher === null) start();
-    else gated = this.#disk.watcher.gate(oneLine(text), site, start);
+    else gated = this.#disk.watcher.gate(oneLine(text), site, caller, start);
   }
 
   #siteNow(): string | undefined {

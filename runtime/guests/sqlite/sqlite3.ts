@@ -117,7 +117,11 @@ function databaseClassOf(databases: Databases): object {
       if (typeof sql !== "string") throw new TypeError("Argument 0 must be a string");
       const queue = this.#queue;
       const done = (failure: SqliteFailure | null): void => report(this, callback, failure);
-      queue.schedule(() => queue.perform(sql, queue.connection!.executing(sql), done), true, done);
+      function* executing(): Work<void> {
+        yield* queue.connection!.executing(sql);
+      }
+      const work = databases.located(executing());
+      queue.schedule(() => queue.perform(sql, work, done), true, done);
       return this;
     }
 

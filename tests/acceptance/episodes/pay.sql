@@ -1,0 +1,3 @@
+CREATE TABLE payments (order_id TEXT PRIMARY KEY, charge_id TEXT NOT NULL UNIQUE);
+CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL);
+INSERT INTO accounts VALUES (1, 100), (2, 100);
