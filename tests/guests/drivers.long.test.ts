@@ -82,7 +82,9 @@ test("seven libraries migrate and hold under faults, with the same digests when 
 });
 
 test("try uses the installed Postgres, and explains a deadlock by its lock waits", async () => {
-  const cwd = projectWith({});
+  // With a write route, episodes would find it before a random run does.
+  const reads = '$& if (request.method !== "GET") return response.writeHead(405).end();';
+  const cwd = projectWith({ "server.js": SERVER.replace("(request, response) => {", reads) });
   const { code, output } = await seedbed(cwd, "try --base a --seeds 2 -j 1");
   expect(output).toMatch(/Postgres is a private server of the installed version \d+.*It has no disk faults/s);
   const flat = output.replace(/\s+/g, " ");

@@ -67,6 +67,7 @@ export async function discover(call: Call, { sources, declared, documents: files
   await tour.tearDown();
   const requests = routes.flatMap((route): Known[] => {
     const attempt = tour.results.get(route);
+    if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
       return [];
     return [{ ...knownOf(route, attempt, sources), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
@@ -128,6 +129,13 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
     ...answerOf(outcome),
     ...NO_TRAITS,
   };
+}
+
+/** The only routes that the tour leaves out. */
+function spared(route: Route): Known {
+  const answer = { route: nameOf(route), method: route.method, path: route.path, status: null };
+  const text = "not sent: it would change the account of the seeds";
+  return { ...answer, text, isGuessed: true, isAccepted: false, isAlone: false, ...NO_TRAITS };
 }
 
 /** Uses four numbers from `first` on. */

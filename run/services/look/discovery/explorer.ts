@@ -208,6 +208,8 @@ export class Explorer {
       ...(isKeyed ? { [this.#keyHeader!]: `${name}-$id` } : {}),
       ...(encoding === "form" ? { "content-type": FORM } : {}),
     };
+    // Only a route that is meant for it changes the password.
+    const current = roleOf(route) === "update" ? account?.values.get("password") : undefined;
     const isEmpty = body === undefined || (route.method === "DELETE" && JSON.stringify(body) === "{}");
     return {
       name,
@@ -215,7 +217,7 @@ export class Explorer {
       route: nameOf(route),
       ...(account === null || account.name === MAIN ? {} : { as: account.name }),
       ...(Object.keys(headers).length === 0 ? {} : { headers }),
-      ...(isEmpty ? {} : { body: agreed(body, NEW_PASSWORD) }),
+      ...(isEmpty ? {} : { body: agreed(body, String(current ?? NEW_PASSWORD)) }),
     };
   }
 

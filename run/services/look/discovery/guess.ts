@@ -199,7 +199,6 @@ export class Guess {
 
   #skip(slot: Slot): void {
     const isLast = this.#valueOf({ ...slot, skipped: slot.skipped + 1 }) === undefined;
-    if (this.#supply.known(slot.path).isFinal === true && isLast) return;
     const isHopeless = slot.skipped + 1 >= BLIND_VALUES_MAX && !slot.isRequired && slot.hint.choices === undefined;
     if (isLast && slot.isRequired) return;
     this.#slots.set(slot.path.join("."), { ...slot, skipped: isHopeless ? OMITTED : slot.skipped + 1 });

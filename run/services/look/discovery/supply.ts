@@ -43,8 +43,10 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
   if (/pass|pwd/.test(name)) return { values: role === "sign-up" || role === "create" ? [] : own };
   if (/mail|^username$/.test(name) && !REFERRING.test(field)) {
     // Another address would lock the account out of its next login.
-    if (role === "update" || (role !== "credentials" && ABOUT_SELF.test(route.path)))
-      return { values: own.slice(0, 1) };
+    const isAccount = PERSON.test(resourceOf(route.path)) || /\/account$/.test(route.path);
+    if (role === "update")
+      return isAccount && own.length > 0 ? { values: own.slice(0, 1), isFinal: true } : { values: [] };
+    if (role !== "credentials" && ABOUT_SELF.test(route.path)) return { values: own.slice(0, 1) };
     const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
     return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };
   }
