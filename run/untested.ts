@@ -18,6 +18,8 @@ export type RunFacts = {
 
 /** The reason of an exit that is neither a restart nor part of a loop. */
 export const SETUP_DONE = "a setup step has finished";
+/** The same for a program that an episode ends between two synchronous statements. */
+export const EPISODE_KILL = "an episode kills it";
 
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
@@ -27,7 +29,7 @@ export function untestedIn(
   scenario: Scenario,
   facts: RunFacts,
 ): Pick<RunResult, "restarts" | "untested" | "failedWrites"> {
-  const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE);
+  const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const restarts = countByHost(exits);
   const reasons = facts.isHeld ? reasonsOf(scenario, { ...facts, exits }) : [];
   const writes = facts.isHeld ? writesOf(facts.history, scenario.floors?.writes) : null;

@@ -7,6 +7,7 @@ import type { Connection } from "../../../runtime/guests/sqlite/connection.ts";
 import type { Watcher } from "../../../runtime/guests/sqlite/databases.ts";
 import { RESULT_CODES, SqliteFailure } from "../../../runtime/guests/sqlite/failure.ts";
 import type { Host } from "../../../sim/host.ts";
+import { EPISODE_KILL } from "../../untested.ts";
 import type { Message, Tap, Who } from "./tap.ts";
 
 /** What drivers and pools send on their own. */
@@ -95,7 +96,7 @@ export class TappedSqlite implements Watcher<Message, Who | undefined> {
     const message = tap.send(host, host.name, null, text, null, { site, sqlite: { isSynchronous: true }, who });
     this.#last = { atUs, message };
     if (tap.killed !== message) return message;
-    host.exit("an episode kills it");
+    host.exit(EPISODE_KILL);
     throw new GuestExit(0);
   }
 }

@@ -88,7 +88,8 @@ function follow(
   for (const [file, isNeeded] of files) {
     const source = read(file, isNeeded, entry);
     for (const specifier of source?.specifiers() ?? []) {
-      if (isBuiltin(specifier)) continue;
+      // Guests have node:sqlite also where Node does not.
+      if (isBuiltin(specifier) || specifier === "node:sqlite") continue;
       const isDeclared = isNeeded && source!.declaredImports().includes(specifier);
       const found = resolver.resolve(
         specifier,

@@ -62,20 +62,20 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
     };
   };
   const refusing = (method: string) => (): never => connection.owner.refuse(`${method}() of better-sqlite3`);
-  return {
-    ...facts,
+  // Not a spread: the build turns that into a copy, which would freeze the getters.
+  const database = {
     get open() {
       return connection.isOpen;
     },
     get inTransaction() {
       return connection.isInTransaction;
     },
-    prepare: (sql: unknown, database: object, isPragma: boolean) =>
+    prepare: (sql: unknown, owner: object, isPragma: boolean) =>
       enter(isPragma, () => {
         const { statement, rest } = connection.prepare(requireString(sql));
         if (statement === null) throw new RangeError("The supplied SQL string contains no statements");
         if (rest.replace(/--.*|\/\*[\s\S]*?(?:\*\/|$)|[\s;]/g, "") === "")
-          return new BetterStatement(shared, statement, { database, source: sql, isPragma });
+          return new BetterStatement(shared, statement, { database: owner, source: sql, isPragma });
         statement.finalize();
         throw new RangeError("The supplied SQL string contains more than one statement");
       }),
@@ -104,8 +104,9 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
       };
       enter(true, () => defineAggregate(connection, { name, count, isDeterministic, isDirectOnly }, aggregate));
     },
-    ...Object.fromEntries(["backup", "serialize", "table", "loadExtension"].map((name) => [name, refusing(name)])),
   };
+  const refused = ["backup", "serialize", "table", "loadExtension"].map((name) => [name, refusing(name)]);
+  return Object.assign(database, facts, Object.fromEntries(refused));
 }
 
 function requireString(sql: unknown): string {
