@@ -63,7 +63,6 @@ export type RunChoice = {
   readonly strategy?: SearchStrategy;
   /** Only these kinds of faults are drawn; null for all that a scenario has. */
   readonly kinds: readonly FaultKind[] | null;
-  /** Default: the runs of episodes, and then the seeds. */
   readonly episodes?: EpisodeChoice;
   /** Only the runs of this shard. */
   readonly shard?: Shard;
@@ -88,8 +87,6 @@ type Notice = (message: string) => void;
 export async function chooseRuns(choice: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
   const { plan, kinds, strategy } = choice;
   const selected = narrowed(await select(choice), kinds, notice);
-  if (choice.episodes === "only" && selected.every(({ scenario }) => scenario.episodes === undefined))
-    throw new UsageError("--episodes only: no selected scenario has episodes: true.");
   const isDefault = choice.seeds === null && choice.scenarios.length === 0;
   const count = isDefault ? sharedCount(selected.length) : SEEDS_DEFAULT;
   const seeds: Seeds = choice.seeds ?? { kind: "counted", count };
@@ -103,7 +100,7 @@ export async function chooseRuns(choice: RunChoice, base: string | null, notice:
   const hasSettings = Object.keys(choice.settings).length > 0;
   if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null) {
     first.push(...corpusRuns(selected, { notice }));
-    if (choice.episodes !== "skip") first.push(...episodeRuns(selected));
+    first.push(...episodeRuns(selected, choice.episodes));
     // What a newcomer sees first: each kind of fault at work, one by one.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }

@@ -1,5 +1,6 @@
 /** The runs of episodes in a campaign, and what they add up to. */
 import { type EpisodeReport, episodeSeed, type Finding } from "../run/episodes.ts";
+import { UsageError } from "../runtime/errors.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { RunLine } from "./run-line.ts";
 import type { PlannedRun, RunPlan } from "./run-plan.ts";
@@ -19,7 +20,11 @@ export type EpisodesReport = Omit<EpisodeReport, "findings"> & {
   readonly findings: readonly CampaignFinding[];
 };
 
-export function episodeRuns(selected: readonly Cataloged[]): PlannedRun[] {
+/** Throws UsageError if only episodes are wanted, and there are none. */
+export function episodeRuns(selected: readonly Cataloged[], choice: EpisodeChoice | undefined): PlannedRun[] {
+  if (choice === "skip") return [];
+  if (choice === "only" && selected.every(({ scenario }) => scenario.episodes === undefined))
+    throw new UsageError("--episodes only: no selected scenario has episodes: true.");
   return selected.flatMap((entry) =>
     Array.from({ length: entry.scenario.episodes?.count ?? 0 }, (_, i) => ({
       entry,

@@ -14,6 +14,7 @@ import {
   untilNothingChanges,
 } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
+import { ownEpisodes } from "./episodes.ts";
 import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
@@ -243,19 +244,6 @@ const schedules = removing(
   "schedules",
   ({ input }) => input.reseeds.length,
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
-);
-
-/** Episodes are independent, and each finding names its own. The first of each check makes its signature. */
-const ownEpisodes = replacing(
-  "operations",
-  () => 1,
-  ({ input, details }) => {
-    const { findings = [] } = details.result.episodes ?? {};
-    const first = findings.filter((each) => findings.find(({ check }) => check === each.check) === each);
-    const wanted = first.map(({ operation }) => JSON.stringify(operation));
-    const workload = input.workload.filter((each) => wanted.includes(JSON.stringify(each)));
-    return workload.length < input.workload.length ? [{ ...input, workload }] : [];
-  },
 );
 
 export function everyPass(scenario: Scenario): Pass {

@@ -12,6 +12,7 @@ export type Variables = { readonly [name: string]: string };
 
 const EXAMPLE =
   /^\.?(?:env(?:\.local|\.dev(?:elopment)?)?[._-](?:example|sample|template|dist|defaults)(?:[._-][\w-]+)?|(?:example|sample)[.-]env)$/i;
+const OF_DEVELOPMENT = /^(?:\.env(?:\.stage)?\.(?:dev|development|local)(?:\.local)?|\.?(?:dev|development)\.env)$/;
 /** Takes the place of a dollar sign that begins no reference. */
 const DOLLAR = "\uf8ff";
 const INHERITED = Object.fromEntries(Object.getOwnPropertyNames(Object.prototype).map((name) => [name, ""]));
@@ -36,10 +37,10 @@ export function expanded(value: string, known: Variables): string {
   return parsed![""]!.replaceAll(DOLLAR, "$");
 }
 
-/** Of several examples, the one for Postgres, or else the one with the shortest name. */
+/** Of several examples, the one for Postgres, or else the one with the shortest name. Without any, the file for development. */
 export function exampleIn(folder: string): string | null {
-  const rank = (name: string): number => (/relational|postgres/i.test(name) ? 0 : name.length);
-  const names = fs.readdirSync(folder).filter((name) => EXAMPLE.test(name));
+  const rank = (name: string): number => (/relational|postgres/i.test(name) ? 0 : EXAMPLE.test(name) ? name.length : 1_000);
+  const names = fs.readdirSync(folder).filter((name) => EXAMPLE.test(name) || OF_DEVELOPMENT.test(name));
   const files = names.sort((x, y) => rank(x) - rank(y) || (x < y ? -1 : 1)).map((name) => path.join(folder, name));
   return files.find(isFile) ?? null;
 }

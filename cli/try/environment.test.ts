@@ -47,6 +47,7 @@ test("values of --env lose only the passwords of servers", () => {
 test.each([
   ".env.example",
   ".example.env",
+  ".env.stage.dev",
   ".example-env",
   ".env.local.example",
   ".env.sample",

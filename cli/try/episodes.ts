@@ -46,7 +46,7 @@ export async function runEpisodes(
   return exitCode;
 }
 
-function linesOf({ scenarios }: CampaignReport, { style, replayCommand }: Terminal): string[] {
+function linesOf({ scenarios, vacuous = [] }: CampaignReport, { style, replayCommand }: Terminal): string[] {
   return scenarios.flatMap(({ name, episodes, unknowns }) => {
     if (episodes === undefined) return [];
     const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
@@ -55,7 +55,7 @@ function linesOf({ scenarios }: CampaignReport, { style, replayCommand }: Termin
     return [
       ...(episodes.findings.length === 0 ? [] : [""]),
       ...lines,
-      ...unknowns.map(({ reason }) => `unknown: ${reason}`),
+      ...[...unknowns.map(({ reason }) => reason), ...vacuous].map((reason) => `unknown: ${reason}`),
     ];
   });
 }

@@ -28,6 +28,7 @@ test.each([
   [{ scripts: { "db:seed": "tsx s.ts", "db:migrate": "tsx m.ts" } }, ["m.ts", "s.ts"], "m.ts, s.ts"],
   [{ scripts: { start: "node migrate.js && node server.js" } }, ["migrate.js"], "migrate.js"],
   [{ scripts: { migrate: "psql -f db/schema.sql" } }, ["db/schema.sql"], "db/schema.sql"],
+  [{}, ["config/init.sql"], "config/init.sql"],
   [{ scripts: { back: "knex migrate:rollback", m: "knex migrate:latest --env a" } }, [], "knex migrate:latest --env a"],
   [
     {},

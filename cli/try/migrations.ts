@@ -64,7 +64,7 @@ const MIGRATE_SCRIPT = /^(?:db[:-])?(?:migrat(?:e|ions?)(?::(?:up|latest|run|dep
 const SEED_SCRIPT = /^(?:db[:-])?seeds?(?::(?:run|all))?(?::(?:dev|relational|postgres))?$/;
 /** A tool's command that names what it does. The others leave that to the caller: `npm run knex migrate:latest`. */
 const VERB = /^(?:[a-z]+:[\w:]+|up|down|create|redo|init|query)$/;
-const SCHEMAS = ["", "db/", "sql/"].flatMap((folder) => [`${folder}schema.sql`, `${folder}init.sql`]);
+const SCHEMA = /(?:^|\/)(?:schema|init|database|db|tables|create[_-]tables)\.sql$/i;
 const SQL_MIGRATION = /^(.*(?:migrations|drizzle))\/(?:[^/]+\/migration|V?\d[^/]*)\.sql$/;
 const NO_SOURCES = /^(?:dist|build|out|coverage|public|tests?|__tests__|e2e|fixtures|examples?)$/;
 const DEPTH_MAX = 5;
@@ -87,7 +87,9 @@ export function migrationsOf({ root, launches }: Project): Migrations | null {
       () => ofTool((tool) => tool.migrate),
       () => sqlMigrations(folder, files),
       () =>
-        SCHEMAS.filter((name) => files.includes(name))
+        files
+          .filter((file) => SCHEMA.test(file))
+          .sort((x, y) => Number(/schema\.sql$/i.test(y)) - Number(/schema\.sql$/i.test(x)))
           .slice(0, 1)
           .map((name) => path.join(folder, name)),
     ]);

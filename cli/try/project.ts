@@ -59,9 +59,17 @@ export function projectOf(files: readonly string[], folder: string): Project {
 function startedIn(folder: string): Launch[] {
   for (const script of START_SCRIPTS) {
     const launches = servicesOf(folder, script);
-    if (launches.length > 0) return launches;
+    if (launches.length > 0) return launches.map((launch) => withStage(launch, folder));
   }
   return [];
+}
+
+/** A bare `start` may rely on a variable that only the other scripts set, such as STAGE=dev. */
+function withStage(launch: Launch, folder: string): Launch {
+  if (Object.keys(launch.variables).length > 0) return launch;
+  const others = ["start:dev", "dev"].flatMap((script) => servicesOf(folder, script));
+  const given = Object.entries(others.find(({ entry }) => entry === launch.entry)?.variables ?? {});
+  return { ...launch, variables: Object.fromEntries(given.filter(([name]) => /^(?:STAGE|ENV|APP_ENV|ENVIRONMENT)$/.test(name))) };
 }
 
 /** The programs that a script leaves running. The tools among its packages, such as a front end's server, are none. */

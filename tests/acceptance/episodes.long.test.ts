@@ -41,7 +41,7 @@ test("each check finds its bug behind the login, once, and none in the twin", as
     "as-if-serial: a lost update of POST /deposits in users",
     "as-if-serial: duplicate rows in users",
     "no-new-errors: POST /tags violates a unique constraint",
-    "releases-resources: the pool of POST /coupons",
+    "releases-resources: the pool after a failed BEGIN",
     "safe-to-retry: PUT /products/:id/star",
   ]);
   expect(output).toMatch(
@@ -97,7 +97,7 @@ test("a double charge through stripe and a half-done transfer in SQLite are foun
 
 test.each([
   ["cart", "as-if-serial: a lost update of POST /cart in sess:* in Redis (expiring)"],
-  ["ledger", "releases-resources: the pool of POST /reviews"],
+  ["ledger", "releases-resources: the pool after a failed BEGIN"],
   ["mail", "recovers: an outage of redis"],
 ])(
   "the reported bug of the package in %s is found",

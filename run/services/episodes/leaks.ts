@@ -79,7 +79,7 @@ async function failAt(
   holdAt: number,
   check: (execute: () => Promise<Execution>) => Promise<Execution>,
 ): Promise<boolean> {
-  const { bench } = context;
+  const { bench, solo } = context;
   const { lab } = bench;
   const failed = new Set<TappedConnection>();
   let first: Execution | undefined;
@@ -110,7 +110,8 @@ async function failAt(
       const evidence = evidenceOf(first);
       context.onFinding({
         check: "releases-resources",
-        cause: `the pool of ${bench.route}`,
+        // All routes begin their transactions with the same code.
+        cause: /^(?:BEGIN|START)/i.test(messagesOf(solo)[holdAt]!.text) ? "the pool after a failed BEGIN" : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,

@@ -49,8 +49,10 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
 export class Runner {
   /** How many schedules each check has seen. */
   readonly schedules: Map<CheckName, number> = new Map();
-  /** Why the run could not test what it should. */
+  /** Why the run cannot go on. */
   trouble: string | null = null;
+  /** Why its write was not tested. */
+  untested: string | null = null;
   readonly #rules: Rules;
   readonly #report = {
     routes: new Set<string>(),
@@ -89,7 +91,7 @@ export class Runner {
       if (flow === undefined || !Object.hasOwn(EPISODES, f) || steps.some((i) => flow.steps[i!] === undefined))
         throw new StoreError(`The flows have no episode ${f} ${JSON.stringify(value)}.`);
       await this.#perform(lab, operation, flow, given);
-      return { type: "ok" };
+      return this.untested === null ? { type: "ok" } : { type: "fail", error: this.untested };
     } catch (error) {
       this.trouble =
         error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
@@ -107,10 +109,10 @@ export class Runner {
     const { bench, solo, found } = station;
     const isTestable =
       solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!.status));
-    if (!isTestable && solo.crashes.length === 0)
-      throw new StoreError(
-        `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault.`,
-      );
+    if (!isTestable && solo.crashes.length === 0) {
+      this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
+      return this.onGap(this.untested);
+    }
     if (f !== "other") this.#report.routes.add(bench.route);
     if (bench.profiles.every((each) => each.change.changed.length === 0))
       this.onGap(`the flow ${JSON.stringify(flow.name)} changes no stored data, so only its errors are checked`);

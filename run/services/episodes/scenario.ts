@@ -72,7 +72,7 @@ export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
       };
     },
     checks: [],
-    floors: { operationsMin: 0, writes: [] },
+    floors: { operationsMin: 0, writes: [], mustTest: true, gap: (history) => history.find(({ type }) => type === "fail")?.error?.toString() ?? null },
     limits: { eventsMax: EVENTS_MAX },
   };
   const scenarioOf = (number: number): Scenario => {

@@ -98,7 +98,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
         ? null
         : await retentionOf(probe, findings, spoken),
     trouble: trouble ?? probe.idleness,
-    printed: [...new Set(printed)].slice(-PRINTED_MAX),
+    printed: [...new Set(printed)].filter((line) => !/^\s+at /.test(line)).slice(-PRINTED_MAX),
     operations,
   };
 }

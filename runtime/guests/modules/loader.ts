@@ -61,7 +61,9 @@ export class Loader {
     this.#locator = new Locator(program, assets);
     this.#bind = makeScope(globals);
     this.#announce = followStacks(boot.internals, program.project);
-    this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns, builtin, databases });
+    const original = (specifier: string, importer: string): Internal =>
+      this.Module["_load"](this.#locator.resolve(specifier, importer, "require", undefined));
+    this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns, builtin, databases, original });
     this.Module = makeModuleClass({
       main: () => this.#main,
       nodePath: () =>

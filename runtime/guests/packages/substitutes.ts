@@ -8,6 +8,7 @@ import type { Databases } from "../sqlite/databases.ts";
 import { sqlite3AddOn } from "../sqlite/sqlite3.ts";
 import { type AddOns, addOnError, throwing } from "./add-ons.ts";
 import { argon2Binding, bcryptBinding } from "./password-hashes.ts";
+import { globOfSources } from "./typeorm-globs.ts";
 
 type Parts = {
   readonly boot: Boot;
@@ -15,6 +16,8 @@ type Parts = {
   readonly addOns: AddOns;
   readonly builtin: (id: string) => Internal;
   readonly databases: () => Databases;
+  /** Loads a package itself, as the file `importer` would. */
+  readonly original: (specifier: string, importer: string) => Internal;
 };
 type Make = (parts: Parts, importer: string) => unknown;
 
@@ -59,6 +62,8 @@ export function makeSubstitutes(
     const make = BY_SPECIFIER.get(specifier);
     if (make !== undefined) return { exports: make(parts, importer) };
     if (specifier === "thread-stream" && packageOf(importer) === "pino") return { exports: logStream(parts) };
+    if (/^(?:glob|tinyglobby)$/.test(specifier) && /\/typeorm\/util\/DirectoryExportedClassesLoader\.js$/.test(importer))
+      return { exports: globOfSources(parts.original(specifier, importer), parts.process.argv[1]!) };
     // From version 13 on, it looks for its add-on itself.
     if (specifier === "./binding" && packageOf(importer) === "better-sqlite3") {
       const addOn = addOnOf(parts, importer);
