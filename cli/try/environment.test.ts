@@ -47,7 +47,6 @@ test("values of --env lose only the passwords of servers", () => {
 test.each([
   ".env.example",
   ".example.env",
-  ".env.stage.dev",
   ".example-env",
   ".env.local.example",
   ".env.sample",
@@ -93,4 +92,10 @@ test("the value of a flag that is named like a secret is replaced", () => {
   expect(new Environment("/nowhere", {}).arguments(words, { PORT: "80" }).join(" ")).toBe(
     "--db-password placeholder --token=placeholder1 --config ./a.json --port=80 serve",
   );
+});
+
+test("the file for development replaces .env if there is no example", () => {
+  const files = { ".env.stage.dev": "A=1", ".env.stage.prod": "A=2" };
+  expect(read(files).env).toEqual({ A: "1" });
+  expect(read({ ...files, ".env.example": "A=3" }).env).toEqual({ A: "3" });
 });

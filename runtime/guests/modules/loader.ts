@@ -62,7 +62,7 @@ export class Loader {
     this.#bind = makeScope(globals);
     this.#announce = followStacks(boot.internals, program.project);
     const original = (specifier: string, importer: string): Internal =>
-      this.Module["_load"](this.#locator.resolve(specifier, importer, "require", undefined));
+      this.Module["_load"](this.#locator.resolve(specifier, importer, "require", () => []));
     this.#substitute = makeSubstitutes({ boot, process, addOns: this.#addOns, builtin, databases, original });
     this.Module = makeModuleClass({
       main: () => this.#main,
