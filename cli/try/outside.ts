@@ -2,9 +2,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Looked, LookRequest } from "../../run/services/look/looked.ts";
-import { basesOf, documentsIn } from "../../run/services/openapi-file.ts";
-import { isOutsideName } from "../../run/services/outside/call.ts";
-import { documentFilesOf } from "./project-files.ts";
+import { documentsIn } from "../../run/services/openapi-file.ts";
+import { OUTSIDE_FOLDER } from "./project-files.ts";
 
 const SOURCES = {
   handler: "from the handler",
@@ -17,8 +16,11 @@ const CALLS_SHOWN = 20;
 export function outsideFilesOf(root: string): NonNullable<LookRequest["outside"]> {
   const names = fs.readdirSync(root).sort();
   const recorded = names.find((name) => name.endsWith(".outside.json"));
-  const isPublic = (document: unknown): boolean => basesOf(document).some((base) => isOutsideName(base.split("/")[0]!));
-  const openapi = documentFilesOf(root).filter((file) => documentsIn(file).some(isPublic));
+  const folder = path.join(root, OUTSIDE_FOLDER);
+  const files = fs.statSync(folder, { throwIfNoEntry: false })?.isDirectory() ? fs.readdirSync(folder).sort() : [];
+  const openapi = files
+    .map((name) => path.join(folder, name))
+    .filter((file) => /\.(?:json|ya?ml)$/i.test(file) && documentsIn(file).length > 0);
   return { ...(recorded && { recorded: path.join(root, recorded) }), ...(openapi.length > 0 && { openapi }) };
 }
 

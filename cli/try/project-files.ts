@@ -4,6 +4,9 @@ import * as path from "node:path";
 import { documentsIn } from "../../run/services/openapi-file.ts";
 import { MIB } from "../../runtime/text-file.ts";
 
+/** Holds the OpenAPI documents of other services, which say nothing about the routes of this one. */
+export const OUTSIDE_FOLDER = "outside";
+
 const DEPTH_MAX = 6;
 const FILES_MAX = 20_000;
 const SEED_BYTES_MAX = MIB;
@@ -16,7 +19,7 @@ export type ProjectFiles = { readonly documents: readonly unknown[]; readonly se
 
 /** Throws UsageError, with the place, for a malformed OpenAPI document. */
 export function projectFilesOf(root: string): ProjectFiles {
-  const files = filesIn(root);
+  const files = filesIn(root).filter((file) => path.dirname(file) !== path.join(root, OUTSIDE_FOLDER));
   const isSeed = (file: string): boolean =>
     /seed/i.test(path.relative(root, file)) &&
     /\.(?:[cm]?[jt]s|sql|json)$/.test(file) &&
@@ -25,10 +28,6 @@ export function projectFilesOf(root: string): ProjectFiles {
     documents: files.filter((file) => DOCUMENT.test(path.basename(file))).flatMap(documentsIn),
     seeds: files.filter(isSeed).slice(0, SEEDS_MAX),
   };
-}
-
-export function documentFilesOf(root: string): string[] {
-  return filesIn(root).filter((file) => DOCUMENT.test(path.basename(file)));
 }
 
 /** Those nearest to the root first. Links are not followed. */

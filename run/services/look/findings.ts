@@ -46,10 +46,8 @@ export class Findings {
     return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
   }
 
-  /** What all probes together have shown. The OpenAPI files stay only if one has answered: most describe the application. */
+  /** What all probes together have shown. */
   settled(): Pick<Looked, "hosts" | "outside"> {
-    const isDescribed = [...this.#calls.values()].includes("openapi");
-    for (const [name, { openapi: _, ...others }] of isDescribed ? [] : this.#servers) this.#servers.set(name, others);
     return { hosts: this.hosts(), outside: Object.fromEntries(this.#calls) };
   }
 
