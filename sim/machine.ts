@@ -124,6 +124,9 @@ export class Machine {
     const { world, network } = this.#parts;
     incarnation.isAlive = false;
     incarnation.isPaused = false;
+    // Faults and triggers keep ended incarnations, and a handler keeps all memory of its program.
+    incarnation.onUncaught = null;
+    incarnation.onStop = null;
     this.#incarnation = null;
     this.#parked = [];
     this.#host!.end();

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import type { Channel } from "../../../sim/host.ts";
-import { guestCallSite, scrutiny } from "../../event-hooks.ts";
+import { eventHooks, guestCallSite, scrutiny } from "../../event-hooks.ts";
 import { SQLITE, SQLITE_STATEMENT, UNDECIDED, type Undecided } from "../../undecided.ts";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
@@ -73,6 +73,8 @@ export class Databases implements Owner {
     this.#channel = host.channel(SQLITE_STATEMENT);
     this.#disk = sqliteOn(systemCallsOf(host.disk).fileSystem);
     this.#disk.databases = this;
+    // The disk outlives the boot, and must not keep its memory.
+    eventHooks().afterBoot.push(() => Object.assign(this.#disk, { databases: null }));
   }
 
   get incarnation(): number {
