@@ -4,8 +4,9 @@ import * as path from "node:path";
 import dotenv from "dotenv";
 // Later versions run the commands in `$(…)`.
 import { expand } from "dotenv-expand";
+import { parse } from "yaml";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
-import { isFile } from "./manifest.ts";
+import { isFile, textOf } from "./manifest.ts";
 import { looksRandom } from "./secrets.ts";
 
 export type Variables = { readonly [name: string]: string };
@@ -13,6 +14,7 @@ export type Variables = { readonly [name: string]: string };
 const EXAMPLE =
   /^\.?(?:env(?:\.local|\.dev(?:elopment)?)?[._-](?:example|sample|template|dist|defaults)(?:[._-][\w-]+)?|(?:example|sample)[.-]env)$/i;
 const OF_DEVELOPMENT = /^(?:\.env(?:\.stage)?\.(?:dev|development|local)(?:\.local)?|\.?(?:dev|development)\.env)$/;
+const COMPOSE_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 /** Takes the place of a dollar sign that begins no reference. */
 const DOLLAR = "\uf8ff";
 const INHERITED = Object.fromEntries(Object.getOwnPropertyNames(Object.prototype).map((name) => [name, ""]));
@@ -39,8 +41,28 @@ export function expanded(value: string, known: Variables): string {
 
 /** Of several examples, the one for Postgres, or else the one with the shortest name. Without any, the file for development. */
 export function exampleIn(folder: string): string | null {
-  const rank = (name: string): number => (/relational|postgres/i.test(name) ? 0 : EXAMPLE.test(name) ? name.length : 1_000);
+  const rank = (name: string): number =>
+    /relational|postgres/i.test(name) ? 0 : EXAMPLE.test(name) ? name.length : 1_000;
   const names = fs.readdirSync(folder).filter((name) => EXAMPLE.test(name) || OF_DEVELOPMENT.test(name));
   const files = names.sort((x, y) => rank(x) - rank(y) || (x < y ? -1 : 1)).map((name) => path.join(folder, name));
   return files.find(isFile) ?? null;
+}
+
+/** The `environment` of the first service that Docker Compose builds from the project; null if there is none. */
+export function composeVariablesIn(folder: string): { readonly file: string; readonly variables: Variables } | null {
+  const file = COMPOSE_FILES.map((name) => path.join(folder, name)).find(isFile);
+  if (file === undefined) return null;
+  let services: { readonly build?: unknown; readonly environment?: unknown }[];
+  try {
+    services = Object.values(parse(textOf(file), { merge: true, logLevel: "error" }).services);
+  } catch {
+    return null; // it is only a last resort
+  }
+  const given = services.find((each) => each?.build !== undefined && each.environment)?.environment;
+  if (given === undefined) return null;
+  const lines = Array.isArray(given)
+    ? given.map(String)
+    : Object.entries(given!).flatMap(([name, value]) => (value === null ? [] : [`${name}=${value}`]));
+  const pairs = lines.filter((line) => line.includes("=")).map((line) => line.split(/=(.*)/s, 2));
+  return { file, variables: Object.fromEntries(pairs) };
 }

@@ -99,3 +99,17 @@ test("the file for development replaces .env if there is no example", () => {
   expect(read(files).env).toEqual({ A: "1" });
   expect(read({ ...files, ".env.example": "A=3" }).env).toEqual({ A: "3" });
 });
+
+test("a value that an example only describes is filled in", () => {
+  const example = "DB=postgres://<user>:<password>@<host>:<port>/<db>\nPORT=your_port\nJWT_EXPIRES_IN=time\nB=port";
+  const env = { DB: "postgres://app@localhost/app", PORT: "3000", JWT_EXPIRES_IN: "1h", B: "port" };
+  expect(read({ ".env.example": example }).env).toEqual(env);
+});
+
+test("without any such file, the variables of Docker Compose count, without their secrets", () => {
+  const services =
+    "services:\n  db: { image: postgres, environment: { A: 1 } }\n  api:\n    build: .\n    environment:\n";
+  const files = { "docker-compose.yml": `${services}      - DB=postgres://app:hunter@db/app?a=b\n      - HOME\n` };
+  expect(read(files).env).toEqual({ DB: "postgres://app:placeholder@db/app?a=b" });
+  expect(read({ "compose.yaml": "services: [" }).env).toEqual({});
+});

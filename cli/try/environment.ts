@@ -1,7 +1,7 @@
 /** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
-import { exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
+import { composeVariablesIn, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
 import type { Context } from "./scripts.ts";
@@ -84,7 +84,9 @@ export class Environment {
       if (!isFile(file) && path.basename(file) !== ".env") this.#notices.add(`skipped ${shown(file)}: no such file`);
     for (const file of files) this.#notices.add(`read ${shown(file)}`);
     const example = files.length > 0 ? null : (exampleIn(folder) ?? exampleIn(this.#root));
-    if (example === null) return Object.assign({}, ...files.map(readEnvFile));
+    const compose = files.length > 0 || example !== null ? null : composeVariablesIn(folder);
+    if (compose !== null) this.#notices.add(`read the variables in ${shown(compose.file)}, because there is no .env`);
+    if (example === null) return compose?.variables ?? Object.assign({}, ...files.map(readEnvFile));
     this.#notices.add(`read ${shown(example)}, because there is no .env`);
     return completed(readEnvFile(example));
   }
@@ -100,5 +102,17 @@ function completed(example: Variables): Variables {
     const pem = (half === "PUBLIC" ? pair.publicKey : pair.privateKey).export({ type: "pkcs1", format: "pem" });
     return Buffer.from(pem).toString(isEncoded ? "base64" : "utf8");
   };
-  return Object.fromEntries(Object.entries(example).map(([name, value]) => [name, value || invented(name)]));
+  return Object.fromEntries(
+    Object.entries(example).map(([name, value]) => [name, usable(name, value) || invented(name)]),
+  );
+}
+
+/** Replaces what only describes a value, such as `postgres://<user>@<host>` or `PORT=your_port`. */
+function usable(name: string, value: string): string {
+  const [, scheme] = /^(postgres(?:ql)?|mysql|mongodb|redis):\/\//.exec(value) ?? [];
+  if (scheme !== undefined && !value.includes("$") && !URL.canParse(value) && /[<[{]|:[a-z_]*port\b/i.test(value))
+    return scheme === "redis" ? "redis://localhost" : `${scheme}://app@localhost/app`;
+  if (value === "" || /[\d$]/.test(value)) return value;
+  if (name === "PORT") return "3000";
+  return /EXPIRES_IN$/.test(name) ? "1h" : value;
 }

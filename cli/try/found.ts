@@ -8,6 +8,7 @@ import { type Coverage, routeLines } from "./coverage.ts";
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
 const REFUSAL = /\bGuestError: (.*)/;
 const ABOUT_VARIABLES = [
+  /no PostgreSQL user name|Invalid connection details|ERR_INVALID_URL/,
   /\benv(?:ironment)? var|\b(?:invalid|missing) env|(?:find|load|open|missing|no) \S*\.env\b/i,
   new RegExp(`${VARIABLE}\\W{1,4}(?:is )?(?:not set|unset|[Rr]equired|[Mm]issing|undefined|must be|not allowed)`),
   new RegExp(`\\b(?:[Mm]issing|[Ss]et)\\W{1,3}${VARIABLE}`),

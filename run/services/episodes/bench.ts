@@ -6,9 +6,9 @@ import { type Change, changeOf } from "../../../checkers/states/change.ts";
 import { type Difference, differenceOf, type Effect, effectOf, type Masks } from "../../../checkers/states/effect.ts";
 import { Noise } from "../../../checkers/states/noise.ts";
 import { type Flow, routeOfStep, type Step } from "../flows/flow.ts";
-import { Session } from "../flows/session.ts";
+import type { Session } from "../flows/session.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
-import { NUMBER, type Point, type Profile } from "./profile.ts";
+import { isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
 import type { Message, Tap } from "./tap.ts";
 
 /** Sends requests, and returns A and any B. They may still be in progress. */
@@ -46,9 +46,9 @@ export type BenchParts = {
 
 /** Tokens expire, often after 5 or 15 minutes. */
 const POINT_US_MAX = 200_000_000;
+const SHORT_US = 20_000_000;
 /** So that times which are rounded to seconds differ. */
 const APART_US = 1_100_000;
-const TOO_MANY_REQUESTS = 429;
 
 export class Bench {
   readonly lab: Lab;
@@ -72,6 +72,7 @@ export class Bench {
   readonly #references: Map<string, Execution> = new Map();
   #point: Point | null;
   #mustBoot: boolean;
+  #pointUsMax = POINT_US_MAX;
 
   constructor(parts: BenchParts) {
     const { lab, flow, index, profiles, idle, isConfirming } = parts;
@@ -123,11 +124,19 @@ export class Bench {
   }
 
   async execute(script: Script): Promise<Execution> {
+    const startUs = this.lab.nowUs;
     let execution = await this.#executeOnce(script);
     // A rate limiter counts in memory.
     if (execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS) && !this.alwaysBoots) {
       this.reboot();
       execution = await this.#executeOnce(script);
+    }
+    const ageUs = startUs - execution.point.madeUs;
+    if (ageUs > SHORT_US && this.#pointUsMax > SHORT_US && isLoggedOut(this.step, execution.sent[0]?.response)) {
+      // Perhaps its token has expired.
+      this.#point = null;
+      execution = await this.#executeOnce(script);
+      if (!isLoggedOut(this.step, execution.sent[0]?.response)) this.#pointUsMax = SHORT_US;
     }
     this.#parts.onExecution(execution);
     return execution;
@@ -234,7 +243,7 @@ export class Bench {
   async #begin(): Promise<Point> {
     const { lab, flow, index, initial, profiles } = this.#parts;
     const point = this.#point;
-    const isUsable = point !== null && point.boots === lab.boots && lab.nowUs - point.madeUs < POINT_US_MAX;
+    const isUsable = point !== null && point.boots === lab.boots && lab.nowUs - point.madeUs < this.#pointUsMax;
     const boots = this.alwaysBoots || this.#mustBoot || (await lab.needsBoot(isUsable ? point.snapshots : initial));
     this.#mustBoot = false;
     if (isUsable && !boots) {
@@ -242,23 +251,9 @@ export class Bench {
       return point;
     }
     await lab.restore(initial, boots);
-    let session = new Session(NUMBER);
-    for (const [i, step] of flow.steps.slice(0, index).entries()) {
-      // It would end the program again, and the rest of the flow does not need it.
-      if (profiles[i]!.isHarmful && profiles[i]!.status === null) continue;
-      const response = await lab.responseOf(lab.send(step, session));
-      if (response.status === TOO_MANY_REQUESTS && !boots) {
-        this.reboot();
-        return this.#begin();
-      }
-      session = session.after(step, response);
-      await lab.untilQuiet();
-      if (profiles[i]!.isLate) await lab.sleep(lab.settleUs);
-      if (!(await lab.untilClosed())) await lab.kill(lab.programs);
-      await lab.untilUp();
-    }
-    this.#point = { snapshots: await lab.read(), session, boots: lab.boots, madeUs: lab.nowUs };
-    return this.#point;
+    this.#point = await replayed(lab, flow.steps.slice(0, index), profiles, !boots);
+    if (this.#point === null) this.reboot();
+    return this.#point ?? this.#begin();
   }
 }
 

@@ -48,11 +48,15 @@ export function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): P
         "put the check into the filter of the update, or update the checked document in the same transaction.",
       ),
     };
-  const isDeleted = (each: (typeof missing)[number]): boolean => !each.isAdded && counterpartOf(each, effect) === undefined;
+  const isDeleted = (each: (typeof missing)[number]): boolean =>
+    !each.isAdded && counterpartOf(each, effect) === undefined;
   if (effect.some(isDeleted) && !missing.some(({ isAdded }) => isAdded) && extra.some(({ isAdded }) => isAdded))
     return {
       cause: `a deleted row that comes back in ${places}`,
-      remedy: remedyOr("write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.", "update without upsert."),
+      remedy: remedyOr(
+        "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",
+        "update without upsert.",
+      ),
     };
   return {
     cause: `a lost update of ${route} in ${places}`,

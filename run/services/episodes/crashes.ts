@@ -4,12 +4,13 @@
  */
 import { changeOf } from "../../../checkers/states/change.ts";
 import { differenceOf, keyOf, type Masks } from "../../../checkers/states/effect.ts";
-import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
 import { type Context, holdsOf, withoutJobs } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
 import { type Sent, stateOf } from "./lab.ts";
+import { isLoggedOut } from "./profile.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 import type { Message } from "./tap.ts";
 
@@ -231,12 +232,10 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   const lacks = mismatch.references.every(({ difference }) =>
     difference.missing.some(({ collection }) => !CREDENTIALS.test(collection.name)),
   );
-  // A session that was in memory is lost with it.
-  const isLoggedOut =
-    [401, 403].includes(retry.response!.status ?? 0) &&
-    lab.boots > execution.point.boots &&
-    retry.request?.headers["cookie"] !== undefined;
-  if (lacks && !isLoggedOut)
+  // A session in memory is lost with the program, and a token may have expired meanwhile.
+  const hasCredentials =
+    retry.request?.headers["cookie"] !== undefined || referencesOf({ ...bench.step, request: "" }).length > 0;
+  if (lacks && !(hasCredentials && isLoggedOut(bench.step, retry.response)))
     report(
       `a retry ${hasSucceeded(retry) ? "leaves wrong data" : `gets ${retry.response!.status ?? "no response"}, and cannot finish the work`}`,
       mismatch,

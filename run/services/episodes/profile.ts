@@ -1,6 +1,7 @@
 /** One pass through a flow without faults, to see what each step touches. */
 import { type Change, changeOf } from "../../../checkers/states/change.ts";
-import type { Flow } from "../flows/flow.ts";
+import type { Flow, Step } from "../flows/flow.ts";
+import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { mentions } from "./messages.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
@@ -28,15 +29,56 @@ export type Profile = {
 /** The same in every replay of a flow, so that its values are not taken for noise. */
 export const NUMBER = 1;
 
+export const TOO_MANY_REQUESTS = 429;
+const TOKEN_US_MIN = 20_000_000;
+
+/** Whether a step that should be accepted is refused for its credentials. */
+export function isLoggedOut({ status: expected }: Step, response: HttpResponse | undefined): boolean {
+  return (response?.status === 401 || response?.status === 403) && response.status !== expected;
+}
+
+/** Sends the first steps of a flow. With `mindsLimits`, null if a rate limiter refuses one. */
+export async function replayed(
+  lab: Lab,
+  steps: readonly Step[],
+  profiles: readonly Profile[],
+  mindsLimits: boolean,
+): Promise<Point | null> {
+  const madeUs = lab.nowUs;
+  let session = new Session(NUMBER);
+  for (const [i, step] of steps.entries()) {
+    const { isHarmful, isLate, status } = profiles[i]!;
+    // It would end the program again, and the rest of the flow does not need it.
+    if (isHarmful && status === null) continue;
+    const response = await lab.responseOf(lab.send(step, session));
+    if (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS && mindsLimits) return null;
+    session = session.after(step, response);
+    await lab.untilQuiet();
+    if (isLate) await lab.sleep(lab.settleUs);
+    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
+    await lab.untilUp();
+  }
+  return { snapshots: await lab.read(), session, boots: lab.boots, madeUs };
+}
+
 /** The data must be `initial`. */
 export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Promise<Profile[]> {
   const { tap } = lab;
   const profiles: Profile[] = [];
   let [snapshots, session] = [initial, new Session(NUMBER)];
-  for (const step of flow.steps) {
-    const point = { snapshots, session, boots: lab.boots, madeUs: lab.nowUs };
+  let madeUs = lab.nowUs;
+  for (const [i, step] of flow.steps.entries()) {
+    let point: Point = { snapshots, session, boots: lab.boots, madeUs };
     tap.begin();
-    const response = await lab.responseOf(lab.send(step, session));
+    let response = await lab.responseOf(lab.send(step, session));
+    if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
+      // Its token may have expired while this pass waited after each step.
+      await lab.restore(initial, await lab.needsBoot(initial));
+      point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
+      ({ session, madeUs } = point);
+      tap.begin();
+      response = await lab.responseOf(lab.send(step, session));
+    }
     await lab.untilQuiet();
     const [early, activity] = [await lab.peek(), tap.activity];
     await lab.sleep(lab.settleUs);

@@ -78,7 +78,8 @@ export async function performFlow(
     for (const step of flow.steps) {
       const response = await send(step, session);
       if (response === null) continue;
-      if ((response.status ?? 500) >= 500) return { type: "fail", error: `${routeOfStep(step)}: ${errorOf(response)}` };
+      if ((response.status ?? 500) >= 500 && response.status !== step.status)
+        return { type: "fail", error: `${routeOfStep(step)}: ${errorOf(response)}` };
       session = session.after(step, response);
     }
     return { type: "ok" };

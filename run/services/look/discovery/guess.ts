@@ -77,6 +77,16 @@ export class Guess {
     return JSON.stringify(this.body) !== before;
   }
 
+  /** Moves all fields into a wrapper, if that is all that the service looked for. Returns whether it did. */
+  wrap({ paths }: Reads): boolean {
+    const [name, other] = new Set(paths.map(([first]) => first!));
+    const loose = [...this.#slots.values()].filter(({ path }) => path.length > 0 && path[0] !== name);
+    if (name === undefined || other !== undefined || loose.length === 0 || !this.#supply.isWrapper(name)) return false;
+    for (const { path } of loose) this.#slots.delete(path.join("."));
+    for (const { path, hint } of loose) this.#put([name, ...path], hint);
+    return true;
+  }
+
   /** `sentAs` turns a template into the text that was sent. Returns whether the body has changed. */
   correct(complaints: readonly Complaint[], reads: Reads, sentAs: (template: string) => string): boolean {
     const before = JSON.stringify(this.body);

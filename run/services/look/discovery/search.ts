@@ -214,6 +214,7 @@ class Search {
       renew();
       if (JSON.stringify(guess.body) !== before) return true;
     }
+    if (!isRefusal && guess.wrap(reads)) return true;
     const hasNewFields = reads.paths.some((path) => !guess.has(path));
     // Until the fields that it looked for are there, other complaints may only be their consequence.
     const isCorrected = guess.correct(
