@@ -32,6 +32,7 @@ test.each([
 ])("episodes find the bug of %s, and none in its twin", async (request, MODE, found) => {
   const { findings } = await episodesOf(request, { MODE });
   expect(findings.map(({ accept }) => accept)).toEqual(found);
+  if (request.includes("users")) expect([findings[0].steps[0].who, findings[0].steps[1].who]).toEqual(["A", "B"]);
   expect(await episodesOf(request, { MODE, FIXED: "1" })).toMatchObject({ findings: [], gaps: [] });
 });
 

@@ -112,7 +112,7 @@ function pairOf({ bench }: Context, { index, hasOtherValues }: Partner): Pair {
 
 /** Without `holdAt`, both are sent at once. Returns only A if that has no such message. */
 async function interleave(
-  { bench }: Context,
+  { bench, solo }: Context,
   { other, bodyNumber }: Pair,
   session: Session,
   holdAt: number | null,
@@ -122,6 +122,8 @@ async function interleave(
   const a = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
   if (holdAt !== null && tap.held === null) return [a];
   tap.isAtOnce = holdAt === null;
+  // Statements at the same instant would count as those of one request.
+  if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
   tap.running = ["B"];
   const b = lab.send(other, session, { replica: 1, bodyNumber });
   // If it falls silent without a response, it waits for a lock or a connection of A.
