@@ -52,9 +52,12 @@ const NAMED = [
   ),
   new RegExp(`^(?:each value in )?(${NAME}) (?:must|should|cannot|can't|has to)\\b`),
   /^(?!\w*(?:Error|Exception|error)\b)([a-z][\w.]*): /,
+  new RegExp(`: (${NAME}) (?:must|should) `),
 ];
 const NOT_A_NAME =
   /^(?:you|it|this|all|fields?|value|request|body|authentication|authorization|auth|login|input|data|string|number|array|parameters?|credentials)$/i;
+/** It always names a field, even one called "body". */
+const OF_CLASS_VALIDATOR = /^\w+ (?:must be a string|should not be empty)$/;
 /** The messages of Postgres and of the language that name a value or a property. */
 const TELLING = /^ERROR |invalid input|violates|Cannot (?:read|destructure)|is not (?:a function|iterable)/;
 
@@ -143,7 +146,7 @@ function ofSentence(whole: string, path: readonly string[], patterns: readonly R
   if (oneOf !== undefined) return [complaint([...path, oneOf], "is required")];
   const named = path.length > 0 ? undefined : patterns.map((each) => each.exec(message)?.[1]).find(Boolean);
   const names = (named?.split(/, and |, | and | or /) ?? []).filter(
-    (name, _, all) => all.length > 1 || !NOT_A_NAME.test(name),
+    (name, _, all) => all.length > 1 || !NOT_A_NAME.test(name) || OF_CLASS_VALIDATOR.test(message),
   );
   if (names.length === 0) return [complaint(path, message)];
   // A sentence may begin with a capital where the field does not.
