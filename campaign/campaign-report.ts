@@ -3,7 +3,7 @@ import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
-import { episodesPlanned } from "./episodes.ts";
+import { episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import { mostlyUntested } from "./untested.ts";
@@ -75,7 +75,8 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
   const idle = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
-  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested)];
+  const leftOut = totals.failed > 0 || isInterrupted ? [] : scenarios.flatMap((each) => episodesLeftOut(plan, each));
+  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...leftOut];
   const isUnknown = totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {

@@ -41,6 +41,19 @@ export function episodesPlanned(plan: RunPlan, scenario: string): number {
   return count;
 }
 
+/** Why the episodes of a scenario cannot pass: a run is missing, or a write of its flows no longer works. */
+export function episodesLeftOut(
+  plan: RunPlan,
+  { name, episodes }: { readonly name: string; readonly episodes?: EpisodesReport },
+): string[] {
+  const missing = episodesPlanned(plan, name) - (episodes?.runs ?? 0);
+  const { missed = [] } = episodes ?? {};
+  return [
+    ...(missing > 0 ? [`the campaign ended before ${missing} of the runs of episodes of ${name}`] : []),
+    ...(missed.length > 0 ? [`${missed.join(", ")} of ${name} did not succeed without faults: correct the flows`] : []),
+  ];
+}
+
 /** `lines` are those of runs of episodes, in any order. The campaign had `planned` of them. */
 export function episodesOf(lines: readonly RunLine[], planned: number): EpisodesReport {
   const sorted = lines.toSorted((x, y) => Number(x.isCorpus) - Number(y.isCorpus) || compareSeeds(x.seed, y.seed));
@@ -62,6 +75,9 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
     runs: own.length,
     wallMs: Math.round(sum(own.map(({ wallMs }) => wallMs))),
     routes: [...new Set(all(({ routes }) => routes))],
+    missed: [...new Set(all(({ missed = [] }) => missed))].filter(
+      (route) => !all(({ routes }) => routes).includes(route),
+    ),
     episodes: sum(all(({ episodes }) => [episodes])),
     schedules: sum(all(({ schedules }) => [schedules])),
     gaps: [...unfinished, ...new Set(all(({ gaps }) => gaps))],

@@ -1,6 +1,16 @@
 /** What a run of episodes reports, and how a seed selects one (docs/episodes.md). */
 import type { PlannedOperation, Scenario } from "./scenario.ts";
 
+export const CHECKS = [
+  "as-if-serial",
+  "no-new-errors",
+  "all-or-nothing",
+  "safe-to-retry",
+  "acknowledged-survives",
+  "releases-resources",
+  "recovers",
+] as const;
+
 /** A bug that an episode has shown twice, the second time in a fresh boot. */
 export type Finding = {
   /** The property, such as "as-if-serial". */
@@ -32,6 +42,8 @@ export type FindingStep = {
 export type EpisodeReport = {
   /** The write routes that were tested. */
   readonly routes: readonly string[];
+  /** The write routes that did not get their status without faults, other than the scenario's `skipped`. */
+  readonly missed: readonly string[];
   /** The executions of requests from a restored state, serial references included. */
   readonly episodes: number;
   /** The interleavings, crash points and failures that were checked. */

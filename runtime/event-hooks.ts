@@ -19,6 +19,9 @@ export type EventHooks = {
   callSite?: () => string | undefined;
   /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
   followsCallSites?: () => boolean;
+  /** Names the work that the present event begins, such as a request. `tag` returns that name in all that follows from it. */
+  tagOfEvent?: () => string | undefined;
+  tag?: () => string | undefined;
 };
 
 /** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */

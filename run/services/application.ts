@@ -128,6 +128,7 @@ export function application(definition: Application): Scenario {
   const { ignore = [], accept = [] } = whole;
   const episodes = episodeRuns({
     ...{ random, layout, ignore, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
+    skipped: Object.keys(whole.skipped ?? {}),
     flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
     makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
   });

@@ -5,6 +5,7 @@ import { OUTSIDE_KINDS } from "../../nemesis/kinds/outside.ts";
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { bsonOf } from "../../runtime/mongodb/json.ts";
+import { CHECKS } from "../episodes.ts";
 import { isNodeName, NODE_NAMES } from "../node-names.ts";
 import { needsDisk } from "../undecided.ts";
 import {
@@ -241,6 +242,13 @@ function requireEpisodes(
 ): void {
   for (const [field, given] of Object.entries({ ignore, accept }))
     if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
+  for (const [i, entry] of (accept ?? []).entries())
+    if (!CHECKS.some((check) => entry.startsWith(`${check}: `)))
+      complain(
+        `accept[${i}]`,
+        "must begin with a check and a colon, as a finding prints it.",
+        suggestion(entry.split(":")[0]!, CHECKS, "Checks"),
+      );
   if (flows !== undefined && Object.values(hosts).every((host) => (host as ProgramHost).port === undefined))
     complain("flows", "no program has a port to send them to.", "Add port: 3000 to its host.");
   if (episodes === true && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))

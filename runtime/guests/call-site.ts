@@ -10,7 +10,12 @@ import type { Internal } from "./internals.ts";
 import { GUEST_ROOT } from "./project/project.ts";
 
 /** V8 formats `stack` when it is first read, so keeping one is cheap. */
-type Origin = { readonly stack?: string; readonly earlier: Origin | null; readonly promised: Origin | null };
+type Origin = {
+  readonly stack?: string;
+  readonly earlier: Origin | null;
+  readonly promised: Origin | null;
+  readonly tag: string | undefined;
+};
 
 const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
@@ -24,10 +29,13 @@ const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(
 export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {
   let current: Origin | null = null;
   let promised: Origin | null = null;
+  const ofBoot = eventHooks();
+  const tag = (): string | undefined => (current ?? promised)?.tag ?? ofBoot.tagOfEvent?.();
+  ofBoot.tag = tag;
   const here = (): Origin => {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES_MAX;
-    const origin = { earlier: current, promised: current?.promised ?? promised };
+    const origin = { earlier: current, promised: current?.promised ?? promised, tag: tag() };
     Error.captureStackTrace(origin);
     Error.stackTraceLimit = stackTraceLimit;
     return origin;

@@ -35,7 +35,7 @@ test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that 
 
 test.each([
   ["shop", /server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(\S*server\.js:6/],
-  ["invoices", /worker\.js:5\) to redis: RPUSH issued (w\d+w) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
+  ["invoices", /worker\.js:5\) to redis: RPUSH issued (\w+) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
 ])(
   "the bug of %s in services.md is found and explained, and its fix holds",
   async (name, cause) => {

@@ -76,7 +76,7 @@ export function errorOf(
   const [route, rivalRoute] = [routeOfStep(failed), routeOfStep(rival)];
   const { status } = execution.sent[victim]!.response!;
   const what = execution.crashes.length > 0 ? "ends the program" : status === null ? "hangs" : `gets ${status}`;
-  const title = `${route} ${what} when it overlaps ${failed === rival ? "itself" : rivalRoute}`;
+  const title = `${route} ${what} when it overlaps ${route === rivalRoute ? "itself" : rivalRoute}`;
   const errors = messagesOf(execution)
     .map(({ reply }) => reply ?? "")
     .filter((reply) => reply.startsWith("ERROR"))

@@ -1,19 +1,9 @@
-/** What all kinds of episodes share: their context, the names of their checks, and the data that a check leaves out. */
+/** What all kinds of episodes share: their context, and the data that a check leaves out. */
 import type { Masks } from "../../../checkers/states/effect.ts";
 import type { Collection } from "../../../checkers/states/state.ts";
-import type { Finding } from "../../episodes.ts";
+import type { CHECKS, Finding } from "../../episodes.ts";
 import { JOBS } from "../stores/redis.ts";
 import { type Bench, type Execution, messagesOf } from "./bench.ts";
-
-export const CHECKS = [
-  "as-if-serial",
-  "no-new-errors",
-  "all-or-nothing",
-  "safe-to-retry",
-  "acknowledged-survives",
-  "releases-resources",
-  "recovers",
-] as const;
 
 export type CheckName = (typeof CHECKS)[number];
 

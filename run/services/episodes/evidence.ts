@@ -70,7 +70,7 @@ function rootsOf(effect: Effect): Collection[] {
   return roots.length > 0 ? roots : [...all.values()];
 }
 
-/** A long log without the messages about other tables, and without the queries after a request's last write. */
+/** A long log without the messages about unchanged tables, and without the queries after a request's last write. */
 function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | undefined): Execution["log"] {
   if (log.length <= SHORT_STEPS) return log;
   const messages = log.filter((each) => typeof each !== "string");
@@ -80,21 +80,35 @@ function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | unde
     .filter((each) => mayWrite(each.text) || isWrong(each))
     .map(({ text }) => text)
     .join("\n");
-  const subjects =
-    mismatch === undefined ? change.after.filter((each) => mentions(written, each)) : rootsOf([...extra, ...missing]);
+  const differing = [...extra, ...missing].map(({ collection }) => collection);
+  const isAbout = (collections: readonly Collection[], { text }: Message): boolean =>
+    collections.some((each) => mentions(text, each));
+  // What expires, such as the count of a rate limiter, matters only if it differs.
+  const subjects = [
+    ...differing,
+    ...change.after.filter((each) => each.isExpiring !== true && mentions(written, each)),
+  ];
   const isRelevant = (message: Message, i: number): boolean => {
     const { who, text } = message;
-    if (isWrong(message) || !change.after.some((each) => mentions(text, each))) return true;
+    if (isWrong(message)) return true;
+    if (/^(?:MULTI|EXEC)$/.test(text)) return differing.some(({ name }) => name.includes(" in Redis"));
+    if (!isAbout(change.after, message)) return true;
     const later = messages.slice(i).filter((each) => each.who === who);
     const hasFailed = !hasSucceeded(sent[who === "A" ? 0 : 1] ?? sent[0]!);
     if (hasFailed && later.length === 1) return true;
-    const isSubject = subjects.some((each) => mentions(text, each));
     return (
-      isSubject &&
-      (hasFailed || later.some((each) => mayWrite(each.text) && subjects.some((one) => mentions(each.text, one))))
+      isAbout(subjects, message) && (hasFailed || later.some((each) => mayWrite(each.text) && isAbout(subjects, each)))
     );
   };
   const kept = new Set(messages.filter(isRelevant));
+  // An empty transaction is that of a background job.
+  for (const [i, begin] of messages.entries()) {
+    const next = messages.slice(i + 1).find((each) => each.connection === begin.connection && kept.has(each));
+    if (!/^(?:BEGIN|START)/i.test(begin.text) || !/^(?:COMMIT|ROLLBACK)/i.test(next?.text ?? "") || isWrong(next!))
+      continue;
+    kept.delete(begin);
+    kept.delete(next!);
+  }
   const count = messages.length - kept.size;
   if (kept.size === 0 || count === 0) return log;
   return [
@@ -123,6 +137,10 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const distinct = references.filter(({ effect }, i) =>
     references.slice(0, i).every((other) => unmatched(effect, other.effect, keyOf).flat().length > 0),
   );
+  // Those that differ from the nearest reference come first, since a long list is cut.
+  const { extra, missing } = nearestOf({ found, references }).difference;
+  const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
+  const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
   const labelOf = (one: Compared): string =>
     references
       .filter(({ effect }) => unmatched(effect, one.effect, keyOf).flat().length === 0)
@@ -133,7 +151,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
     ...distinct.map((each) => ({ label: labelOf(each), effect: each.effect })),
   ].map(({ label, effect }) => ({
     label,
-    lines: linesOf(effect.filter(({ collection }) => names.has(collection.name))),
+    lines: linesOf(effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y))),
   }));
 }
 

@@ -3,7 +3,7 @@ import type { State } from "../../../checkers/states/state.ts";
 import type { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { isServer } from "../definition.ts";
-import type { Step } from "../flows/flow.ts";
+import { routeOfStep, type Step } from "../flows/flow.ts";
 import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
 import type { Layout } from "../layout.ts";
@@ -16,7 +16,12 @@ import type { Tap } from "./tap.ts";
 export type Snapshots = readonly Snapshot[];
 
 /** A request in progress. `request` is null if a reference had no value. */
-export type Sent = { readonly request: HttpRequest | null; response: HttpResponse | undefined; abort(): void };
+export type Sent = {
+  readonly route: string;
+  readonly request: HttpRequest | null;
+  response: HttpResponse | undefined;
+  abort(): void;
+};
 
 export type LabParts = {
   readonly host: Host;
@@ -154,12 +159,12 @@ export class Lab {
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {
       const response = { status: null, error: `${request.missing} has no value`, isSent: false };
-      return { request: null, response, abort: () => {} };
+      return { route: routeOfStep(step), request: null, response, abort: () => {} };
     }
     const nodes = layout.replicasOf(step.to ?? layout.front.group);
     const { name, port } = nodes[replica % nodes.length]!;
     const { response, abort } = sendHttp(host, { host: name, port: port! }, request, timeoutUs + this.settleUs);
-    const sent: Sent = { request, response: undefined, abort };
+    const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
     void response.then((result) => {
       sent.response = result;

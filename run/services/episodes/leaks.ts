@@ -55,7 +55,8 @@ export function reportTransaction(
   execution: Execution,
 ): void {
   const { route } = bench;
-  if (execution.leak === undefined) return;
+  // Another route is reported by its own run.
+  if (execution.leak === undefined || (execution.leak.who === "B" && execution.sent[1]?.route !== route)) return;
   onFinding({
     check: "releases-resources",
     cause: `an open transaction after ${route}`,
@@ -111,7 +112,9 @@ async function failAt(
       context.onFinding({
         check: "releases-resources",
         // All routes begin their transactions with the same code.
-        cause: /^(?:BEGIN|START)/i.test(messagesOf(solo)[holdAt]!.text) ? "the pool after a failed BEGIN" : `the pool of ${bench.route}`,
+        cause: /^(?:BEGIN|START)/i.test(messagesOf(solo)[holdAt]!.text)
+          ? "the pool after a failed BEGIN"
+          : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,

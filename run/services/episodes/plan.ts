@@ -1,7 +1,7 @@
 /** The runs of episodes: one for each write of the flows, and one for the other steps of a flow. */
 import type { PlannedOperation } from "../../scenario.ts";
 import { isWrite } from "../definition.ts";
-import { type Flow, methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { type Flow, methodOf, REFERENCE, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 
 /** The `value` of an episode's operation. Steps count from 0. */
 export type EpisodeValue = {
@@ -10,6 +10,7 @@ export type EpisodeValue = {
   /** For a race: the step that runs while this one is held. */
   readonly with?: number;
   readonly hasOtherValues?: true;
+  readonly hasOtherAccount?: true;
   /** For a crash or an outage: it is tested even if the step has no work after its response. */
   readonly isAlways?: true;
 };
@@ -52,6 +53,32 @@ export function partnersOf({ steps }: Flow, index: number): number[] {
     .filter((i) => !forms.has(formOf(steps[i]!)) && forms.add(formOf(steps[i]!)));
 }
 
+/** The step with the cookies, and the references in its headers, of another account that has logged in before it. */
+export function asOtherAccount({ steps }: Flow, index: number): Step | undefined {
+  const step = steps[index]!;
+  const earlier = steps.slice(0, index);
+  const as = earlier.find((each) => each.as !== step.as);
+  if (as === undefined || /password/i.test(JSON.stringify(step.body ?? null))) return undefined;
+  let isComplete = true;
+  const swapped = (text: string): string =>
+    text.replace(REFERENCE, (_, name: string, part: string, path: string) => {
+      const route = routeOfStep(earlier.find((each) => each.name === name)!);
+      const twin = earlier.findLast(
+        (each) => each.as === as.as && each.name !== undefined && routeOfStep(each) === route,
+      );
+      isComplete &&= twin !== undefined;
+      return `{{${twin?.name}.${part}${path}}}`;
+    });
+  const headers = Object.entries(step.headers ?? {}).map(([name, value]) => [
+    name,
+    /idempoten/i.test(name) ? `other-${value}` : swapped(value),
+  ]);
+  const { as: _own, ...rest } = step;
+  return isComplete
+    ? { ...rest, ...(as.as === undefined ? {} : { as: as.as }), headers: Object.fromEntries(headers) }
+    : undefined;
+}
+
 function isTested(step: Step): boolean {
   return isWrite(methodOf(step)) && (step.status ?? 200) < 400;
 }
@@ -61,6 +88,7 @@ function episodesOf(flow: Flow, index: number, isFirst: boolean): PlannedOperati
   return [
     operationOf("race", flow, index, { with: index }),
     ...(hasValues ? [operationOf("race", flow, index, { with: index, hasOtherValues: true })] : []),
+    ...(asOtherAccount(flow, index) ? [operationOf("race", flow, index, { with: index, hasOtherAccount: true })] : []),
     operationOf("repeat", flow, index),
     operationOf("crash", flow, index, isFirst ? { isAlways: true } : {}),
     ...partnersOf(flow, index).map((other) => operationOf("race", flow, index, { with: other })),

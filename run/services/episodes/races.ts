@@ -9,8 +9,8 @@ import type { Sent } from "./lab.ts";
 import { isPlainRead, mayWrite, mentions } from "./messages.ts";
 import { affects, NUMBER } from "./profile.ts";
 
-/** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. */
-export type Partner = { readonly index: number; readonly hasOtherValues: boolean };
+/** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
+export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
 
 type Pair = {
   readonly other: Step;
@@ -29,6 +29,10 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   const { isLate, alwaysBoots } = bench;
   bench.isLate ||= bench.profiles[partner.index]!.isLate;
   const pair = pairOf(context, partner);
+  if (partner.asOther !== undefined && !hasSucceeded((await bench.reference(pair.alone)).sent[0]!)) {
+    bench.isLate = isLate;
+    return;
+  }
   // Between two synchronous statements A may wait for something that is no message, such as a password hash.
   const hasGaps = messagesOf(solo).length === 0 || messagesOf(solo).some(({ sqlite }) => sqlite?.isSynchronous);
   const holds = [...distinctHolds(context, partner), ...(hasGaps ? [null] : [])];
@@ -86,12 +90,12 @@ function distinctHolds(context: Context, { index }: Partner): number[] {
   });
 }
 
-function pairOf({ bench }: Context, { index, hasOtherValues }: Partner): Pair {
+function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner): Pair {
   const { step } = bench;
-  const other = bench.flow.steps[index]!;
+  const other = asOther ?? bench.flow.steps[index]!;
   const bodyNumber = hasOtherValues ? NUMBER + 1 : NUMBER;
   const isSame = other === step && !hasOtherValues;
-  const key = `${index} ${bodyNumber}`;
+  const key = `${index} ${bodyNumber} ${asOther?.as}`;
   const first: Reference = {
     key: isSame ? bench.twice.key : `A ${key}`,
     label: "A then B",
@@ -143,9 +147,13 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     ...(hasA || hasB ? [] : [NOTHING]),
   ];
   const mismatch = await bench.mismatchOf(execution, references, withoutJobs(context));
-  const routes = pair.other === bench.step ? `${bench.route} twice` : `${bench.route} and ${routeOfStep(pair.other)}`;
+  const isSelf = pair.other.request === bench.step.request;
+  const again = pair.other.as === bench.step.as ? "twice" : "from two accounts";
+  const routes = isSelf ? `${bench.route} ${again}` : `${bench.route} and ${routeOfStep(pair.other)}`;
   if (mismatch !== null) {
-    const { cause, remedy } = anomalyOf(mismatch, bench.route, pair.other === bench.step);
+    // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
+    if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
+    const { cause, remedy } = anomalyOf(mismatch, bench.route, isSelf);
     const isOfSqlite = messagesOf(execution).some(({ sqlite }) => sqlite !== undefined);
     context.onFinding({
       check: "as-if-serial",

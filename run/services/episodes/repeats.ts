@@ -14,13 +14,15 @@ export async function repeat(context: Context): Promise<void> {
   if (!["PUT", "DELETE"].includes(methodOf(step)) && !isKeyed(step)) return;
   const reads = profiles.filter((_, i) => methodOf(flow.steps[i]!) === "GET");
   const ofReads = new Set(reads.flatMap(({ change }) => change.changed.map(({ collection }) => collection.name)));
+  // Its relay publishes each of them.
+  const hasOutbox = /outbox/i.test(bench.profile.text);
   const isIgnored: Masks["isIgnored"] = (collection, field) => {
     if (withoutJobs(context)(collection, field)) return true;
     if (field !== null) return VERSION.test(field);
     return (
       collection.isExpiring === true ||
       ofReads.has(collection.name) ||
-      (!isKeyed(step) && RECORDS.test(collection.name))
+      (!isKeyed(step) && (RECORDS.test(collection.name) || (hasOutbox && collection.name.includes(" in Redis"))))
     );
   };
   // The second is sent as if the first response had been lost: without its cookies.

@@ -12,7 +12,7 @@ import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
 import { outage } from "./outages.ts";
-import { type EpisodeValue, partnersOf } from "./plan.ts";
+import { asOtherAccount, type EpisodeValue, partnersOf } from "./plan.ts";
 import { type Profile, profilesOf } from "./profile.ts";
 import { race } from "./races.ts";
 import { repeat } from "./repeats.ts";
@@ -21,6 +21,8 @@ export type Rules = {
   readonly flows: readonly Flow[];
   readonly ignore: readonly string[];
   readonly accept: readonly string[];
+  /** The routes that are known not to work. */
+  readonly skipped: readonly string[];
 };
 
 type Found = Map<string, Omit<Finding, "operation">>;
@@ -28,8 +30,16 @@ type Found = Map<string, Omit<Finding, "operation">>;
 /** A bench, and where its findings go. */
 type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
 
+/** These count repetitions and retries by design. */
+const ATTEMPTS = /^(?:attempts?|tries|retries|(?:attempt|retry)_?count)$/i;
+
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
-  race: (context, value) => race(context, { index: value.with!, hasOtherValues: value.hasOtherValues === true }),
+  race: (context, value) =>
+    race(context, {
+      index: value.with!,
+      hasOtherValues: value.hasOtherValues === true,
+      asOther: value.hasOtherAccount && asOtherAccount(context.bench.flow, value.step),
+    }),
   repeat: async (context) => {
     await repeat(context);
     await loseReplies(context);
@@ -62,6 +72,7 @@ export class Runner {
     schedules: 0,
   };
   readonly #findings: Finding[] = [];
+  readonly #missed: string[] = [];
   /** What has been through a confirmation. */
   readonly #judged: Set<string> = new Set();
   readonly #profiles: Map<Flow, readonly Profile[]> = new Map();
@@ -74,7 +85,15 @@ export class Runner {
 
   get report(): EpisodeReport {
     const { routes, gaps, notes, episodes, schedules } = this.#report;
-    return { routes: [...routes], episodes, schedules, gaps: [...gaps], findings: this.#findings, notes: [...notes] };
+    return {
+      routes: [...routes],
+      missed: [...new Set(this.#missed)],
+      episodes,
+      schedules,
+      gaps: [...gaps],
+      findings: this.#findings,
+      notes: [...notes],
+    };
   }
 
   onGap(reason: string): void {
@@ -111,6 +130,7 @@ export class Runner {
       solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!.status));
     if (!isTestable && solo.crashes.length === 0) {
       this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
+      if (!this.#rules.skipped.includes(bench.route)) this.#missed.push(bench.route);
       return this.onGap(this.untested);
     }
     if (f !== "other") this.#report.routes.add(bench.route);
@@ -191,7 +211,7 @@ export class Runner {
       isIgnored: (collection, field) =>
         field === null
           ? isLog(collection) || ignore.includes(collection.name)
-          : ignore.includes(`${collection.name}.${field}`),
+          : ATTEMPTS.test(field) || ignore.includes(`${collection.name}.${field}`),
       isDone: () => wanted?.every((key) => found.has(key)) === true,
       onSchedule: (...checks) => {
         if (wanted !== null) return;

@@ -2,14 +2,14 @@
 import type { Verdict } from "../../../checkers/verdict.ts";
 import type { Control } from "../../../sim/control.ts";
 import { unknownVerdict, validVerdict } from "../../checks.ts";
-import { type EpisodeRuns, findingLines } from "../../episodes.ts";
+import { CHECKS, type EpisodeRuns, findingLines } from "../../episodes.ts";
 import { UsageError } from "../../../runtime/errors.ts";
 import type { Scenario, ScenarioContext } from "../../scenario.ts";
 import { isServer } from "../definition.ts";
 import { identifyFlows } from "../flows/of-application.ts";
 import type { Layout } from "../layout.ts";
 import type { Supervisor } from "../supervisor.ts";
-import { CHECKS, type CheckName } from "./episode.ts";
+import type { CheckName } from "./episode.ts";
 import { Lab, type LabParts } from "./lab.ts";
 import { planEpisodes } from "./plan.ts";
 import { type Rules, Runner } from "./runner.ts";
@@ -72,7 +72,12 @@ export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
       };
     },
     checks: [],
-    floors: { operationsMin: 0, writes: [], mustTest: true, gap: (history) => history.find(({ type }) => type === "fail")?.error?.toString() ?? null },
+    floors: {
+      operationsMin: 0,
+      writes: [],
+      mustTest: true,
+      gap: (history) => history.find(({ type }) => type === "fail")?.error?.toString() ?? null,
+    },
     limits: { eventsMax: EVENTS_MAX },
   };
   const scenarioOf = (number: number): Scenario => {

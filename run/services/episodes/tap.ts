@@ -15,7 +15,9 @@ import { TappedSqlite } from "./tapped-sqlite.ts";
 export type Who = "A" | "B";
 
 export type Message = {
-  readonly who: Who;
+  /** Inferred from the order of events, unless the program's own `tag` has corrected it at the `end`. */
+  who: Who;
+  readonly tag?: Who | undefined;
   /** The program that sent it. */
   readonly from: string;
   /** The host that it is for; the program's own for a file operation or for SQLite. */
@@ -88,6 +90,11 @@ export class Tap {
     const messages = this.wantsSites ? this.messages : [];
     for (const each of messages) if (each.site !== undefined) this.#sites.set(shapeOf(each), each.site);
     for (const each of messages) each.site ??= this.#sites.get(shapeOf(each));
+    for (const [i, each] of messages.entries()) {
+      // The first statement on a new connection belongs to the request that goes on with it.
+      const next = messages.slice(i + 1).find(({ connection }) => connection === each.connection);
+      each.who = each.tag ?? (/^(?:BEGIN|START)/i.test(each.text) ? next?.tag : undefined) ?? each.who;
+    }
     return this.log.filter((each) => typeof each === "string" || each.text !== "");
   }
 
@@ -133,7 +140,11 @@ export class Tap {
     this.files.set(host.name, calls.fileSystem);
     this.#sqlite.set(host.name, new TappedSqlite(this, host));
     sqliteOn(calls.fileSystem).watcher = this.#sqlite.get(host.name)!;
-    if (this.wantsSites) eventHooks().followsCallSites = () => this.#isFollowing;
+    let arrival: { readonly who: Who; readonly atUs: number } | undefined;
+    if (this.wantsSites) {
+      eventHooks().followsCallSites = () => this.#isFollowing;
+      eventHooks().tagOfEvent = () => (arrival?.atUs === host.clock.monotonicUs() ? arrival.who : undefined);
+    }
     const connect: Net["connect"] = (to, handlers, options) => {
       if (to.host === host.name) return host.net.connect(to, handlers, options);
       return host.net.connect(to, (connection) => new TappedConnection(this, host, connection).wrap(handlers), options);
@@ -141,7 +152,16 @@ export class Tap {
     const listen: Net["listen"] = (wanted, accept, options) => {
       if (wanted !== port) return host.net.listen(wanted, accept, options);
       this.listening.add(host.name);
-      return host.net.listen(wanted, (connection) => accept(fromNewAddress(connection, ++this.#addresses)), options);
+      const tagging: typeof accept = (connection) => {
+        const who = this.running.at(-1)!;
+        const handlers = accept(fromNewAddress(connection, ++this.#addresses));
+        const onData = (bytes: Uint8Array): void | Promise<void> => {
+          arrival = this.isAtOnce ? undefined : { who, atUs: host.clock.monotonicUs() };
+          return handlers.onData(bytes);
+        };
+        return { ...handlers, onData };
+      };
+      return host.net.listen(wanted, tagging, options);
     };
     const submit: SystemCalls["submit"] = (call) => {
       if (!isDataFile(call.path)) return calls.submit(call);
@@ -170,7 +190,8 @@ export class Tap {
   ): Message {
     const who = known.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
     const site = known.site ?? (this.#isFollowing ? guestCallSite()?.() : undefined);
-    const message = { ...known, who, from: host.name, to, site, connection, text };
+    const tag = this.#isFollowing && known.sqlite === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
+    const message = { ...known, who, tag, from: host.name, to, site, connection, text };
     this.activity++;
     if (this.held !== null || who !== "A" || this.#count++ !== this.holdAt) {
       if (connection?.isHeld !== true) this.list(message);

@@ -82,8 +82,11 @@ export class Sources {
 
   /** The names of headers that the program mentions. */
   headers(pattern: RegExp): string[] {
+    // A name before a colon and a value is a header that the service sends.
     const named = [
-      ...this.text.matchAll(/["'`]((?:\w+-)+\w+)["'`]|(?:headers\.|(?:headers\[|header\(|req\.get\()["'`])([\w-]+)/gi),
+      ...this.text.matchAll(
+        /["'`]((?:\w+-)+\w+)["'`](?!\s*:\s*[^\s{])|(?:headers\.|(?:headers\[|header\(|req\.get\()["'`])([\w-]+)/gi,
+      ),
     ];
     return distinct(
       named.map(([, dashed, word]) => (dashed ?? word)!.toLowerCase()).filter((name) => pattern.test(name)),

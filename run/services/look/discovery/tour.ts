@@ -35,7 +35,8 @@ export class Tour {
       const { name, ...nameless } = step;
       if (this.#explorer.optional.has(step) && !used.has(name!)) return [];
       for (const each of referencesOf(step)) used.add(each);
-      return [used.has(name!) ? step : nameless];
+      // Episodes also send requests with the credentials of the second account.
+      return [used.has(name!) || step.as === OTHER ? step : nameless];
     });
     return kept.reverse();
   }
