@@ -86,3 +86,15 @@ test("an ignored column hides nothing else", () => {
   expect(difference(state(0, "a"), references, state(1, "b"), isIgnored)).toBeNull();
   expect(difference(state(0, "a"), references, state(1, "a"), isIgnored)).not.toBeNull();
 });
+
+test("the noise of a row that is only referred to is learned from replays", () => {
+  const changeIn = (n, item) => {
+    const owner = users({ id: n, name: "ann", hash: `h${n}` });
+    return changeOf([owner, orders()], [owner, orders({ userId: n, item })]);
+  };
+  const noise = new Noise();
+  noise.learn(changeIn(1, "tea"), changeIn(2, "tea"));
+  const effectIn = (n, item) => effectOf(changeIn(n, item), { noise, nowMs: NOW_MS, isIgnored: () => false });
+  expect(differenceOf(effectIn(3, "tea"), effectIn(1, "tea"))).toBeNull();
+  expect(differenceOf(effectIn(3, "jam"), effectIn(1, "tea"))).not.toBeNull();
+});

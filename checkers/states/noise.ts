@@ -3,7 +3,7 @@
  * the same requests. A place is a collection and a path in its rows: "users.settings.devices[].id".
  */
 import type { PlainJson } from "../history.ts";
-import type { Change } from "./change.ts";
+import { type Change, changeOf } from "./change.ts";
 import type { Row } from "./state.ts";
 
 /** Pairing more rows by likeness would take too long, so they are paired in order. */
@@ -18,6 +18,9 @@ export class Noise {
 
   learn(one: Change, other: Change): void {
     this.#learnCounters(one);
+    // If the earlier requests were replayed in between, the rows that a foreign key names have noise of their own.
+    for (const { collection, added, removed } of changeOf(one.before, other.before).changed)
+      for (const [x, y] of paired(removed, added)) this.#compare(x, y, collection.name);
     for (const name of new Set([...one.changed, ...other.changed].map(({ collection }) => collection.name))) {
       const [left, right] = [one, other].map(({ changed }) => changed.find((each) => each.collection.name === name));
       const growthOf = (each: typeof left): number => (each?.added.length ?? 0) - (each?.removed.length ?? 0);

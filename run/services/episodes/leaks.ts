@@ -8,6 +8,7 @@ import type { TappedConnection } from "./tapped-connection.ts";
 
 /** More than the connections of any usual pool. */
 const REPEATS_MAX = 110;
+const BEGIN = /^(?:BEGIN|START)/i;
 const TAKING = /^(?:BEGIN|START TRANSACTION)|starts transaction|advisory|\bNX\b/i;
 
 export async function leak(context: Context): Promise<void> {
@@ -28,7 +29,9 @@ export async function leak(context: Context): Promise<void> {
     });
     return execution;
   };
-  for (const holdAt of holds) {
+  // BEGIN comes last: if another statement leaks too, the cause is in the route.
+  const rank = (holdAt: number): number => Number(BEGIN.test(messagesOf(solo)[holdAt]!.text));
+  for (const holdAt of holds.toSorted((x, y) => rank(x) - rank(y))) {
     if (context.isDone()) return;
     if (!(await failAt(context, holdAt, check))) break;
   }
@@ -74,7 +77,7 @@ async function locksAfter(
   return { execution, locks: await bench.lab.locks() };
 }
 
-/** Repeats the failure until the program uses a connection again that has had it. False if the program ended. */
+/** Repeats the failure until the program uses a connection again that has had it. False if the program ended, or its pool is empty. */
 async function failAt(
   context: Context,
   holdAt: number,
@@ -112,13 +115,14 @@ async function failAt(
       context.onFinding({
         check: "releases-resources",
         // All routes begin their transactions with the same code.
-        cause: /^(?:BEGIN|START)/i.test(messagesOf(solo)[holdAt]!.text)
+        cause: BEGIN.test(messagesOf(solo)[holdAt]!.text)
           ? "the pool after a failed BEGIN"
           : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,
       });
+      return false;
     }
     if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
     failed.add(connection);
