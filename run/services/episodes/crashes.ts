@@ -43,11 +43,9 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   const seen: (CrashPoint & { readonly after: Awaited<ReturnType<typeof lab.peek>> })[] = [];
   const stepped = await bench.execute(async (session) => {
     const sent = await bench.sendHeld(session, 0);
-    for (const holdAt of holds) {
-      if (tap.held === null) break;
-      seen.push({ holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
-      tap.holdAt = holdAt + 1;
-      tap.release();
+    while (tap.held !== null && seen.length < holds.length) {
+      seen.push({ holdAt: tap.holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
+      tap.step();
       await bench.untilHeld(sent);
     }
     return [sent];

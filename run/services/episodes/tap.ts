@@ -116,6 +116,12 @@ export class Tap {
     ];
   }
 
+  /** Releases the held message, and holds the next one that A sends. Those that it sent meanwhile go on. */
+  step(): void {
+    this.holdAt = this.#count;
+    this.release();
+  }
+
   release(): void {
     if (this.held === null) return;
     this.held.isReleased = true;
@@ -193,7 +199,7 @@ export class Tap {
     const tag = this.#isFollowing && known.sqlite === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
     const message = { ...known, who, tag, from: host.name, to, site, connection, text };
     this.activity++;
-    if (this.held !== null || who !== "A" || this.#count++ !== this.holdAt) {
+    if (who !== "A" || this.#count++ !== this.holdAt || this.held !== null) {
       if (connection?.isHeld !== true) this.list(message);
       return message;
     }
