@@ -43,7 +43,7 @@ export type EpisodeReport = {
   /** The write routes that were tested. */
   readonly routes: readonly string[];
   /** The write routes that did not get their status without faults, other than the scenario's `skipped`. */
-  readonly missed: readonly string[];
+  readonly missed?: readonly string[];
   /** The executions of requests from a restored state, serial references included. */
   readonly episodes: number;
   /** The interleavings, crash points and failures that were checked. */
