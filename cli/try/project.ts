@@ -69,7 +69,10 @@ function withStage(launch: Launch, folder: string): Launch {
   if (Object.keys(launch.variables).length > 0) return launch;
   const others = ["start:dev", "dev"].flatMap((script) => servicesOf(folder, script));
   const given = Object.entries(others.find(({ entry }) => entry === launch.entry)?.variables ?? {});
-  return { ...launch, variables: Object.fromEntries(given.filter(([name]) => /^(?:STAGE|ENV|APP_ENV|ENVIRONMENT)$/.test(name))) };
+  return {
+    ...launch,
+    variables: Object.fromEntries(given.filter(([name]) => /^(?:STAGE|ENV|APP_ENV|ENVIRONMENT)$/.test(name))),
+  };
 }
 
 /** The programs that a script leaves running. The tools among its packages, such as a front end's server, are none. */

@@ -62,7 +62,10 @@ export function makeSubstitutes(
     const make = BY_SPECIFIER.get(specifier);
     if (make !== undefined) return { exports: make(parts, importer) };
     if (specifier === "thread-stream" && packageOf(importer) === "pino") return { exports: logStream(parts) };
-    if (/^(?:glob|tinyglobby)$/.test(specifier) && /\/typeorm\/util\/DirectoryExportedClassesLoader\.js$/.test(importer))
+    if (
+      /^(?:glob|tinyglobby)$/.test(specifier) &&
+      /\/typeorm\/util\/DirectoryExportedClassesLoader\.js$/.test(importer)
+    )
       return { exports: globOfSources(parts.original(specifier, importer), parts.process.argv[1]!) };
     // From version 13 on, it looks for its add-on itself.
     if (specifier === "./binding" && packageOf(importer) === "better-sqlite3") {
