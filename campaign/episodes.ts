@@ -71,13 +71,12 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
   const undecided =
     missing + own.filter(({ properties }) => properties.some(({ verdict }) => verdict === "unknown")).length;
   const unfinished = undecided === 0 ? [] : [`${undecided} of ${own.length + missing} runs of episodes did not finish`];
+  const routes = new Set(all((report) => report.routes));
   return {
     runs: own.length,
     wallMs: Math.round(sum(own.map(({ wallMs }) => wallMs))),
-    routes: [...new Set(all(({ routes }) => routes))],
-    missed: [...new Set(all(({ missed = [] }) => missed))].filter(
-      (route) => !all(({ routes }) => routes).includes(route),
-    ),
+    routes: [...routes],
+    missed: [...new Set(all(({ missed = [] }) => missed))].filter((route) => !routes.has(route)),
     episodes: sum(all(({ episodes }) => [episodes])),
     schedules: sum(all(({ schedules }) => [schedules])),
     gaps: [...unfinished, ...new Set(all(({ gaps }) => gaps))],

@@ -134,16 +134,15 @@ function requestOf(sent: Sent): Finding["requests"][number] {
 function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const differing = references.flatMap(({ difference }) => [...difference.extra, ...difference.missing]);
   const names = new Set(differing.map(({ collection }) => collection.name));
-  const distinct = references.filter(({ effect }, i) =>
-    references.slice(0, i).every((other) => unmatched(effect, other.effect, keyOf).flat().length > 0),
-  );
+  const isSame = (x: Compared, y: Compared): boolean => unmatched(x.effect, y.effect, keyOf).flat().length === 0;
+  const distinct = references.filter((one, i) => !references.slice(0, i).some((other) => isSame(one, other)));
   // Those that differ from the nearest reference come first, since a long list is cut.
   const { extra, missing } = nearestOf({ found, references }).difference;
   const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
   const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
   const labelOf = (one: Compared): string =>
     references
-      .filter(({ effect }) => unmatched(effect, one.effect, keyOf).flat().length === 0)
+      .filter((other) => isSame(other, one))
       .map(({ label }) => label)
       .join(", or ");
   return [
