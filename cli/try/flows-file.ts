@@ -1,4 +1,4 @@
-/** The file `<name>.flows.json`. `try` replaces only the flows that it has written and that nobody has edited. */
+/** The file `<name>.flows.json`. `try` replaces only the flows that it generated and that are unedited. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { crc32 } from "node:zlib";

@@ -1,4 +1,4 @@
-/** The files of a project that tell the probe about its requests: OpenAPI documents, and seeds. */
+/** The files of a project that describe its requests: OpenAPI documents, and seeds. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { documentsIn } from "../../run/services/openapi-file.ts";

@@ -107,7 +107,7 @@ export class Bench {
     return again;
   }
 
-  /** Whether A alone has done what it did in the first pass, judged by its status and its numbers of rows. */
+  /** Whether A alone has the same status and row counts as in the first pass. */
   isAsUsual({ sent, change }: Execution): boolean {
     const shapeOf = ({ changed }: Change): string =>
       changed

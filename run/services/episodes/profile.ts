@@ -6,7 +6,7 @@ import { Session } from "../flows/session.ts";
 import { mentions } from "./messages.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 
-/** The data and the session before a step. `boots` and `madeUs` tell whether the programs still know that session. */
+/** The data and the session before a step. `boots` and `madeUs` determine whether that session is still valid. */
 export type Point = {
   readonly snapshots: Snapshots;
   readonly session: Session;

@@ -21,7 +21,7 @@ export function flowsOf({ flows: file }: Application, layout: Layout): readonly 
   return flows;
 }
 
-/** Lets a replay tell that the flows have been edited. */
+/** Lets a replay detect that the flows have been edited. */
 export function identifyFlows(host: Host, flows: readonly Flow[]): void {
   if (flows.length > 0) host.identify("the flows", createHash("sha256").update(JSON.stringify(flows)).digest("hex"));
 }

@@ -97,7 +97,7 @@ export type LookRequest = {
   readonly drafts?: readonly Flow[];
   /** Its OpenAPI documents. */
   readonly documents?: readonly unknown[];
-  /** The files that may tell of accounts in its seeds. */
+  /** The files that may define accounts in its seeds. */
   readonly seeds?: readonly string[];
 };
 

@@ -1,4 +1,4 @@
-/** What each route is for, judged by its method and path, and the order in which such requests work. */
+/** What each route is for, inferred from its method and path, and the order in which such requests work. */
 import { parametersOf, type Route, resourceOf } from "./routes.ts";
 
 export type Role =

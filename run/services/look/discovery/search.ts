@@ -116,7 +116,7 @@ class Search {
     return best!;
   }
 
-  /** Sends again as long as the failures tell what to change. */
+  /** Retries while the error responses indicate what to change. */
   async #corrected(target: Target): Promise<Attempt> {
     // Once a field has been given up, the response only says that it is missing.
     for (let fullest: Attempt | null = null, sizeMax = 0; ; ) {

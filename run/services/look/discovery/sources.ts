@@ -1,4 +1,4 @@
-/** What the text of a program, its schemas and its seeds tell about its requests. */
+/** Hints about requests, from the source, schemas and seeds of a program. */
 import type { PlainJson } from "../../../../checkers/history.ts";
 import { choicesIn, type Field, type Hint, hintIn } from "./hints.ts";
 import { distinct, escaped, plain, wordsOf } from "./words.ts";

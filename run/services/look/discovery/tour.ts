@@ -155,7 +155,7 @@ export class Tour {
       const list = this.#with("read").find(({ path }) => path === route.path);
       if (list !== undefined && created?.keys.has("id") !== true) await this.#visit(list, { isOptional: true });
       if (route.path.includes(":") || !pool.has(resourceOf(route.path)) || resourceOf(route.path) === "user") return;
-      // A second one, of another user, is there for what nobody may do with their own.
+      // A second one, of another user, serves the actions that are forbidden on one's own.
       const other = target.account?.name === MAIN ? accounts.find(({ name }) => name === OTHER) : undefined;
       await this.#visit(route, { account: other ?? target.account, owner: OTHER, isOptional: true });
       return;

@@ -1,4 +1,4 @@
-/** The values that a field may take, the likeliest first, judged by its name and by what is known of it. */
+/** The values that a field may take, the likeliest first, inferred from its name and by what is known of it. */
 import type { PlainJson } from "../../../../checkers/history.ts";
 import type { Hint } from "./hints.ts";
 import { distinct, kindOf, wordsOf } from "./words.ts";
