@@ -1,6 +1,6 @@
 /** What the sources of flows share: the values of a step with their names, and what a name says about its value. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { methodOf, pathOf, type Step } from "../../run/services/flows/flow.ts";
+import { decoded, methodOf, pathOf, type Step } from "../../run/services/flows/flow.ts";
 
 export type Field = {
   readonly place: "path" | "query" | "header" | "body";
@@ -78,14 +78,6 @@ export function barePathOf(step: Step): string {
 export function resourceOf(step: Step): string {
   const segments = barePathOf(step).split("/");
   return segments.findLast((segment) => /^[a-z][a-z_-]*$/i.test(segment)) ?? "";
-}
-
-export function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 function hasPassword(step: Step): boolean {

@@ -1,8 +1,8 @@
 /** Turns recorded exchanges into steps. A value that an earlier response gave becomes a reference to that response. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { referencesOf, type Step } from "../../run/services/flows/flow.ts";
+import { decoded, referencesOf, type Step } from "../../run/services/flows/flow.ts";
 import { looksRandom } from "../try/secrets.ts";
-import { decoded, type Field, fieldsOf, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
+import { type Field, fieldsOf, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { FOREIGN_TOKEN, jsonOf, type Omissions, type RawRequest, stepOf } from "./requests.ts";
 

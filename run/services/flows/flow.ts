@@ -66,3 +66,12 @@ export function isExpected(step: Step, status: number | null): boolean {
 export function isKeyed({ headers = {} }: Step): boolean {
   return Object.keys(headers).some((name) => /idempoten/i.test(name));
 }
+
+/** Percent-decodes a text. One with a malformed escape stays as it is. */
+export function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,7 +1,7 @@
 /** One execution of a flow: the responses so far and their cookies, with which it turns steps into requests. */
 import type { PlainJson } from "../../../checkers/history.ts";
 import { filled } from "../http-request.ts";
-import { methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
+import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
 import type { Answered, HttpRequest, HttpResponse } from "./http.ts";
 
 type Texts = { readonly [name: string]: string };
@@ -113,14 +113,6 @@ function formOf(fields: PlainJson): string {
     [value as PlainJson].flat().map((each): [string, string] => [name, textOf(each as PlainJson)]),
   );
   return new URLSearchParams(pairs).toString();
-}
-
-function decoded(value: string): string {
-  try {
-    return decodeURIComponent(value);
-  } catch {
-    return value;
-  }
 }
 
 /** Half of a surrogate pair would make the encoder throw. */
