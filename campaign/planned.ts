@@ -2,7 +2,8 @@
  * Runs that are planned rather than drawn: one directed plan for each kind of fault, and scenarios cut down to some
  * kinds.
  */
-import { directedPlan, EVERY_KIND, type FaultKind } from "../nemesis/index.ts";
+import { directedPlan, type FaultKind } from "../nemesis/index.ts";
+import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { Random } from "../sim/random.ts";
 import type { PlannedRun } from "./run-plan.ts";
 import type { Cataloged } from "./catalog.ts";
@@ -15,7 +16,7 @@ const STRIKE_US = 1_200_000;
 /** For each kind a run whose plan surely shows its effect, in the first scenario that survives it. */
 export function directedRuns(selected: readonly Cataloged[], base: string): PlannedRun[] {
   const runs: PlannedRun[] = [];
-  for (const kind of EVERY_KIND) {
+  for (const kind of KNOWN_KINDS) {
     const entry = selected.find(({ scenario }) => scenario.plan === undefined && scenario.faults.kinds.includes(kind));
     if (entry === undefined) continue;
     const seed = `${base}/directed-${kind}`;

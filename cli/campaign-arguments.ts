@@ -7,7 +7,7 @@ import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/shard.ts";
 import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
 import type { CampaignConfig, StoredFlags } from "../campaign/stored-campaign.ts";
-import { EVERY_KIND, type FaultKind } from "../nemesis/index.ts";
+import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import {
@@ -92,7 +92,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     seeds: isCounted ? seedsOf(args.seed, args.seeds, 1) : args.until === undefined ? null : seedsUntil(args.until),
     settings: pairs("--set", args.set),
     ...searchStrategyOf(args),
-    kinds: args.nemesis === undefined ? null : (words("--nemesis", args.nemesis, EVERY_KIND) as FaultKind[]),
+    kinds: args.nemesis === undefined ? null : (words("--nemesis", args.nemesis, KNOWN_KINDS) as FaultKind[]),
     ...episodesOf(args),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
     ...(args.base === undefined ? {} : { base: args.base }),

@@ -3,7 +3,7 @@ import { withNodeEngine } from "../runtime/engine.ts";
 import { Random } from "../sim/random.ts";
 import { directedPlan } from "./directed.ts";
 import { makeChatter } from "./fixtures/chatter.ts";
-import { EVERY_KIND, type FaultKind } from "./kinds/registry.ts";
+import { KNOWN_KINDS, type FaultKind } from "./kinds/registry.ts";
 import { Nemesis } from "./nemesis.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -22,7 +22,7 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
 }
 
 // The chatter has no streams; reader-stall.test.ts runs that plan, and the tests of the outside host run its own.
-test.each(EVERY_KIND.filter((kind) => kind !== "reader-stall" && !kind.startsWith("http-")))(
+test.each(KNOWN_KINDS.filter((kind) => kind !== "reader-stall" && !kind.startsWith("http-")))(
   "the directed plan of %s shows its effect",
   async (kind) => {
     for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);

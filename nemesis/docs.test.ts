@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { EVERY_KIND, KINDS } from "./kinds/registry.ts";
+import { KNOWN_KINDS, KINDS } from "./kinds/registry.ts";
 import { parsePlan } from "./parse-plan.ts";
 import { fieldsOf } from "./plan-schema.ts";
 
@@ -12,13 +12,13 @@ test("every plan in docs/plan.md can be parsed", () => {
   const blocks = [...page("plan.md").matchAll(/```json\n([\s\S]*?)```/g)].map((match) => match[1]!);
   expect(blocks.length).toBeGreaterThan(2);
   for (const block of blocks) {
-    parsePlan(JSON.parse(block), { hosts: ["n1", "n2"], groups: [], targets: ["leader"], kinds: EVERY_KIND });
+    parsePlan(JSON.parse(block), { hosts: ["n1", "n2"], groups: [], targets: ["leader"], kinds: KNOWN_KINDS });
   }
 });
 
 test("docs/faults.md has a section for every kind, in order, that names each of its own fields", () => {
   const sections = page("faults.md").split(/^### /m).slice(1);
-  expect(sections.map((section) => section.split("\n")[0])).toEqual([...EVERY_KIND]);
+  expect(sections.map((section) => section.split("\n")[0])).toEqual([...KNOWN_KINDS]);
   const shared = [
     "kind",
     "atUs",
@@ -43,7 +43,7 @@ test("docs/faults.md has a section for every kind, in order, that names each of 
 test("docs/faults.md says of every kind what its record says: what it does, and when it is effective", () => {
   const inOneLine = (text: string): string => text.replace(/\s+/g, " ");
   const chapters = page("faults.md").split(/^## /m);
-  for (const kind of EVERY_KIND) {
+  for (const kind of KNOWN_KINDS) {
     const chapter = chapters.find((text) => text.includes(`\n### ${kind}\n`))!;
     const [introduction, ...sections] = chapter.split(/^### /m).map(inOneLine);
     const section = sections.find((text) => text.startsWith(`${kind} `));

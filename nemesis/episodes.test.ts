@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { Random } from "../sim/random.ts";
 import { generatePlan } from "./generate.ts";
-import { EVERY_KIND } from "./kinds/registry.ts";
+import { KNOWN_KINDS } from "./kinds/registry.ts";
 import { parsePlan } from "./parse-plan.ts";
 
 const OPTIONS = {
-  kinds: EVERY_KIND,
+  kinds: KNOWN_KINDS,
   nodes: ["n1", "n2", "n3"],
   clients: ["c1", "c2"],
   groups: [],

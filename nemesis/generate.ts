@@ -9,7 +9,7 @@ import type { Random } from "../sim/random.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
 import { type Episodes, withEpisode } from "./episodes.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
-import { drawFault, EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
+import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
 import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
@@ -94,7 +94,7 @@ export function generatePlan(random: Random, options: GenerateOptions): Plan {
   if (timing === undefined && random.fork("calm").chance(CALM_PER_MILLION)) return { format: 1, faults: [] };
   const context = contextOf(options);
   const isOn = (kind: FaultKind): boolean => options.kinds.includes(kind) && random.fork(`${kind}/on`).chance(500_000);
-  const kinds = EVERY_KIND.filter((kind) => isOn(kind) && (KINDS[kind].isPossible?.(context) ?? true));
+  const kinds = KNOWN_KINDS.filter((kind) => isOn(kind) && (KINDS[kind].isPossible?.(context) ?? true));
   const faults = kinds.flatMap((kind) => drawKind(random.fork(kind), kind, context, options));
   // All on one node, or the budget would refuse most of them.
   const harmedHost = random.fork("harmed").pick(options.nodes);

@@ -6,7 +6,7 @@
 import type { z } from "zod";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
-import { checkFields, EVERY_KIND, type FaultKind, familyOf } from "./kinds/registry.ts";
+import { checkFields, KNOWN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan, When } from "./plan.ts";
 import { fieldsOf, planSchema } from "./plan-schema.ts";
 import { nearest } from "./suggest.ts";
@@ -92,7 +92,7 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
     }
     case "invalid_union":
       if (found === undefined) return complain(path, "the kind of the fault is missing.", SEE);
-      return complain(path, `unknown kind ${show(found)}.`, suggestion(String(found), EVERY_KIND, "Kinds"));
+      return complain(path, `unknown kind ${show(found)}.`, suggestion(String(found), KNOWN_KINDS, "Kinds"));
     case "too_small":
       return complain(path, describeIssue(issue, found), found === undefined || typeof found === "number" ? SEE : FILL);
     default:

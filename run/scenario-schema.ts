@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
-import { EVERY_KIND } from "../nemesis/kinds/registry.ts";
+import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX, US_MAX } from "./setting-rules.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
@@ -50,9 +50,9 @@ export const pointsSchema: z.ZodObject<{ disk: Names; message: Names; mark: Name
 });
 
 const faults = z.strictObject({
-  kinds: z.array(z.enum(EVERY_KIND)),
+  kinds: z.array(z.enum(KNOWN_KINDS)),
   lastingHarmMax: anyFunction.optional(),
-  selfQuarantined: z.array(z.enum(EVERY_KIND)).optional(),
+  selfQuarantined: z.array(z.enum(KNOWN_KINDS)).optional(),
   points: pointsSchema.optional(),
   episodes: anyFunction.optional(),
   timing: anyFunction.optional(),
@@ -161,7 +161,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
     }
     case "invalid_value": {
       if (issue.path[0] !== "faults" || typeof found !== "string") break;
-      return complain(path, `unknown kind of fault ${showValue(found)}.`, suggestion(found, EVERY_KIND, "Kinds"));
+      return complain(path, `unknown kind of fault ${showValue(found)}.`, suggestion(found, KNOWN_KINDS, "Kinds"));
     }
     case "custom": {
       const expected = last === "mapping" ? "an object" : "a function";

@@ -38,10 +38,13 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...outsideKinds,
 };
 
-export const EVERY_KIND: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
+export const KNOWN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
+
+/** All kinds but those that need an outside service. Scenarios list these, so a kind that is added here changes their plans. */
+export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => !(kind in outsideKinds));
 
 /** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */
-export const FAULT_KINDS: readonly FaultKind[] = EVERY_KIND.filter((kind) => KINDS[kind].isOptIn !== true);
+export const FAULT_KINDS: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => KINDS[kind].isOptIn !== true);
 
 export function isFaultKind(text: string): text is FaultKind {
   return Object.hasOwn(KINDS, text);

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { OUTSIDE_KINDS } from "../../nemesis/kinds/outside.ts";
-import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
+import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { bsonOf } from "../../runtime/mongodb/json.ts";
 import { CHECKS } from "../episodes.ts";
@@ -125,7 +125,7 @@ const application = z.strictObject({
   checks: z.array(z.looseObject({ name: text, check: anyFunction })).optional(),
   comesToRest: z.boolean().optional(),
   findsLostUpdates: z.boolean().optional(),
-  faults: z.array(z.enum(EVERY_KIND)).optional(),
+  faults: z.array(z.enum(KNOWN_KINDS)).optional(),
   timeouts: z.array(duration).max(20).optional(),
   longOutages: z.boolean().optional(),
   mustWrite: z.boolean().optional(),

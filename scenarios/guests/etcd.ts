@@ -25,12 +25,19 @@ function withBackoff(program: Program): Program {
   };
 }
 
+/** A member that serves may print these at any time. The host warns of a full disk, and the member waits for space. */
+const WHILE_SERVING = /"(leader elected|disconnected a client|The disk of \S+ is full\.)"/;
+
+/** The last line that tells whether a member serves. */
+export function lastStatus(lines: readonly string[]): string {
+  return lines.findLast((line) => !WHILE_SERVING.test(line)) ?? "nothing";
+}
+
 /** A majority would hide a member that has lost its files to a power loss, and refuses to start. */
 function membersReady(control: Control, nodes: readonly string[]): Eventually {
   const whyNot = (name: string): string[] => {
     if (control.host(name).disk.hasLastingHarm || control.quarantined.has(name)) return [];
-    const lines = control.world.prints.filter(({ host }) => host === name).map(({ text }) => text);
-    const last = lines.findLast((line) => !/"(leader elected|disconnected a client)"/.test(line)) ?? "nothing";
+    const last = lastStatus(control.world.prints.filter(({ host }) => host === name).map(({ text }) => text));
     return last.includes("ready to serve client requests")
       ? []
       : [`${name} has a sound disk, but last printed ${last}`];
