@@ -2,7 +2,7 @@
  * Stands between a replica and its host, and observes every round and every message with what the replica did about
  * it. With `isBuggified` it also plays a faulty peer: updates that cannot be decoded, and messages from a stranger.
  */
-import type { Effects, Header, Input, LogLine, Probe, Sent, Step } from "../../checkers/crdt/protocol/step.ts";
+import type { Effects, Header, Input, Probe, Sent, Step } from "../../checkers/crdt/protocol/step.ts";
 import type { Address, Channel, Codec, DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
 import type { KeyedMessage } from "../../systems/crdt/replication/keyed-message.ts";
 import type { ReplicaMessage } from "../../systems/crdt/replication/message.ts";
@@ -27,8 +27,6 @@ export class Tap {
   #codec: Codec<Header> | null = null;
   #probe: Probe | null = null;
   #sent: Sent[] = [];
-  #marks: string[] = [];
-  #logs: LogLine[] = [];
   #deliveries = 0;
 
   /** `port`: that of the replica. */
@@ -39,15 +37,7 @@ export class Tap {
     // A replica's only timer is that of its rounds.
     const after: Host["timers"]["after"] = (delayUs, round) =>
       host.timers.after(delayUs, () => this.#step({ kind: "round", delayUs }, round));
-    const mark: Host["mark"] = (name) => {
-      this.#marks.push(name);
-      host.mark(name);
-    };
-    const log: Host["log"] = (text, details) => {
-      this.#logs.push({ text, details: details?.() });
-      host.log(text, details);
-    };
-    this.host = { ...host, mark, log, net: { ...host.net, open }, timers: { ...host.timers, after } };
+    this.host = { ...host, net: { ...host.net, open }, timers: { ...host.timers, after } };
   }
 
   /** The replica has started. */
@@ -90,8 +80,6 @@ export class Tap {
 
   /** Runs `act`, and observes `cause` with its effects. */
   #step<T>(cause: Cause, act: () => T): T {
-    this.#marks = [];
-    this.#logs = [];
     if (this.#probe === null) return act();
     const before = this.#probe.status();
     const result = act();
@@ -100,8 +88,6 @@ export class Tap {
     step.before = before;
     step.after = cause.kind === "handled" ? before : this.#probe.status();
     step.sent = this.#sent;
-    step.marks = this.#marks;
-    step.logs = this.#logs;
     this.#sent = [];
     this.#channel.publish({ step });
     return result;

@@ -144,7 +144,6 @@ const CASES: { readonly [detector: string]: Case[] } = {
       replace(/"entries":.*\]/, '"entries":[]'),
       /^membership-entropy: .*noted wrongly/,
     ],
-    ["a missing mark", /"multicast.grafted"/, omit, /^membership-marks: .*did not set the mark/],
   ],
   swim: [
     ["ignored news", /"heard"/, omit, /^membership-news: .*accepted the wrong news/],

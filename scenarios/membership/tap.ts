@@ -51,11 +51,7 @@ export function tapped(host: Host, layers: ReadonlyMap<number, Layer>): Host {
       },
     };
   };
-  const mark = (name: string): void => {
-    report("marked", { mark: name });
-    host.mark(name);
-  };
-  return { ...host, mark, net: { ...host.net, open } };
+  return { ...host, net: { ...host.net, open } };
 }
 
 function plainEntropy(message: EntropyMessage): Wires["entropy"] {

@@ -16,7 +16,7 @@ export type Property =
   | "crdt-releases"
   /** Every message has a cause, tells the truth and fits the budget. */
   | "crdt-traffic"
-  /** Public counters and observations agree with what happened. */
+  /** Observations and reports of copies agree with what happened. */
   | "crdt-status";
 
 export type ProtocolOptions = {
@@ -57,7 +57,7 @@ export type ModeRules<M extends Header> = {
   message(turn: Turn<M>, input: Input<M>): void;
   /** Whether the message says no more about the disk than `status`, and if `isExact`, no less. */
   isTruthful(sent: Sent<M>, status: Status, isExact: boolean): boolean;
-  /** Checks the public counters. */
+  /** Checks that the replica keeps what its peers may lack. */
   status(status: Status): void;
 };
 
@@ -114,10 +114,6 @@ export class Boot {
       this.violate("crdt-traffic", `sent ${peer} ${bytes} bytes when ${left} were left of the round's budget`);
     this.#spent.set(peer, (this.#spent.get(peer) ?? 0) + bytes);
   }
-
-  demandCount(what: string, told: number, real: number): void {
-    if (told !== real) this.violate("crdt-status", `counts ${told} ${what}, but there are ${real}`);
-  }
 }
 
 /** An answer that is due when the handler of a message ends, and the updates that must be durable by then. */
@@ -130,8 +126,6 @@ export class Turn<M extends Header> {
   readonly unclaimed: Sent<M>[];
   /** The objects that the input changes, with their new contents. */
   readonly #changed: Map<string, Counts> = new Map();
-  readonly marks: string[] = [];
-  refusedCount = 0;
   trimmedAt: number;
   owed: Owed<M> | null = null;
 

@@ -15,10 +15,6 @@ export class Deliveries {
     this.#countMax = countMax;
   }
 
-  get heldBackCount(): number {
-    return this.#count;
-  }
-
   clear(): void {
     this.#waiting.clear();
     this.#count = 0;
@@ -34,17 +30,15 @@ export class Deliveries {
     const ahead = ({ actor, sequence }: Operation): number => sequence - countOf(turn.seen(), actor);
     const isReady = ({ operation }: Arrived): boolean => ahead(operation) === 1 && covers(turn.seen(), operation.needs);
     const deliver = ({ operation, isSpoiled: isRefused }: Arrived): void => {
-      if (isRefused) turn.refusedCount += 1;
-      else {
-        turn.bring(raised(turn.seen(), operation.actor, operation.sequence));
-        delivered.push(operation);
-      }
+      if (isRefused) return;
+      turn.bring(raised(turn.seen(), operation.actor, operation.sequence));
+      delivered.push(operation);
     };
     let isGap = false;
     for (const operation of operations) {
       isGap ||= ahead(operation) > 1;
       if (isReady({ operation, isSpoiled })) deliver({ operation, isSpoiled });
-      else if (ahead(operation) > 0) this.#hold(turn, { operation, isSpoiled });
+      else if (ahead(operation) > 0) this.#hold({ operation, isSpoiled });
     }
     for (;;) {
       const next = [...this.#waiting.values()].flat().find(isReady);
@@ -56,16 +50,12 @@ export class Deliveries {
     return { delivered, isGap };
   }
 
-  #hold(turn: Turn<OperationMessage>, arrived: Arrived): void {
+  #hold(arrived: Arrived): void {
     const { actor, sequence } = arrived.operation;
     const others = this.#waiting.get(actor) ?? [];
-    turn.marks.push("crdt.held-back");
-    if (others.some(({ operation }) => operation.sequence === sequence)) return;
-    if (this.#count >= this.#countMax) turn.marks.push("crdt.hold-back-full");
-    else {
-      this.#waiting.set(actor, [...others, arrived]);
-      this.#count += 1;
-    }
+    if (this.#count >= this.#countMax || others.some(({ operation }) => operation.sequence === sequence)) return;
+    this.#waiting.set(actor, [...others, arrived]);
+    this.#count += 1;
   }
 
   #retain(stays: (arrived: Arrived) => boolean): void {

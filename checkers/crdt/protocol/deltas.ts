@@ -56,12 +56,10 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
     return isExact ? message.have === count : message.have <= count;
   }
 
-  status({ unacknowledgedCount, heldBackCount }: Status): void {
+  status({ unacknowledgedCount }: Status): void {
     const kept = this.#made - this.#released;
     if (unacknowledgedCount < kept)
       this.#boot.violate("crdt-releases", `keeps ${unacknowledgedCount} deltas, though peers may lack ${kept}`);
-    else this.#boot.demandCount("unacknowledged updates", unacknowledgedCount, kept);
-    this.#boot.demandCount("operations that are held back", heldBackCount, 0);
   }
 
   round(turn: Turn<DeltaMessage>): void {
@@ -136,12 +134,9 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
     const have = countOf(turn.seen(), actor);
     if (through <= have) turn.owed = { isAnswer: () => true };
     else if (from > have + 1) {
-      turn.marks.push("crdt.delta-gap");
       if (turn.claim("gap", peer) === undefined)
         boot.violate("crdt-progress", `did not tell ${peer} of the gap before ${actor}/${from}`);
-    } else if (isSpoiled) turn.refusedCount += 1;
-    else if (this.#wasEarly(turn, message, actor)) turn.marks.push("crdt.early-delta");
-    else {
+    } else if (!isSpoiled && !this.#wasEarly(turn, message, actor)) {
       turn.bring(raised(turn.seen(), actor, through));
       turn.owed = { isAnswer: () => true, durable: turn.seen() };
     }

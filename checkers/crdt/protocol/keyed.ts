@@ -46,7 +46,6 @@ export class KeyedRules implements ModeRules<KeyedMessage> {
     for (const debts of this.#debts.values()) count += debts.size;
     if (unacknowledgedCount < count)
       this.#boot.violate("crdt-releases", `queues ${unacknowledgedCount} objects, though peers may lack ${count}`);
-    else this.#boot.demandCount("pending objects", unacknowledgedCount, count);
   }
 
   round(turn: Turn<KeyedMessage>): void {
@@ -105,8 +104,7 @@ export class KeyedRules implements ModeRules<KeyedMessage> {
     const actor = this.#boot.actorOf(peer);
     const due = records.map(({ key, seen }) => {
       const isNews = !covers(turn.seen(key), seen);
-      if (isNews && isSpoiled) turn.refusedCount += 1;
-      else if (isNews) turn.bring(joined(turn.seen(key), seen), key);
+      if (isNews && !isSpoiled) turn.bring(joined(turn.seen(key), seen), key);
       return { key, count: isNews && !isSpoiled ? countOf(seen, actor) : 0 };
     });
     // The acknowledgements are for the newest boot of the peer, which may change while the disk works.

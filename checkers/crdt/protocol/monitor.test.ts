@@ -68,14 +68,10 @@ describe("deltas", () => {
     expect(idle(9).found).toMatch(/^crdt-traffic/);
   });
 
-  it("demands that a refusal is counted and logged, and a rare branch marked", () => {
+  it("demands that an undecodable update has no effect", () => {
     const spoiled = { type: "delta", from: 1, through: 1, isSpoiled: true };
-    const logs = [{ text: "refused", details: { peer: "b", message: "too long" } }];
-    expect(start().receive("b", spoiled, { refusedCount: 1, logs }).found).toBeNull();
-    expect(start().receive("b", spoiled, { logs }).found).toMatch(/counts 0 refused updates/);
-    expect(start().receive("b", spoiled, { refusedCount: 1 }).found).toMatch(/without logging/);
-    const gap: Send = ["b", { type: "gap" }];
-    expect(start().receive("b", { ...spoiled, from: 2, through: 2 }, { sent: [gap] }).found).toMatch(/marked \[\]/);
+    expect(start().receive("b", spoiled).found).toBeNull();
+    expect(start().receive("b", spoiled, { seen: "b1" }).found).toMatch(/^crdt-inputs/);
   });
 
   it("lets a restarted replica update when it has caught up, and no sooner or later", () => {
@@ -118,11 +114,9 @@ describe("operations", () => {
     start().receive("b", list(1), { seen: "b1", unacknowledgedCount: 1 }, { sent: [have("b1")] });
 
   it("demands that an early operation waits, and is delivered with its cause", () => {
-    const waiting = (): Script =>
-      start().receive("b", list(2), { heldBackCount: 1, marks: ["crdt.held-back"] }, { sent: [have("", true)] });
+    const waiting = (): Script => start().receive("b", list(2), { heldBackCount: 1 }, { sent: [have("", true)] });
     expect(waiting().receive("b", list(1), { seen: "b2", unacknowledgedCount: 2, heldBackCount: 0 }).found).toBeNull();
     expect(waiting().receive("b", list(1), { seen: "b1" }).found).toMatch(/^crdt-inputs/);
-    expect(start().receive("b", list(2)).found).toMatch(/^crdt-status: a counts 0 operations that are held back/);
   });
 
   it("demands a relay after four rounds", () => {

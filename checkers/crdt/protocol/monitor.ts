@@ -97,7 +97,6 @@ export class BootMonitor {
     this.#checkHeaders(step);
     this.#checkEffects(turn, step);
     this.#rules.status(step.after);
-    if (step.kind === "message") this.#checkDiagnostics(turn, step);
     this.copies.endStep();
   }
 
@@ -122,7 +121,6 @@ export class BootMonitor {
       this.#rules.forget(from);
     }
     if (message.of !== boot.incarnation) {
-      turn.marks.push("crdt.stale-message");
       const answer = turn.claim(this.#rules.answer, from) as Sent<{ readonly isGap?: boolean }> | undefined;
       if (answer === undefined || answer.message.isGap === true)
         boot.violate("crdt-progress", `did not introduce itself to ${from}, which addressed another boot`);
@@ -161,22 +159,9 @@ export class BootMonitor {
     }
   }
 
-  /** Rare branches are marked, and a refusal is logged with its sender and its reason. */
-  #checkDiagnostics(turn: Turn<Header>, step: Step & Input): void {
-    const boot = this.#boot;
-    if (step.marks.join() !== turn.marks.join())
-      boot.violate("crdt-status", `after ${causeOf(step)} marked [${step.marks}], not [${turn.marks}]`);
-    const explained = step.logs.filter(({ text, details }) => {
-      const { peer, message } = (details ?? {}) as { readonly [field: string]: unknown };
-      return text !== "" && peer === step.from && typeof message === "string";
-    });
-    if (explained.length < turn.refusedCount)
-      boot.violate("crdt-status", `refused an update of ${step.from} without logging the sender and the reason`);
-  }
-
   #checkEffects(turn: Turn<Header>, step: Step): void {
     const boot = this.#boot;
-    const { before, after } = turn;
+    const { after } = turn;
     const wrong = turn.wrongContents();
     if (wrong !== null) boot.violate("crdt-inputs", `after ${causeOf(step)} ${wrong}`);
     if (after.trimmedAt !== turn.trimmedAt) {
@@ -186,7 +171,6 @@ export class BootMonitor {
         `after ${causeOf(step)} is trimmed up to time ${after.trimmedAt}, but ${turn.trimmedAt} is stable`,
       );
     }
-    boot.demandCount("refused updates", after.refusedCount, before.refusedCount + turn.refusedCount);
     for (const { to, message } of turn.unclaimed)
       boot.violate("crdt-traffic", `after ${causeOf(step)} sent ${to} "${message.type}" without a cause`);
   }

@@ -68,10 +68,8 @@ export class OperationRules implements ModeRules<OperationMessage> {
     return message.type !== "have" || (isExact ? isSame : covers)(status.durable ?? NONE, message.durable);
   }
 
-  status({ unacknowledgedCount, heldBackCount }: Status): void {
+  status({ unacknowledgedCount }: Status): void {
     this.#dropTo(unacknowledgedCount);
-    this.#boot.demandCount("unacknowledged updates", unacknowledgedCount, this.#loadedCount + this.#kept.length);
-    this.#boot.demandCount("operations that are held back", heldBackCount, this.#deliveries.heldBackCount);
   }
 
   #keep(actor: string, sequence: number): void {

@@ -2,14 +2,12 @@
 import type { ProtocolOptions } from "./boot.ts";
 import type { Counts } from "./counts.ts";
 import { type BootMonitor, ProtocolMonitor } from "./monitor.ts";
-import type { Effects as StepEffects, Header, LogLine, Status } from "./step.ts";
+import type { Effects as StepEffects, Header, Status } from "./step.ts";
 
 type Body = { readonly type: string; readonly [field: string]: unknown };
 /** What a step sends, as [peer, message, sizes], and what it changes. */
 type Effects = Partial<Status> & {
   readonly seen?: string;
-  readonly marks?: readonly string[];
-  readonly logs?: readonly LogLine[];
   readonly sent?: readonly [string, Body, number[]?][];
 };
 
@@ -71,7 +69,7 @@ export class Script {
     return this;
   }
 
-  #apply({ sent = [], marks = [], logs = [], seen, ...changes }: Effects): StepEffects {
+  #apply({ sent = [], seen, ...changes }: Effects): StepEffects {
     const before = this.#status;
     const contents = seen === undefined ? {} : { objects: new Map([["", counts(seen)]]), durable: counts(seen) };
     this.#status = { ...before, ...contents, ...changes };
@@ -80,8 +78,6 @@ export class Script {
     return {
       before,
       after: this.#status,
-      marks,
-      logs,
       sent: sent.map(([to, body, sizes = []]) => ({ to, message: headed(to, body), sizes })),
     };
   }

@@ -70,15 +70,10 @@ export type Status = {
 /** `sizes`: the encoded bytes of each delta, operation, object or piece in the message. */
 export type Sent<M = Header> = { readonly to: string; readonly message: M; readonly sizes: readonly number[] };
 
-export type LogLine = { readonly text: string; readonly details: unknown };
-
 export type Effects<M = Header> = {
   readonly before: Status;
   readonly after: Status;
   readonly sent: readonly Sent<M>[];
-  /** Plans trigger faults on these. */
-  readonly marks: readonly string[];
-  readonly logs: readonly LogLine[];
 };
 
 export type Input<M = Header> = {

@@ -151,8 +151,6 @@ export type BoundaryEvents = {
   readonly subscribed: { readonly id: number; readonly prefix: string };
   readonly unsubscribed: { readonly id: number };
   readonly notified: { readonly id: number; readonly kind: string; readonly entries: readonly KeyClock[] };
-  /** The node counted a visit to a rare branch. */
-  readonly marked: { readonly mark: string };
   readonly listed: { readonly keys: Names };
 };
 

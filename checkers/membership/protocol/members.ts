@@ -78,7 +78,6 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
     const mine = own();
     if (record === undefined || mine === undefined || compareVersions(record, mine) < 0 || matches(record, mine))
       return;
-    if (lostTo === null) node.emit("branch", "gm.epoch-lost");
     lostTo = Math.max(lostTo ?? 0, record.epoch);
     update.settle();
     refresh.settle();

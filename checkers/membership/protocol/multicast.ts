@@ -56,8 +56,6 @@ export function multicastRules(node: NodeModel, limits: MulticastLimits): void {
     const id = idOf(packet);
     const before = count(packet);
     if (before === 0) arrived(id);
-    if (before === Number.POSITIVE_INFINITY && origin !== node.self) node.emit("branch", "multicast.too-old");
-    if (ttl <= 1 && message.children.length > 0) node.emit("branch", "multicast.ttl-over");
     const isDue = topics.includes(topic) && before < (limits.isDeduplicated ? 1 : limits.replication);
     delivered = [];
     return (step) => {

@@ -27,8 +27,6 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   /** A remote value was news. The senders that may have brought it; null stands for the multicast. */
   readonly news: readonly (string | null)[];
   readonly known: KvKnown;
-  /** The node must have taken the branch that has this mark. */
-  readonly branch: string;
   readonly resumed: { readonly pausedAtUs: number };
 };
 

@@ -1,6 +1,5 @@
 /** The rules of all layers, put together. */
 import { type EntropyLimits, entropyRules } from "./entropy.ts";
-import { markRules } from "./marks.ts";
 import { type MapLimits, mapRules } from "./map.ts";
 import { MapValues } from "./map-values.ts";
 import { type MemberLimits, memberRules } from "./members.ts";
@@ -44,6 +43,5 @@ export function protocolRules(limits: ProtocolLimits): ProtocolParts["attach"] {
     mapRules(node, limits.kv, values);
     subscriptionRules(node, limits.kv);
     entropyRules(node, limits.kv);
-    markRules(node, isHarmed);
   };
 }
