@@ -1,6 +1,7 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
 import { episodeNumber } from "../run/episodes.ts";
 import type { FaultCounts } from "../run/result.ts";
+import { type AimedReport, PairCoverage } from "./search/aimed.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
@@ -66,6 +67,8 @@ export type ScenarioReport = {
   readonly marks: { readonly [name: string]: number };
   /** An estimate of the coverage that more runs would add. */
   readonly novelty: NoveltyReport;
+  /** Only if it had aimed runs. */
+  readonly aimed?: AimedReport;
   /** The runs that held although they tested little; absent if there are none. */
   readonly untested?: UntestedReport;
   /** Only if every run held without a successful write, although it had writes: how many were invoked. */
@@ -144,6 +147,7 @@ type Sum = {
   unknowns: Map<string, UnknownReport>;
   unknownRuns: FailureReport[];
   readonly novelty: Novelty;
+  readonly pairs: PairCoverage;
   readonly untested: Untested;
   readonly ofEpisodes: RunLine[];
 };
@@ -189,6 +193,7 @@ export class Aggregate {
     sum.wallMsSum += line.wallMs;
     this.reachability.add(line);
     sum.novelty.add(line);
+    sum.pairs.add(line);
     sum.untested.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
     if (line.verdict !== "held") addFailure(sum, line);
@@ -228,6 +233,7 @@ export class Aggregate {
       floors: floorsOf(sum),
       marks: sorted(sum.marks),
       novelty: sum.novelty.report(),
+      ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
       ...sum.untested.report(),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
@@ -366,6 +372,7 @@ function emptySum(): Sum {
     unknowns: new Map(),
     unknownRuns: [],
     novelty: new Novelty(),
+    pairs: new PairCoverage(),
     untested: new Untested(),
     ofEpisodes: [],
   };

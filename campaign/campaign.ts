@@ -1,10 +1,8 @@
 /**
  * A campaign: many runs on many processes, written down as they come.
  *
- * Order: corpus, directed plans, then the seeds, one of each scenario in turn, so that a campaign that is cut short has
- * seen all of them. Results do not depend on the order or on the number of workers; reports sort by scenario and seed.
- * What is kept of a run that held is a line in the store and its part of the sums: a campaign may have any number of
- * runs.
+ * Order: corpus, directed plans, then the seeds of all scenarios, interleaved (search/schedule.ts). Results depend
+ * neither on the order nor on the number of workers. A run that held leaves only a line and its part of the sums.
  */
 import { isSampled } from "../run/execute.ts";
 import type { RunInput } from "../run/result.ts";
@@ -50,7 +48,7 @@ export class Campaign {
   readonly #records: Records;
   readonly #crew: Crew;
   readonly #finished: IndexSet = new IndexSet();
-  /** The number of the next run of the plan, and that of the next job. */
+  /** How many runs of the plan were handed out or skipped, and the number of the next job. */
   #next = 0;
   #nextId = 0;
   #secondChances: (Task & { readonly reason: KillReason })[] = [];
@@ -134,12 +132,13 @@ export class Campaign {
     if (elsewhere === undefined)
       await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(), take);
     else
-      await elsewhere.run(this.#tasks(), {
-        onResult: take,
-        onDeadly: (task) =>
-          this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
-        onDiverged: (task, difference) => this.#diverged(task, difference),
-      });
+      for (const tasks of this.#rounds())
+        await elsewhere.run(tasks, {
+          onResult: take,
+          onDeadly: (task) =>
+            this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
+          onDiverged: (task, difference) => this.#diverged(task, difference),
+        });
     if (this.#next >= this.#plan.length) return;
     await this.#secondChance();
     await this.#repeat();
@@ -147,12 +146,13 @@ export class Campaign {
 
   /** A plan that no result guides is one round. */
   *#rounds(): Generator<Iterable<Task>> {
-    while (this.#stopReason === null && this.#mayHandOut) yield this.#tasks();
+    const advance = (): void => this.#plan.schedule?.advance(this.#options.timeLimitMs !== undefined);
+    for (advance(); this.#stopReason === null && this.#mayHandOut; advance()) yield this.#tasks();
   }
 
   get #mayHandOut(): boolean {
     return (
-      this.#next < (this.#plan.rounds?.end() ?? this.#plan.length) &&
+      this.#next < ((this.#plan.rounds ?? this.#plan.schedule)?.end() ?? this.#plan.length) &&
       this.#secondChances.length < SECOND_CHANCES_MAX &&
       this.#toRepeat.length < REPEATED_MAX
     );
@@ -160,7 +160,8 @@ export class Campaign {
 
   *#tasks(): Generator<Task> {
     while (this.#mayHandOut) {
-      const index = this.#next++;
+      const index = this.#plan.schedule?.next() ?? this.#next;
+      this.#next++;
       if (this.#plan.has(index) && !this.#finished.has(index)) yield this.#task(index);
     }
   }
@@ -217,7 +218,7 @@ export class Campaign {
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
     if (isWanted && line.digest !== null) this.#toRepeat.push({ ...this.#task(index), digest: line.digest });
     // Last: the plan may go on to its next round, and forget this run.
-    this.#plan.rounds?.learn(index, line);
+    (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
 
   /** Now and then: to look at all that was seen takes longer the more that is. */

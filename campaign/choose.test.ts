@@ -22,7 +22,7 @@ async function drawnRuns(names: readonly string[], seeds?: number): Promise<Map<
   const counts = new Map<string, number>();
   for (const { entry, input, isCorpus } of runs) {
     const { name } = entry.scenario;
-    if (!isCorpus && /^b\/\d+$/.test(input.seed)) counts.set(name, (counts.get(name) ?? 0) + 1);
+    if (!isCorpus && /^b\/(aimed\/)?\d+$/.test(input.seed)) counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return counts;
 }

@@ -8,12 +8,12 @@ import { demandInput } from "../run/demand-input.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import type { RunInput } from "../run/result.ts";
 import { ScenarioError } from "../run/scenario-error.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import { corpusRuns } from "./corpus.ts";
 import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
-import { lastFailed } from "./last-failed.ts";
+import { compareFlags, lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { readRepro } from "./repro.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
@@ -27,7 +27,8 @@ import {
   type SeedList,
 } from "./run-plan.ts";
 import type { GuidedSelection } from "./search/guided-plan.ts";
-import { type GuidedStrategy, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
+import { scheduleRuns } from "./search/schedule.ts";
+import { type GuidedStrategy, isAimedRun, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
 import type { Shard } from "./shard.ts";
 import { type CampaignConfig, StoredCampaign, type StoredFlags } from "./stored-campaign.ts";
 
@@ -64,6 +65,8 @@ export type RunChoice = {
   /** Only these kinds of faults are drawn; null for all that a scenario has. */
   readonly kinds: readonly FaultKind[] | null;
   readonly episodes?: EpisodeChoice;
+  /** Leaves out the corpus and the episodes. */
+  readonly isSeedsOnly?: boolean;
   /** Only the runs of this shard. */
   readonly shard?: Shard;
 };
@@ -98,22 +101,21 @@ export async function chooseRuns(choice: RunChoice, base: string | null, notice:
     for (const entry of selected) for (const warning of triggerWarnings(entry, plan.value, plan.file)) notice(warning);
   const first: PlannedRun[] = [];
   const hasSettings = Object.keys(choice.settings).length > 0;
-  if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null) {
+  if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null && choice.isSeedsOnly !== true) {
     first.push(...corpusRuns(selected, { notice }));
     first.push(...episodeRuns(selected, choice.episodes));
     // What a newcomer sees first: each kind of fault at work, one by one.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }
   const shard = choice.shard === undefined ? {} : { shard: choice.shard };
+  const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
+  const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
+  const mayAim = plan === undefined && kinds === null && strategy === undefined;
   const runs = isGuided(strategy)
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
-    : planRuns({
-        first,
-        seeds: choice.episodes === "only" ? listedSeeds([]) : seedList,
-        scenarios: selected,
-        inputOf: input,
-        ...shard,
-      });
+    : usedBase === null
+      ? planRuns(selection)
+      : scheduleRuns(selection, usedBase, mayAim);
   const text =
     choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
   const isEndless = seeds.kind === "counted" && seeds.isEndless === true;
@@ -218,11 +220,7 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
     choice.kinds,
     notice,
   );
-  if (!failed.some(({ seed }) => isGuidedRun(seed))) noticeOtherFlags(choice, campaign, notice);
-  else if (Object.keys(choice.settings).length > 0 || (choice.plan ?? choice.kinds ?? choice.strategy) !== undefined)
-    throw new UsageError(
-      "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
-    );
+  compareFlags(choice, campaign, failed, notice);
   const input = inputOf(choice);
   const special = listedRuns([...directedRuns(selected, campaign.base ?? ""), ...corpusRuns(selected)]);
   const again = new Set(failed.map((line) => special.indexOf(line)));
@@ -230,7 +228,7 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   for (const line of failed) {
     const entry = selected.find(({ scenario }) => scenario.name === line.scenario);
     if (entry === undefined || special.indexOf(line) >= 0 || line.isCorpus) continue;
-    if (isGuidedRun(line.seed) && line.repro !== null) {
+    if ((isGuidedRun(line.seed) || isAimedRun(line.seed)) && line.repro !== null) {
       runs.push({ entry, name: line.seed, input: readRepro(line.repro).input, isCorpus: false });
       continue;
     }
@@ -244,25 +242,6 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   const { scenarios, all } = campaign.flags;
   const inherited = isOwn ? {} : { inherited: { scenarios, all: choice.isAll || all } };
   return { selected: used, runs: plan, base: null, text: "that failed last", isExact: true, ...inherited };
-}
-
-/** What the last campaign held fixed and this one does not: its failures may not come back. */
-function noticeOtherFlags(
-  { settings, plan, kinds, strategy }: RunChoice,
-  campaign: CampaignConfig,
-  notice: Notice,
-): void {
-  const given = {
-    set: Object.keys(settings).length > 0,
-    plan: plan !== undefined,
-    nemesis: kinds !== null,
-    strategy: strategy !== undefined,
-  };
-  for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
-    const then = quoted(campaign.flags[flag] ?? []);
-    if (then !== "[]" && !given[flag])
-      notice(`--last-failed: the last campaign had --${flag} ${then}, and this one does not.`);
-  }
 }
 
 /** Throws UsageError that names campaign.json: what the last campaign was asked for is gone, or the file was edited. */

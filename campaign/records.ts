@@ -52,6 +52,7 @@ export class Records {
       ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
       marks: summary.marks,
       ...(summary.states === undefined ? {} : { states: summary.states }),
+      ...(summary.aimed === undefined ? {} : { aimed: summary.aimed }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
       ...(summary.programs === undefined ? {} : { node: process.versions.node }),
@@ -112,7 +113,7 @@ export class Records {
     return failure?.has("repro") === true && !failure.has("trace") ? failure.repro().input : null;
   }
 
-  /** A run of a guided search cannot be made again from its name: its repro is always kept. */
+  /** A guided or aimed run cannot be made again from its name: its repro is always kept. */
   #hasRoomFor(run: PlannedRun): boolean {
     return this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
   }

@@ -11,6 +11,7 @@ import { demandDocument, parseJson } from "./document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { type AimedCoverage, aimedCoverageSchema } from "../nemesis/aiming.ts";
 import type { EpisodeReport } from "../run/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../run/result.ts";
 import type { StateVisit } from "../run/states.ts";
@@ -42,6 +43,8 @@ export type RunLine = {
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
   readonly states?: readonly StateVisit[];
+  /** Only for an aimed run. */
+  readonly aimed?: AimedCoverage;
   /** Properties that are not valid. */
   readonly properties: readonly PropertyResult[];
   /** Only where the run was validated against its specification. */
@@ -85,6 +88,7 @@ const lineSchema = z.looseObject({
   episodes: episodesSchema.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),
+  aimed: aimedCoverageSchema.optional(),
   properties: z.array(
     z.looseObject({
       name: z.string(),

@@ -12,7 +12,7 @@ import { isInShard, type Shard } from "./shard.ts";
 export type PlannedRun = {
   readonly entry: Cataloged;
   readonly input: RunInput;
-  /** In a guided search, the name of the run in results. Mutations of one run share its seed. */
+  /** For a guided or aimed run, its name in results. Mutations of one run share its seed. */
   readonly name?: string;
   readonly isCorpus: boolean;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
@@ -38,6 +38,15 @@ export type RunPlan = Iterable<PlannedRun> & {
   indexOf(run: RunName): number;
   /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
+  /** Present if earlier results determine the order of the runs, or what aimed runs aim at. */
+  readonly schedule?: Schedule;
+};
+
+export type Schedule = Rounds & {
+  /** Plans the next round if the last one is handed out. `end` then counts the runs of all rounds so far. */
+  advance(hasTimeLimit: boolean): void;
+  /** The number of the next run of the round. */
+  next(): number;
 };
 
 export type Rounds = {
@@ -53,6 +62,8 @@ export type SeedList = {
   readonly isConsecutive: boolean;
   at(index: number): string;
   indexOf(seed: string): number;
+  /** The lists that this one interleaves. */
+  readonly parts?: readonly SeedList[];
 };
 
 /** `<prefix><first>`, `<prefix><first + 1>` and so on. */
@@ -84,6 +95,8 @@ export type RunSelection = {
   readonly first: readonly PlannedRun[];
   /** Then each seed, with each scenario in turn: a campaign that is cut short has seen all of them. */
   readonly seeds: SeedList;
+  /** Replaces `seeds` for one scenario, with a list of the same length. */
+  readonly seedsOf?: (entry: Cataloged) => SeedList;
   readonly scenarios: readonly Cataloged[];
   readonly inputOf: (entry: Cataloged, seed: string) => RunInput;
   /** Only the runs of this shard. Default: all. */
@@ -92,10 +105,11 @@ export type RunSelection = {
 
 const WHOLE: Shard = { index: 0, count: 1 };
 
-export function planRuns({ first, seeds, scenarios, inputOf, shard = WHOLE }: RunSelection): RunPlan {
+export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WHOLE }: RunSelection): RunPlan {
+  const lists = scenarios.map((entry) => seedsOf?.(entry) ?? seeds);
   const length = first.length + seeds.length * scenarios.length;
   const ofFirst = first.filter((run) => isInShard(nameOf(run), shard));
-  const counts = new Map(scenarios.map(({ scenario: { name } }) => [name, countInShard(name, seeds, shard)]));
+  const counts = new Map(scenarios.map(({ scenario: { name } }, i) => [name, countInShard(name, lists[i]!, shard)]));
   for (const { entry } of first) counts.set(entry.scenario.name, counts.get(entry.scenario.name) ?? 0);
   for (const { entry } of ofFirst) counts.set(entry.scenario.name, counts.get(entry.scenario.name)! + 1);
   const places = new Map(first.map((run, index) => [keyOf(run), index]));
@@ -103,12 +117,14 @@ export function planRuns({ first, seeds, scenarios, inputOf, shard = WHOLE }: Ru
   /** Of a run behind the first ones. */
   const drawnAt = (index: number): { readonly entry: Cataloged; readonly seed: string } => {
     const drawn = index - first.length;
-    return { entry: scenarios[drawn % scenarios.length]!, seed: seeds.at(Math.floor(drawn / scenarios.length)) };
+    const column = drawn % scenarios.length;
+    return { entry: scenarios[column]!, seed: lists[column]!.at(Math.floor(drawn / scenarios.length)) };
   };
   const at = (index: number): PlannedRun => {
     if (index < first.length) return first[index]!;
     const { entry, seed } = drawnAt(index);
-    return { entry, input: inputOf(entry, seed), isCorpus: false };
+    const input = inputOf(entry, seed);
+    return { entry, input, ...(input.aim === undefined ? {} : { name: seed }), isCorpus: false };
   };
   const has = (index: number): boolean => {
     if (index >= length || shard.count === 1) return index < length;
@@ -129,7 +145,7 @@ export function planRuns({ first, seeds, scenarios, inputOf, shard = WHOLE }: Ru
       const place = places.get(runKey(scenario, seed, corpusId));
       if (place !== undefined) return place;
       const column = columns.get(scenario);
-      const row = corpusId === undefined && column !== undefined ? seeds.indexOf(seed) : -1;
+      const row = corpusId === undefined && column !== undefined ? lists[column]!.indexOf(seed) : -1;
       return row < 0 ? -1 : first.length + row * scenarios.length + column!;
     },
     *[Symbol.iterator]() {
@@ -140,6 +156,7 @@ export function planRuns({ first, seeds, scenarios, inputOf, shard = WHOLE }: Ru
 
 /** How many seeds of a scenario are in a shard: of consecutive ones as many as of others, but for the last few. */
 function countInShard(scenario: string, seeds: SeedList, shard: Shard): number {
+  if (seeds.parts !== undefined) return seeds.parts.reduce((sum, part) => sum + countInShard(scenario, part, shard), 0);
   const shared = seeds.isConsecutive ? Math.floor(seeds.length / shard.count) : 0;
   let count = shared;
   for (let index = shared * shard.count; index < seeds.length; index++)

@@ -1,6 +1,6 @@
 /** Reading flags: everything that yargs would let through as NaN, twice or mistyped is an error of the user here. */
 import * as os from "node:os";
-import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
+import { GUIDED_STRATEGIES, isAimedRun, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
@@ -107,6 +107,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
   if (single.length > 0) {
     if (range !== undefined) throw new UsageError("--seed and --seeds cannot be given together.");
     if (single.some((seed) => seed === "")) throw new UsageError("--seed: a seed cannot be empty.");
+    single.forEach(refuseAimedRun);
     return { kind: "exact", seeds: listedSeeds([...new Set(single)]), text: single.join(",") };
   }
   if (range === undefined) return { kind: "counted", count: countDefault };
@@ -121,6 +122,14 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
     throw new UsageError(`--seeds: expected a count such as 200 or a range such as 1..500, found ${quoted(range)}.`);
   }
   return { kind: "exact", seeds: numberedSeeds("", first, last - first + 1), text: range };
+}
+
+/** As a seed, the name of an aimed run would give a run with other faults. */
+export function refuseAimedRun(seed: string): void {
+  if (isAimedRun(seed))
+    throw new UsageError(
+      `--seed: ${quoted(seed)} names an aimed run, which depends on earlier runs. Replay its repro.json.`,
+    );
 }
 
 /** "0/4" to "3/4". */

@@ -14,7 +14,7 @@ import { SettingError } from "../run/settings.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { MIB } from "../runtime/text-file.ts";
-import { pairs, strategyOf } from "./arguments.ts";
+import { pairs, refuseAimedRun, strategyOf } from "./arguments.ts";
 import { interruptible } from "./interruptible.ts";
 import { toolCommand } from "./tool-command.ts";
 
@@ -48,6 +48,7 @@ export function readJson(file: string): unknown {
 export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunInput {
   if (isGuidedRun(seed))
     throw new UsageError(`--seed: ${quoted(seed)} names a run of a guided search, not a seed. Give its repro.json.`);
+  refuseAimedRun(seed);
   const drawn = strategyOf({ plan, strategy });
   return { seed, settings: pairs("--set", set), ...drawn, ...(plan === undefined ? {} : { plan: readJson(plan) }) };
 }

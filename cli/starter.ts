@@ -100,6 +100,7 @@ export const registerScenario = scenario({
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
   },
   faults: { kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"], intensityPerMille: 3000 },
+  aimsFaults: true,
   hasProductionLimits: true,
   node: () => register,
   client: (host, { nodes }) => {

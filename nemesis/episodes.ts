@@ -32,11 +32,11 @@ type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
 type Time = ({ readonly atUs: number } | { readonly when: When }) & { readonly forUs: number };
 
 const EPISODE_PER_MILLION = 400_000;
-const INTERRUPTIONS = ["kill", "power-loss", "pause", "partition"] as const;
-type Interruption = (typeof INTERRUPTIONS)[number];
+export type Interruption = "kill" | "power-loss" | "pause" | "partition";
+const INTERRUPTIONS: readonly Interruption[] = ["kill", "power-loss", "pause", "partition"];
 
 const OUTAGE_US = { min: 150_000, max: 1_500_000 };
-const INTERRUPTION_US = { min: 5_000, max: 600_000 };
+export const INTERRUPTION_US: { readonly min: number; readonly max: number } = { min: 5_000, max: 600_000 };
 const RECOVERY_US = { min: 200, max: 300_000 };
 /** How much longer than the scenario's duration a long fault lasts. */
 const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
@@ -129,10 +129,10 @@ function drawOutage(random: Random, host: string, kinds: readonly Interruption[]
   return interrupt(random.pick(kinds), host, time);
 }
 
-function interruptionsOf({ kinds, nodes }: Stage): readonly Interruption[] {
+export function interruptionsOf({ kinds, nodes }: Pick<Stage, "kinds" | "nodes">): readonly Interruption[] {
   return INTERRUPTIONS.filter((kind) => kinds.includes(kind) && (kind !== "partition" || nodes.length > 1));
 }
 
-function interrupt(kind: Interruption, host: string, time: Time): Fault {
+export function interrupt(kind: Interruption, host: string, time: Time): Fault {
   return kind === "partition" ? { kind, shape: "isolate", hosts: [host], ...time } : { kind, hosts: [host], ...time };
 }

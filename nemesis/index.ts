@@ -9,6 +9,7 @@ export { planSchema } from "./plan-schema.ts";
 export { BUILT_IN_TARGETS, type TargetResolvers } from "./targets.ts";
 export { type FaultStats, type FaultWindow, Nemesis, type NemesisOptions, type Unstruck } from "./nemesis.ts";
 export { type DirectedOptions, directedPlan } from "./directed.ts";
+export type { AimedCoverage, PairHits } from "./aiming.ts";
 export type { Episodes } from "./episodes.ts";
 export type { Timing } from "./timing.ts";
 export { type GenerateOptions, generatePlan } from "./generate.ts";

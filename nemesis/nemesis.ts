@@ -11,7 +11,7 @@ import type { HarmOptions } from "./budget.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault, Plan, StrikePoint, When } from "./plan.ts";
-import { type FaultStage, simulatedStage } from "./stage.ts";
+import { type FaultStage, type PointListener, simulatedStage } from "./stage.ts";
 import { makeStrike, type Miss, type MissCode, type Strike } from "./strike.ts";
 import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
@@ -49,7 +49,8 @@ export class Nemesis {
   readonly #hosts: Hosts;
   readonly #aim: Aim;
   readonly #waitUsMax: number;
-  readonly #strikes: readonly Strike[];
+  readonly #strikes: Strike[];
+  readonly #plannedCount: number;
   readonly #triggers: Triggers = new Triggers();
   readonly #quarantined: Set<string> = new Set();
   /** How many points have counted for the trigger of a fault; and the faults whose trigger has fired. */
@@ -67,33 +68,30 @@ export class Nemesis {
       downMax: options.downMax ?? options.nodes.length,
     });
     this.#strikes = plan.faults.map(makeStrike);
+    this.#plannedCount = plan.faults.length;
   }
 
-  /** Schedules every fault. A fault whose time has passed is injected immediately. */
-  start(): void {
+  /**
+   * Schedules every fault. A fault whose time has passed is injected immediately. `onPoint` sees each point before the
+   * triggers do, and may `add` a fault for it.
+   */
+  start(onPoint?: PointListener): void {
     const stage = this.#stage;
-    for (const strike of this.#strikes) {
-      const { atUs, when } = strike.fault;
-      if (when === undefined) {
-        stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
-        continue;
-      }
-      const counted = this.#triggers.add(
-        when,
-        strike.fault.struck?.at ?? null,
-        (host) => this.#aim.watched(when.target).includes(host),
-        (at, sender) => {
-          strike.sender = sender;
-          this.#fired.add(strike);
-          this.#attempt(strike, at, null);
-        },
-      );
-      this.#counted.set(strike, counted);
-    }
-    if (this.#triggers.isEmpty) return;
+    for (const strike of this.#strikes) this.#schedule(strike);
+    if (this.#triggers.isEmpty && onPoint === undefined) return;
     stage.onPoint((on, name, incarnation, sender) => {
-      if (!this.#isOver) this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
+      if (this.#isOver) return;
+      onPoint?.(on, name, incarnation, sender);
+      this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
     });
+  }
+
+  /** Appends a fault to the plan after the start, and returns its index. */
+  add(fault: Fault): number {
+    const strike = makeStrike(fault, this.#strikes.length);
+    this.#strikes.push(strike);
+    this.#schedule(strike);
+    return strike.index;
   }
 
   /**
@@ -185,6 +183,23 @@ export class Nemesis {
 
   // ---- Striking ----
 
+  #schedule(strike: Strike): void {
+    const stage = this.#stage;
+    const { atUs, when, struck } = strike.fault;
+    if (when === undefined) {
+      stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
+      return;
+    }
+    const matches = (host: string): boolean => this.#aim.watched(when.target).includes(host);
+    const counted = this.#triggers.add(when, struck?.at ?? null, matches, (at, sender) => {
+      strike.sender = sender;
+      this.#fired.add(strike);
+      if (when.delayUs === undefined) this.#attempt(strike, at, null);
+      else stage.schedule(stage.nowUs() + when.delayUs, () => this.#attempt(strike, at, null));
+    });
+    this.#counted.set(strike, counted);
+  }
+
   #attempt(strike: Strike, at: TriggerPoint | null, deadlineUs: number | null): void {
     if (this.#isOver || strike.state !== "waiting") return;
     const stage = this.#stage;
@@ -215,7 +230,8 @@ export class Nemesis {
     if (!isDummy && this.#aim.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
     this.#aim.occupy(strike, hosts);
     strike.state = "active";
-    strike.struck = struckAt(stage.nowUs(), where, at);
+    // The points of an added fault were not counted from the start. Its trigger identifies the point instead.
+    strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
     stage.note(STRIKE_NOTE ^ strike.index);
     stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
     strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active);

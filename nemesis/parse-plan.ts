@@ -55,7 +55,7 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
 }
 
 /** The trigger points that a scenario declares, by type. */
-export type DeclaredPoints = { readonly [on in When["on"]]?: readonly string[] };
+export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation">]?: readonly string[] };
 
 /**
  * Returns a warning for each trigger on a message, mark or state that is not in `faults.points`. It is not an error,
@@ -63,7 +63,7 @@ export type DeclaredPoints = { readonly [on in When["on"]]?: readonly string[] }
  */
 export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[] {
   return plan.faults.flatMap(({ when }, index) => {
-    if (when === undefined || when.on === "disk") return [];
+    if (when === undefined || when.on === "disk" || when.on === "observation") return [];
     const declared = points[when.on] ?? [];
     if (declared.length === 0 || declared.includes(when.name)) return [];
     const next = suggestion(when.name, declared, "It declares");

@@ -47,7 +47,7 @@ async function executeGuarded(sound: Scenario, input: RunInput, options: RunOpti
   return withNodeEngine(engineOptions, async (engine) => {
     let made: Run;
     try {
-      made = new Run(sound, parts as WholeInput, options, engine, validate);
+      made = new Run(sound, parts as WholeInput, options, engine, validate, input.aim);
     } catch (error) {
       const found = troubleOf(error);
       if (found === null) throw error;

@@ -5,6 +5,7 @@
  */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import { Aiming, type PairHits } from "../nemesis/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { Undecided } from "../runtime/undecided.ts";
@@ -21,11 +22,12 @@ import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import type { LinkProperties } from "../sim/net/properties.ts";
+import { Random } from "../sim/random.ts";
 import type { Strategy } from "../sim/world.ts";
 import { watchUndecided } from "./undecided.ts";
 import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
-import { chaosEndUs, contextOf, groupsOf, type WholeInput } from "./resolve.ts";
+import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
@@ -110,6 +112,7 @@ export class Run {
   readonly #workload: Workload;
   readonly #watch: Watch;
   readonly #nemesis: Nemesis;
+  readonly #aiming: Aiming | null = null;
   readonly #states: readonly StateVisit[] | null;
   readonly #validation: RunValidation | null;
   readonly #isSpecificationAlone: boolean;
@@ -136,6 +139,7 @@ export class Run {
     options: RunOptions,
     engine: Engine,
     validate: typeof validateRun | null,
+    aim?: PairHits,
   ) {
     this.#scenario = scenario;
     this.#input = input;
@@ -148,6 +152,9 @@ export class Run {
     this.#untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
     this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
     this.#control.world.onObserverError = observerError;
+    const isAimed = aim !== undefined && this.#context.settings.hasFaults;
+    this.#control.world.hasObservationPoints =
+      isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
     this.#undecided = watchUndecided(this.#control, () => this.#stopEarly());
     if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
     this.#workload = new Workload(simulatedClients(this.#control), this.#context.clients);
@@ -175,6 +182,10 @@ export class Run {
       lastingHarmMax: scenario.faults.lastingHarmMax?.(this.#context.settings) ?? 0,
       selfQuarantined: scenario.faults.selfQuarantined ?? [],
     });
+    if (isAimed) {
+      const drawing = { random: new Random(input.seed, "aim"), options: faultOptions(scenario, this.#context) };
+      this.#aiming = new Aiming(this.#control, this.#nemesis, { ...drawing, earlier: aim });
+    }
     if (!goesOn && !this.#isSpecificationAlone) {
       const { properties } = this.#control.world;
       properties.onViolation = this.#stopEarly.bind(this);
@@ -262,7 +273,7 @@ export class Run {
     await this.#runUntil(WORKLOAD_START_US);
     if (!this.#goesOn) return;
     this.#workload.assign(this.#input.workload, { mustSucceed: false });
-    this.#nemesis.start();
+    this.#nemesis.start(this.#aiming?.offer.bind(this.#aiming));
     const endsWhenIdle = this.#watch.episodes !== undefined;
     if (endsWhenIdle) this.#workload.onIdle = () => this.#control.world.pause();
     if (!endsWhenIdle || !this.#workload.isIdle) await this.#runUntil(chaosEndUs(this.#context.settings));
@@ -429,6 +440,7 @@ export class Run {
     const { world } = this.#control;
     const history: readonly HistoryEvent[] = this.#workload.history;
     const windows = this.#nemesis.windows();
+    const plan = this.#nemesis.resolved();
     const judged = judge({
       scenario: this.#scenario,
       context: this.#context,
@@ -459,7 +471,7 @@ export class Run {
       properties: judged.properties,
       operations: { ...this.#workload.counts },
       faults: this.#nemesis.stats(),
-      planned: this.#input.plan.faults.length,
+      planned: plan.faults.length,
       unstruck: this.#nemesis.notInjected(),
       thrown: this.#workload.thrown(),
       ...this.#unused(),
@@ -477,10 +489,11 @@ export class Run {
       sometimes: judged.sometimes,
       ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),
       ...(this.#states === null ? {} : { states: this.#states }),
+      ...(this.#aiming === null ? {} : { aimed: this.#aiming.coverage() }),
       counts: { ...judged.counts, messages: this.#control.network.datagramsSent },
       ...(this.#validation === null ? {} : { specification: this.#validation.result() }),
       ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),
-      input: { ...this.#input, plan: this.#nemesis.resolved() },
+      input: { ...this.#input, plan },
     };
     return {
       result,

@@ -1,5 +1,13 @@
 /** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
-import { drawPlan as drawFaults, parsePlan, type Plan, PlanError, STRATEGIES } from "../nemesis/index.ts";
+import { pairHitsSchema } from "../nemesis/aiming.ts";
+import {
+  drawPlan as drawFaults,
+  type GenerateOptions,
+  parsePlan,
+  type Plan,
+  PlanError,
+  STRATEGIES,
+} from "../nemesis/index.ts";
 import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./answers.ts";
@@ -53,6 +61,8 @@ export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; re
 
 /** As far as the scenario's functions give the parts: what one of them could not give is absent. */
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
+  if (input.aim !== undefined && !pairHitsSchema.safeParse(input.aim).success)
+    throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
   const settings = resolveSettings(scenario, input.seed, input.settings ?? {});
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
@@ -117,16 +127,27 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
   };
 }
 
-function drawPlan(scenario: Scenario, { seed, strategy = "swarm" }: RunInput, context: ScenarioContext): unknown {
+function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInput, context: ScenarioContext): unknown {
   if (!STRATEGIES.includes(strategy))
     throw new UsageError(`strategy: there is no ${quoted(strategy)} (known are ${STRATEGIES.join(", ")}).`);
   const random = new Random(seed, "plan");
   if (scenario.plan !== undefined) return scenario.plan(random, context);
+  if (!context.settings.hasFaults) return { format: 1, faults: [] };
+  const options = faultOptions(scenario, context);
+  // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
+  const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
+  return drawFaults(strategy, random, { ...options, intensityPerMille });
+}
+
+/** What the faults of a run are drawn from. */
+export function faultOptions(
+  scenario: Scenario,
+  context: ScenarioContext,
+): GenerateOptions & { readonly intensityPerMille: number } {
   const { settings } = context;
-  if (!settings.hasFaults) return { format: 1, faults: [] };
   const timing = scenario.faults.timing?.(settings);
   const endUs = chaosEndUs(settings);
-  return drawFaults(strategy, random, {
+  return {
     kinds: scenario.faults.kinds,
     nodes: context.nodes,
     clients: context.clients,
@@ -139,5 +160,5 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm" }: RunInput, co
     ...(scenario.faults.points === undefined ? {} : { points: scenario.faults.points }),
     ...(scenario.faults.episodes === undefined ? {} : { episodes: scenario.faults.episodes(settings) }),
     killsClients: scenario.faults.killsClients ?? false,
-  });
+  };
 }

@@ -1,7 +1,7 @@
 /** The input and output of a run. Both are plain data, with nothing measured in real time. */
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
-import type { Plan, Strategy, Unstruck } from "../nemesis/index.ts";
+import type { AimedCoverage, PairHits, Plan, Strategy, Unstruck } from "../nemesis/index.ts";
 import type { EpisodeReport } from "./episodes.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
@@ -22,6 +22,11 @@ export type RunInput = {
   readonly plan?: unknown;
   /** How to generate the plan if neither the input nor the scenario has one (docs/strategies.md). Default: swarm. */
   readonly strategy?: Strategy;
+  /**
+   * Adds aimed faults to the plan (docs/strategies.md). It holds the hits of earlier runs, `{}` if there were none. The
+   * resolved input has the added faults in its plan instead.
+   */
+  readonly aim?: PairHits;
   readonly workload?: readonly PlannedOperation[];
   readonly choices?: readonly Choice[];
   readonly reseeds?: readonly Reseed[];
@@ -92,6 +97,8 @@ export type RunResult = {
   readonly distances?: { readonly [name: string]: number };
   /** Abstract states in the order of their first visits; only with `hasStates`. */
   readonly states?: readonly StateVisit[];
+  /** Only for an aimed run: the points that it reached, and the faults that it injected there. */
+  readonly aimed?: AimedCoverage;
   /** Statistics such as `leaderChanges`, `hottestKeyConcurrency` and `invokedInFaultWindow`. */
   readonly counts: { readonly [name: string]: number };
   /** Present if the run was validated against its specification. */

@@ -112,6 +112,7 @@ const scenarioSchema = z.strictObject({
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
+  aimsFaults: z.boolean().optional(),
 });
 
 type Shape = z.infer<typeof scenarioSchema>;

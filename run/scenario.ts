@@ -252,6 +252,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that is too large for UDP fails the run. By default it is delivered, with a warning. */
   readonly hasProductionLimits?: boolean;
+  /** If true, every third run of a campaign aims faults at the points that were hit least (docs/strategies.md). */
+  readonly aimsFaults?: boolean;
 };
 
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */

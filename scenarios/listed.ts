@@ -16,10 +16,10 @@ export type Listed = Listing & { readonly load: () => Promise<Scenario> };
  */
 export function listingIn(
   scenarios: readonly Listed[],
-): (name: string) => Listing & { readonly hasProductionLimits: true } {
+): (name: string) => Listing & { readonly hasProductionLimits: true; readonly aimsFaults: true } {
   return (name) => {
     const found = scenarios.find((each) => each.name === name);
     if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
-    return { name, title: found.title, default: found.default, hasProductionLimits: true };
+    return { name, title: found.title, default: found.default, hasProductionLimits: true, aimsFaults: true };
   };
 }

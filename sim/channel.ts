@@ -12,7 +12,10 @@ export type Topic = {
   isHeard: boolean;
 };
 
-type Publisher = Pick<Kernel, "enter"> & { publish(incarnation: Incarnation, topic: Topic, data: unknown): void };
+type Publisher = Pick<Kernel, "enter"> & {
+  readonly hasObservationPoints: boolean;
+  publish(incarnation: Incarnation, topic: Topic, data: unknown): void;
+};
 
 export class HostChannel implements Channel<unknown> {
   readonly #world: Publisher;
@@ -26,7 +29,7 @@ export class HostChannel implements Channel<unknown> {
   }
 
   get hasSubscribers(): boolean {
-    return this.#topic.isHeard && this.#incarnation.isAlive;
+    return (this.#topic.isHeard || this.#world.hasObservationPoints) && this.#incarnation.isAlive;
   }
 
   publish(data: unknown): void {

@@ -79,7 +79,7 @@ export class SimulationError extends Error {
 }
 
 type PointListener = (
-  on: "disk" | "message" | "mark" | "state",
+  on: "disk" | "message" | "mark" | "state" | "observation",
   name: string,
   incarnation: Incarnation | null,
   sender?: string,
@@ -134,6 +134,8 @@ export class World implements Kernel {
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
   /** Set by the owner of the run: called for every named point, to fire triggers. */
   onPoint: PointListener | null = null;
+  /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
+  hasObservationPoints = false;
   /** Set by the owner of the run: receives all output of programs, as it was written. */
   onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
   /** Wraps an error thrown by an observer, which ends the run. */
@@ -467,6 +469,7 @@ export class World implements Kernel {
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
     const topic = this.topic(kind);
     if (topic.isHeard) this.publish(incarnation, topic, data());
+    else if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
   }
 
   publish(incarnation: Incarnation, { kind, observers }: Topic, value: unknown): void {
@@ -481,6 +484,7 @@ export class World implements Kernel {
         this.#fatal ??= this.onObserverError(kind, error);
       }
     }
+    if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
   }
 
   // ---- Inside ----

@@ -1,14 +1,15 @@
 /** The inputs of one start of a hunt, some at a time. */
-import type { Feedback } from "../search/parents.ts";
+import type { RunSummary } from "../protocol.ts";
+import { aimedSeeds, isAimable, PairCoverage } from "../search/aimed.ts";
 import { type Candidate, GuidedSearch } from "../search/search.ts";
-import { isGuided, type SearchStrategy } from "../search/strategy.ts";
+import { isAimedRun, isGuided, type SearchStrategy } from "../search/strategy.ts";
 import type { Strategy } from "../../nemesis/index.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 
 /** Makes at most `runsMax` inputs. `last`: the results of the batch before, by place; a killed run has none. */
-export type NextBatch = (runsMax: number, last: readonly (Feedback | undefined)[]) => readonly RunInput[];
+export type NextBatch = (runsMax: number, last: readonly (RunSummary | undefined)[]) => readonly RunInput[];
 
 const BATCH = 16;
 
@@ -16,9 +17,20 @@ export function batchesOf(
   { settings = {} }: Bug,
   scenario: Scenario,
   base: string,
-  strategy: SearchStrategy,
+  wanted: SearchStrategy | undefined,
 ): NextBatch {
   const fresh = (seed: string, drawn: Strategy): RunInput => ({ seed, settings, strategy: drawn });
+  if (wanted === undefined && isAimable(scenario)) {
+    const seeds = aimedSeeds(base, Number.MAX_SAFE_INTEGER);
+    const pairs = new PairCoverage();
+    let ordinal = 0;
+    return (runsMax, last) => {
+      for (const summary of last) if (summary !== undefined) pairs.add(summary);
+      const batch = Array.from({ length: Math.min(BATCH, runsMax) }, () => seeds.at(ordinal++));
+      return batch.map((seed) => ({ seed, settings, ...(isAimedRun(seed) ? { aim: pairs.hits() } : {}) }));
+    };
+  }
+  const strategy = wanted ?? "swarm";
   if (!isGuided(strategy)) {
     let ordinal = 0;
     return (runsMax) => Array.from({ length: Math.min(BATCH, runsMax) }, () => fresh(`${base}/${ordinal++}`, strategy));

@@ -32,7 +32,7 @@ export type HuntOptions = {
   readonly workers: number;
   /** A start is given up after this much processor time of its runs, milliseconds. Default: no limit. */
   readonly cpuMsMax?: number;
-  /** How faults are drawn; default: swarm. */
+  /** How faults are drawn; default: swarm, with aimed runs. */
   readonly strategy?: SearchStrategy;
   /** Asked after each start: true leaves out the remaining ones. */
   readonly isEnough?: (starts: readonly HuntStart[]) => boolean;
@@ -81,7 +81,7 @@ export async function hunt(bug: Bug, mutant: Mutant, options: HuntOptions): Prom
   try {
     for (let start = 0; start < options.starts && options.signal?.aborted !== true; start++) {
       const base = `${bug.id}/${start}`;
-      const first = await search.from(base, batchesOf(bug, scenario, base, options.strategy ?? "swarm"));
+      const first = await search.from(base, batchesOf(bug, scenario, base, options.strategy));
       const isFalseAlarm = await failsWithoutBug(scenario, first);
       const result = isFalseAlarm ? { ...first, caught: false, client: { ...first.client, caught: false } } : first;
       starts.push(result);

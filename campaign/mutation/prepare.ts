@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { changedSources, hashSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
 import type { Cataloged } from "../catalog.ts";
-import { chooseRuns, type Seeds } from "../choose.ts";
-import { numberedSeeds, type RunPlan } from "../run-plan.ts";
+import { chooseRuns } from "../choose.ts";
+import type { RunPlan } from "../run-plan.ts";
 import { findFiles, readSources, type SourceTexts } from "./files.ts";
 import { instrument, listMutants } from "./instrument.ts";
 import { drawSample, hashOf, type Mutant, pickNamed } from "./mutant.ts";
@@ -40,7 +40,8 @@ export async function prepare(
       scenarios: choice.scenarios,
       isAll: choice.all,
       ...(choice.grep === null ? {} : { grep: choice.grep }),
-      seeds: seedsOf(choice),
+      seeds: { kind: "counted", count: choice.seeds ?? SEEDS_UNLIMITED },
+      isSeedsOnly: !choice.corpus,
       settings: choice.set,
       kinds: null,
     },
@@ -71,12 +72,6 @@ export async function prepare(
   const texts = new Map([...all].filter(([file]) => mutable.has(file)));
   const instrumented = await instrument(texts, mutants);
   return { choice, scenarios, runs, texts, instrumented, total: found.length, mutants, sources };
-}
-
-/** A campaign of exact seeds has no corpus. */
-function seedsOf({ seeds, base, corpus }: MutationChoice): Seeds {
-  const count = seeds ?? SEEDS_UNLIMITED;
-  return corpus ? { kind: "counted", count } : { kind: "exact", seeds: numberedSeeds(`${base}/`, 0, count), text: "" };
 }
 
 function hashScenarios(scenarios: readonly Cataloged[]): Sources {

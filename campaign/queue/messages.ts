@@ -1,5 +1,6 @@
 /** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
 import { z } from "zod";
+import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Sources } from "../../runtime/sources.ts";
@@ -82,6 +83,7 @@ const job = z.strictObject({
     seed: z.string(),
     settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
     strategy: z.string().optional(),
+    aim: pairHitsSchema.optional(),
     workload: z.array(z.looseObject({ process: count, afterUs: count, f: z.string() })).optional(),
     choices: z.array(z.looseObject({ at: z.string(), bits: index })).optional(),
     reseeds: z.array(z.looseObject({ atEvent: index, seed: z.string() })).optional(),
@@ -120,6 +122,7 @@ const summary = z
     sometimes: z.record(z.string(), z.boolean()),
     distances: counts.optional(),
     states: z.array(z.tuple([count, count, count])).optional(),
+    aimed: aimedCoverageSchema.optional(),
     counts,
     specification: z.looseObject({ module: z.string(), verdict, steps: count, matched: counts }).optional(),
     programs: hashes.optional(),

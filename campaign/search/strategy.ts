@@ -14,3 +14,8 @@ export function isGuided(strategy: string | undefined): strategy is GuidedStrate
 export function isGuidedRun(name: string): boolean {
   return isGuided(/\/(\w+)\/\d+\/\d+$/.exec(name)?.[1]);
 }
+
+/** `<base>/aimed/<n>` names an aimed run. It depends on earlier runs, so it too needs its repro. */
+export function isAimedRun(name: string): boolean {
+  return /\/aimed\/\d+$/.test(name);
+}

@@ -20,3 +20,15 @@ function curveLine({ name, novelty }: CampaignReport["scenarios"][0]): string {
   const points = novelty.curve.filter(({ runs }) => /^10*$/.test(String(runs)));
   return `  ${name}, new behaviours per run: ${points.map(({ runs, perRun }) => `${perRun} after ${counted(runs, "run")}`).join(", ")}`;
 }
+
+/** How many pairs of point and fault kind the aimed runs have hit. The pairs themselves are in the report. */
+export function aimedLines({ scenarios }: CampaignReport, isDetailed: boolean): string[] {
+  const all = scenarios.flatMap(({ name, aimed }) => (aimed === undefined ? [] : [{ name, ...aimed }]));
+  const text = (some: typeof all): string => {
+    const sum = (part: "runs" | "pairs" | "pairsHit"): number => some.reduce((total, each) => total + each[part], 0);
+    return `${counted(sum("runs"), "run")} hit ${grouped(sum("pairsHit"))} of ${counted(sum("pairs"), "pair")}`;
+  };
+  if (all.every(({ pairs }) => pairs === 0)) return [];
+  const each = isDetailed && all.length > 1 ? all.map((one) => `  ${one.name}: ${text([one])}`) : [];
+  return [`aimed faults: ${text(all)} of point and fault kind`, ...each];
+}

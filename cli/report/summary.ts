@@ -10,7 +10,7 @@ import type { CampaignFinding } from "../../campaign/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { episodeLines } from "./episodes.ts";
-import { noveltyLines } from "./novelty.ts";
+import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { restartLines, untestedLines } from "./untested.ts";
@@ -43,6 +43,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     lines.push(...faultSum(scenarios));
   }
   lines.push(...executedAgain(report, style, isDetailed), ...noveltyLines(report, wish.isVerbose));
+  lines.push(...aimedLines(report, wish.isVerbose));
   lines.push(...concerns(report, style), ...verdictLines(report, style));
   return [...lines, ...nextLine(report, wish)];
 }

@@ -64,6 +64,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
       longOutages: true,
+      aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
       ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
       ...(client === null ? writeFloor(coverage) : {}),

@@ -31,8 +31,8 @@ export type LinkEntry = string;
 
 /** A trigger: injects the fault at the `count`-th occurrence of the named point. */
 export type When = {
-  readonly on: "disk" | "message" | "mark" | "state";
-  /** A disk operation ("sync"), a message type ("vote"), a mark or a state. */
+  readonly on: "disk" | "message" | "mark" | "state" | "observation";
+  /** A disk operation ("sync"), a message type ("vote"), a mark, a state or a kind of observation. */
   readonly name: string;
   /** Counts only points on these hosts. Default: all nodes. */
   readonly target?: HostEntry;
@@ -40,14 +40,17 @@ export type When = {
   readonly count: number;
   /** Points before this time do not count. */
   readonly afterUs?: number;
+  /** Injects the fault this long after the point, in an event of its own. By default it interrupts the point's event. */
+  readonly delayUs?: number;
 };
 
 const when = z.strictObject({
-  on: z.enum(["disk", "message", "mark", "state"]),
+  on: z.enum(["disk", "message", "mark", "state", "observation"]),
   name,
   target: name.exactOptional(),
   count,
   afterUs: timeUs.exactOptional(),
+  delayUs: timeUs.exactOptional(),
 });
 
 /** Where and when a fault was injected. A plan that contains this injects the fault at the same place again. */

@@ -6,7 +6,7 @@ import type { Scenario } from "../scenario.ts";
 import { fastCheck } from "./library.ts";
 
 /** The parts of the input that are fixed instead of generated. */
-export type InputsOptions = Omit<RunInput, "seed">;
+export type InputsOptions = Omit<RunInput, "seed" | "aim">;
 
 const SEED_MAX = 0xffff_ffff;
 

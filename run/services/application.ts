@@ -120,6 +120,7 @@ export function application(definition: Application): Scenario {
       if (!findsLostUpdates || !hasMonitors) return rest;
       return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout, flows)] };
     },
+    aimsFaults: whole.aimsFaults ?? false,
     checks: checksOf(whole, flows),
     floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },

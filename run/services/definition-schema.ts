@@ -128,6 +128,7 @@ const application = z.strictObject({
   faults: z.array(z.enum(KNOWN_KINDS)).optional(),
   timeouts: z.array(duration).max(20).optional(),
   longOutages: z.boolean().optional(),
+  aimsFaults: z.boolean().optional(),
   mustWrite: z.boolean().optional(),
   skipped: strings.optional(),
   startup: duration.optional(),

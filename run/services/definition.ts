@@ -165,6 +165,8 @@ export type Application = {
   readonly timeouts?: readonly Duration[];
   /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
   readonly longOutages?: boolean;
+  /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. */
+  readonly aimsFaults?: boolean;
   /**
    * A campaign is unknown if no request other than GET, HEAD or OPTIONS succeeded in any run. With true, it is also
    * unknown if none did in most runs. With false, it can pass without one.

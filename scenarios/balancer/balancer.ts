@@ -48,6 +48,7 @@ function balancerScenario(variant: {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
+    aimsFaults: true,
     settings: BALANCER_SETTINGS,
     node: balancerNode,
     client: balancerClient,

@@ -101,6 +101,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     name: family.name,
     title: family.title,
     hasProductionLimits: true,
+    aimsFaults: true,
     settings: { ...crdtSettings(names), ...family.settings },
     node: (name, context) => (host) => {
       const tap = new Tap(host, REPLICA_PORT);

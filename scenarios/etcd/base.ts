@@ -58,6 +58,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
+    aimsFaults: true,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },
     node: (name, context) =>

@@ -67,6 +67,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
+    aimsFaults: true,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
     node: (_name, context) =>

@@ -34,4 +34,7 @@ export const SCENARIOS: readonly Listed[] = [
   },
 ];
 
-export const listed: (name: string) => Listing = listingIn(SCENARIOS);
+/** Lessons have no aimed runs, so that the reader can repeat every failure by its seed. */
+export function listed(name: string): Listing & { readonly aimsFaults: false } {
+  return { ...listingIn(SCENARIOS)(name), aimsFaults: false };
+}

@@ -54,7 +54,9 @@ test.each([
       folder.write({ [file]: folder.read(file).replace(text, by) });
     };
     replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
-    const seed = /FAIL .* seed "(.*)"/.exec(await folder.expect(`${campaign} --seeds 30 --no-shrink ${flags}`, 1))![1];
+    const seed = /FAIL .* seed "(.*)"/.exec(
+      await folder.expect(`${campaign} --seeds 30 --strategy swarm --no-shrink ${flags}`, 1),
+    )![1];
     const explained = await folder.expect("seedbed explain .seedbed/runs/latest/failures/*/repro.json --workers 1", 1);
     expect(explained.replace(/\s+/g, " ")).toMatch(cause);
     const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(section)!;

@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import type { Cataloged } from "../catalog.ts";
+import type { RunLine } from "../run-line.ts";
+import { nameOf, numberedSeeds, type PlannedRun, type RunPlan } from "../run-plan.ts";
+import type { Shard } from "../shard.ts";
+import { scheduleRuns } from "./schedule.ts";
+
+const entry = (name: string, aimsFaults: boolean): Cataloged =>
+  ({ ref: { name, file: null }, scenario: { name, aimsFaults, faults: { kinds: ["kill"] } } }) as unknown as Cataloged;
+const scenarios = [entry("fresh", true), entry("spent", true), entry("plain", false)];
+
+function planOf(shard: Shard = { index: 0, count: 1 }): RunPlan {
+  const first = [{ entry: scenarios[0]!, input: { seed: "old" }, isCorpus: true }];
+  const seeds = numberedSeeds("b/", 0, 100);
+  return scheduleRuns({ first, seeds, scenarios, shard, inputOf: (_entry, seed) => ({ seed }) }, "b", true);
+}
+
+/** Every run of "fresh" reaches a new mark, and every aimed run hits one pair. */
+function lineOf({ entry: { scenario }, input }: PlannedRun): RunLine {
+  const aimed = input.aim && { kinds: ["kill"], points: { "disk sync": { kill: 1 } } };
+  const marks = { [scenario.name === "fresh" ? input.seed : "same"]: 1 };
+  return { events: 1000, marks, sometimes: {}, faults: {}, aimed } as unknown as RunLine;
+}
+
+/** The runs in the order in which a campaign hands them out. */
+function handOut(plan: RunPlan, { hasTimeLimit = false, isReversed = false } = {}): PlannedRun[] {
+  const schedule = plan.schedule!;
+  const runs: PlannedRun[] = [];
+  for (let position = 0; position < plan.length; position = schedule.end()) {
+    schedule.advance(hasTimeLimit);
+    const round = Array.from({ length: schedule.end() - position }, () => schedule.next())
+      .filter((index) => plan.has(index))
+      .map((index) => ({ index, run: plan.at(index) }));
+    runs.push(...round.map(({ run }) => run));
+    for (const { index, run } of isReversed ? round.reverse() : round) {
+      expect(plan.indexOf(nameOf(run))).toBe(index);
+      schedule.learn(index, lineOf(run));
+    }
+  }
+  return runs;
+}
+
+const inputsOf = (runs: readonly PlannedRun[]): string[] =>
+  runs.map(({ entry: { ref }, input }) => JSON.stringify([ref.name, input])).sort();
+
+test("every third run is aimed, and knows the hits of the generations before its own", () => {
+  const runs = handOut(planOf()).filter(({ isCorpus }) => !isCorpus);
+  const of = (name: string) => runs.filter(({ entry: { ref } }) => ref.name === name).map(({ input }) => input);
+  expect(of("fresh").slice(0, 4)).toEqual([
+    { seed: "b/0" },
+    { seed: "b/1" },
+    { seed: "b/aimed/0", aim: {} },
+    { seed: "b/2" },
+  ]);
+  const known = of("fresh").flatMap(({ aim }) => (aim === undefined ? [] : [aim["disk sync"]?.["kill"] ?? 0]));
+  expect(known).toEqual([...Array(8).fill(0), ...Array(8).fill(8), ...Array(16).fill(16), 32]);
+  expect(of("plain")).toEqual(Array.from({ length: 100 }, (_, i) => ({ seed: `b/${i}` })));
+});
+
+test("a time limit runs first the scenario that still finds something, and changes no run", () => {
+  const limited = handOut(planOf(), { hasTimeLimit: true });
+  const early = (name: string) => limited.slice(0, 100).filter(({ entry: { ref } }) => ref.name === name).length;
+  expect(early("fresh")).toBeGreaterThan(1.5 * early("spent"));
+  expect(early("spent")).toBeGreaterThan(6);
+  expect(handOut(planOf(), { hasTimeLimit: true, isReversed: true })).toEqual(limited);
+  expect(inputsOf(limited)).toEqual(inputsOf(handOut(planOf())));
+});
+
+test("shards divide the runs, also where one has no run in a generation", () => {
+  const names = (runs: readonly PlannedRun[]): string[] => runs.map((run) => JSON.stringify(nameOf(run))).sort();
+  const parts = Array.from({ length: 40 }, (_, index) => planOf({ index, count: 40 }));
+  const runs = parts.map((part) => handOut(part));
+  expect(runs.map(({ length }) => length)).toEqual(parts.map(({ size }) => size));
+  expect(names(runs.flat())).toEqual(names(handOut(planOf())));
+});

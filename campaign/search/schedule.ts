@@ -1,0 +1,150 @@
+/**
+ * The runs of a campaign with counted seeds, handed out in rounds (docs/strategies.md).
+ *
+ * The runs of a scenario form generations of doubling length, and an aimed run knows the hits of all earlier generations.
+ * Its input therefore depends neither on timing nor on the order within a generation. With a time limit, a round gives
+ * each scenario a share that follows its recent discoveries. That changes only the order, and counts events, not time.
+ */
+import type { PairHits } from "../../nemesis/index.ts";
+import type { Cataloged } from "../catalog.ts";
+import { Novelty } from "../novelty.ts";
+import type { RunLine } from "../run-line.ts";
+import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../run-plan.ts";
+import { aimedSeeds, isAimable, PairCoverage } from "./aimed.ts";
+import { isAimedRun } from "./strategy.ts";
+
+/** The runs of one scenario, which are numbered from 0 as rows. */
+type Lane = {
+  readonly isAimed: boolean;
+  readonly pairs: PairCoverage;
+  readonly novelty: Novelty;
+  events: number;
+  /** The hits of the generations that are complete. */
+  hits: PairHits;
+  /** The first row that is in no round yet, and the first one after the present generation. */
+  nextRow: number;
+  endRow: number;
+  /** The runs of the present generation without a result; only counted if the lane is aimed. */
+  missing: number;
+};
+
+const FIRST_GENERATION_RUNS = 24;
+/** With a time limit, each scenario has this many runs before its share is estimated. */
+const FIRST_ROUND_RUNS = 6;
+/** This part of a round is divided equally, so that a scenario that seems exhausted still runs. */
+const EQUAL_SHARE = 0.25;
+
+/** Without `learn`, as in a mutation test, every aimed run is of the first generation. */
+export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean): RunPlan {
+  const { first, seeds, scenarios, inputOf } = selection;
+  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(mayAim && isAimable(entry.scenario))]));
+  const laneOf = (entry: Cataloged): Lane => lanes.get(entry)!;
+  const plan = planRuns({
+    ...selection,
+    seedsOf: (entry) => (laneOf(entry).isAimed ? aimedSeeds(base, seeds.length) : seeds),
+    inputOf: (entry, seed) => {
+      const isAimed = laneOf(entry).isAimed && isAimedRun(seed.slice(base.length));
+      return { ...inputOf(entry, seed), ...(isAimed ? { aim: laneOf(entry).hits } : {}) };
+    },
+  });
+  return { ...plan, schedule: new Generations(plan, [...lanes.values()], first.length, seeds.length) };
+}
+
+function emptyLane(isAimed: boolean): Lane {
+  const counts = { events: 0, nextRow: 0, endRow: 0, missing: 0 };
+  return { isAimed, pairs: new PairCoverage(), novelty: new Novelty(), hits: {}, ...counts };
+}
+
+class Generations implements Schedule {
+  readonly #plan: RunPlan;
+  readonly #lanes: readonly Lane[];
+  /** How many runs come before the rows, and how many rows there are. */
+  readonly #firstCount: number;
+  readonly #rowCount: number;
+  #round: Iterator<number> = [].values();
+  #handedOut = 0;
+  #end = 0;
+
+  constructor(plan: RunPlan, lanes: readonly Lane[], firstCount: number, rowCount: number) {
+    this.#plan = plan;
+    this.#lanes = lanes;
+    this.#firstCount = firstCount;
+    this.#rowCount = rowCount;
+    for (const column of lanes.keys()) this.#nextGeneration(column);
+  }
+
+  end(): number {
+    return this.#end;
+  }
+
+  next(): number {
+    const position = this.#handedOut++;
+    return position < this.#firstCount ? position : this.#round.next().value;
+  }
+
+  advance(hasTimeLimit: boolean): void {
+    if (this.#handedOut < this.#end) return;
+    const open = this.#lanes.filter(({ nextRow }) => nextRow < this.#rowCount);
+    // Scenarios that are not aimed keep pace with those that are.
+    const paceRow = Math.min(...open.map(({ endRow }) => endRow));
+    const wanted = hasTimeLimit && open.length > 1 ? sharesOf(open) : open.map(({ nextRow }) => paceRow - nextRow);
+    const parts = open.map((lane, i) => {
+      const { nextRow: row, endRow } = lane;
+      const count = Math.max(0, Math.min(wanted[i]!, endRow - row));
+      lane.nextRow += count;
+      return { index: this.#indexOf(this.#lanes.indexOf(lane), row), count };
+    });
+    this.#round = interleaved(parts, this.#lanes.length);
+    this.#end = this.#lanes.reduce((sum, { nextRow }) => sum + nextRow, this.#firstCount);
+  }
+
+  learn(index: number, line: RunLine): void {
+    if (index < this.#firstCount) return;
+    const column = (index - this.#firstCount) % this.#lanes.length;
+    const lane = this.#lanes[column]!;
+    if (this.#lanes.length > 1) lane.novelty.add(line);
+    lane.events += line.events;
+    if (!lane.isAimed) return;
+    lane.pairs.add(line);
+    lane.missing--;
+    this.#nextGeneration(column);
+  }
+
+  /** A shard learns from its own runs, and may have none in a generation. */
+  #nextGeneration(column: number): void {
+    const lane = this.#lanes[column]!;
+    if (!lane.isAimed) lane.endRow = this.#rowCount;
+    while (lane.missing === 0 && lane.endRow < this.#rowCount) {
+      const startRow = lane.endRow;
+      lane.hits = lane.pairs.hits();
+      lane.endRow = Math.min(this.#rowCount, Math.max(FIRST_GENERATION_RUNS, 2 * startRow));
+      for (let row = startRow; row < lane.endRow; row++) if (this.#plan.has(this.#indexOf(column, row))) lane.missing++;
+    }
+  }
+
+  #indexOf(column: number, row: number): number {
+    return this.#firstCount + row * this.#lanes.length + column;
+  }
+}
+
+/** How many runs each lane gets of a round that has half as many events as all rounds before. */
+function sharesOf(lanes: readonly Lane[]): number[] {
+  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+  // What only one run has reached estimates what the next run will discover (novelty.ts).
+  const rates = lanes.map(({ novelty, events }) => (events === 0 ? 0 : Math.max(1, novelty.once) / events));
+  const budget = sum(lanes.map(({ events }) => events)) / 2;
+  return lanes.map(({ novelty, events }, i) => {
+    if (events === 0) return FIRST_ROUND_RUNS;
+    const share = EQUAL_SHARE / lanes.length + ((1 - EQUAL_SHARE) * rates[i]!) / sum(rates);
+    return Math.ceil((share * budget * novelty.runs) / events);
+  });
+}
+
+/** Spreads each part evenly over the round, so that a round that is cut short keeps its proportions. */
+function* interleaved(parts: readonly { index: number; count: number }[], stride: number): Generator<number> {
+  const turns = Math.max(...parts.map(({ count }) => count));
+  const taken = parts.map(() => 0);
+  for (let turn = 0; turn < turns; turn++)
+    for (const [i, { index, count }] of parts.entries())
+      if (taken[i]! / count <= turn / turns) yield index + stride * taken[i]!++;
+}
