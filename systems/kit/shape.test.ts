@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { DecodeError } from "./decode-error.ts";
 import { BLOB, bytesUpTo, decode, encode, FLAG, listOf, nullable, oneOf, struct, TEXT, UINT, union } from "./shape.ts";
@@ -62,4 +62,28 @@ test.each([
   { kind: "nested", leaves: [{ key: "abcd", side: "left" }], blob: null },
 ])("%j does not have the shape", (value) => {
   expect(() => encode(VALUE, value as Value)).toThrow(RangeError);
+});
+
+test("a process that forbids code generation reads and writes the same bytes", () => {
+  const variants = { empty: {}, plain: { count: UINT, isSet: FLAG, text: TEXT } };
+  vi.stubGlobal(
+    "Function",
+    class {
+      constructor() {
+        throw new EvalError("disallowed");
+      }
+    },
+  );
+  const interpreted = union<Value>(variants as never);
+  vi.unstubAllGlobals();
+  const value: Value = { kind: "plain", count: 300, isSet: true, text: "é" };
+  expect(encode(interpreted, value)).toEqual(encode(VALUE, value));
+  expect(decode(interpreted, encode(VALUE, value))).toEqual(value);
+  expect(() => interpreted.size({ kind: "plain" } as Value)).toThrow(RangeError);
+});
+
+test("names of fields and kinds stay text", () => {
+  const name = '"]); throw 1; //\n';
+  const shape = union({ [name]: { [name]: UINT } });
+  expect(decode(shape, encode(shape, { kind: name, [name]: 7 }))).toEqual({ kind: name, [name]: 7 });
 });

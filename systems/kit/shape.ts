@@ -17,6 +17,8 @@ export type Shape<T> = {
 export type Fields<T> = { readonly [Name in keyof T]-?: Shape<T[Name]> };
 
 const NOT_A_BYTE = /[\u0100-\uffff]/;
+/** Below this length, a loop is faster than the call of a regular expression. */
+const SCANNED_MAX = 24;
 const SHORT_BYTES_MAX = 1_024;
 
 function refuse(expected: string): never {
@@ -48,11 +50,18 @@ export const BLOB: Shape<Uint8Array> = {
   read: (reader) => reader.blob("bytes"),
 };
 
+function isByteString(value: string): boolean {
+  if (value.length > SCANNED_MAX) return !NOT_A_BYTE.test(value);
+  let bits = 0;
+  for (let i = 0; i < value.length; i++) bits |= value.charCodeAt(i);
+  return bits < 256;
+}
+
 /** A byte string of at most this length. */
 export function bytesUpTo(lengthMax: number): Shape<Bytes> {
   return {
     size: (value) => {
-      if (typeof value !== "string" || NOT_A_BYTE.test(value)) refuse("a byte string");
+      if (typeof value !== "string" || !isByteString(value)) refuse("a byte string");
       if (value.length > lengthMax) refuse(`at most ${lengthMax} bytes, not ${value.length}`);
       return sizeOfUint(value.length) + value.length;
     },
@@ -126,45 +135,70 @@ type Loose = Record<string, unknown>;
 
 /** An object with these fields. */
 export function struct<T>(fields: Fields<T>): Shape<T> {
-  const names = Object.keys(fields);
-  const shapes: Shape<unknown>[] = Object.values(fields);
-  return {
-    size: (value) => {
+  return structOf(fields as Fields<Loose>, {}) as Shape<T>;
+}
+
+/** Each object that is read begins with the properties of `fixed`, which take no bytes. */
+function structOf(fields: Fields<Loose>, fixed: Record<string, string>): Shape<Loose> {
+  const entries = Object.entries(fields);
+  try {
+    return compileStruct(entries, fixed);
+  } catch (error) {
+    // The process forbids code generation from strings.
+    if (!(error instanceof EvalError)) throw error;
+    return {
+      size: (value) => {
+        if (typeof value !== "object" || value === null) refuse("an object");
+        return entries.reduce((size, [name, shape]) => size + shape.size(value[name]), 0);
+      },
+      write: (writer, value) => {
+        for (const [name, shape] of entries) shape.write(writer, value[name]);
+      },
+      read: (reader) => ({
+        ...fixed,
+        ...Object.fromEntries(entries.map(([name, shape]) => [name, shape.read(reader)])),
+      }),
+    };
+  }
+}
+
+/** Gives a struct its own code, so that each property access and each call in it is monomorphic. */
+function compileStruct(entries: readonly [string, Shape<unknown>][], fixed: Record<string, string>): Shape<Loose> {
+  const each = (code: (shape: string, key: string) => string): string =>
+    entries.map(([name], i) => code(`s${i}`, JSON.stringify(name))).join("");
+  const first = Object.entries(fixed).map(([name, text]) => `${JSON.stringify(name)}: ${JSON.stringify(text)},`);
+  const source = `return {
+    size(value) {
       if (typeof value !== "object" || value === null) refuse("an object");
-      let size = 0;
-      for (let i = 0; i < names.length; i++) size += shapes[i]!.size((value as Loose)[names[i]!]);
-      return size;
+      return 0${each((shape, key) => ` + ${shape}.size(value[${key}])`)};
     },
-    write: (writer, value) => {
-      for (let i = 0; i < names.length; i++) shapes[i]!.write(writer, (value as Loose)[names[i]!]);
-    },
-    read: (reader) => {
-      const value: Loose = {};
-      for (let i = 0; i < names.length; i++) value[names[i]!] = shapes[i]!.read(reader);
-      return value as T;
-    },
-  };
+    write(writer, value) { ${each((shape, key) => `${shape}.write(writer, value[${key}]);`)} },
+    read: (reader) => ({ ${first.join("")}${each((shape, key) => `${key}: ${shape}.read(reader),`)} }),
+  };`;
+  const create = new Function("refuse", ...entries.map((_, i) => `s${i}`), source);
+  return create(refuse, ...entries.map(([, shape]) => shape));
 }
 
 type Variant<T, Kind> = T extends { readonly kind: infer Own } ? (Kind extends Own ? Omit<T, "kind"> : never) : never;
 
-/** Objects that are told apart by their field `kind`: for each kind, its other fields. */
+/** Objects that differ by their field `kind`: for each kind, its other fields. */
 export function union<T extends { readonly kind: string }>(
   variants: { readonly [Kind in T["kind"]]: Fields<Variant<T, Kind>> },
 ): Shape<T> {
-  const kinds = oneOf(Object.keys(variants));
-  const shapes = new Map(Object.entries(variants).map(([kind, fields]) => [kind, struct(fields as Fields<Loose>)]));
+  const names = Object.keys(variants);
+  const shapes = Object.entries(variants).map(([kind, fields]) => structOf(fields as Fields<Loose>, { kind }));
+  const codes = new Map(names.map((kind, code) => [kind, code]));
+  const codeOf = (value: T): number => codes.get(value?.kind) ?? refuse(`one of ${names.join(", ")}`);
   return {
-    size: (value) => kinds.size(value?.kind) + shapes.get(value.kind)!.size(value),
+    size: (value) => 1 + shapes[codeOf(value)]!.size(value),
     write: (writer, value) => {
-      kinds.write(writer, value.kind);
-      shapes.get(value.kind)!.write(writer, value);
+      const code = codeOf(value);
+      writer.byte(code);
+      shapes[code]!.write(writer, value);
     },
     read: (reader) => {
-      const kind = kinds.read(reader);
-      const value = shapes.get(kind)!.read(reader);
-      value["kind"] = kind;
-      return value as T;
+      const shape = shapes[reader.byte()] ?? reader.failBefore(`expected one of ${names.join(", ")}.`);
+      return shape.read(reader) as T;
     },
   };
 }
