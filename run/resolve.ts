@@ -13,7 +13,7 @@ import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts"
 import { requireOperations } from "./answers.ts";
 import { guarded } from "./asked.ts";
 import { ScenarioError } from "./scenario-error.ts";
-import { resolveSettings, SettingError, type Settings } from "./settings.ts";
+import { olderSettings, resolveSettings, SettingError, type Settings } from "./settings.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./under-guards.ts";
@@ -51,10 +51,15 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
     const sound = guarded(underGuards(scenario, input.seed));
-    return planOf(sound, input, contextOf(resolveSettings(sound, input.seed, input.settings ?? {}), sound));
+    return planOf(sound, input, contextOf(settingsOf(sound, input), sound));
   } finally {
     removeGuards();
   }
+}
+
+function settingsOf(scenario: Scenario, { seed, settings, plan, workload }: RunInput): Settings {
+  const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
+  return resolveSettings(scenario, seed, isStored ? { ...olderSettings(scenario), ...settings } : (settings ?? {}));
 }
 
 export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly trouble: Trouble | null };
@@ -63,7 +68,7 @@ export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; re
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   if (input.aim !== undefined && !pairHitsSchema.safeParse(input.aim).success)
     throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
-  const settings = resolveSettings(scenario, input.seed, input.settings ?? {});
+  const settings = settingsOf(scenario, input);
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
   try {

@@ -30,6 +30,7 @@ const setting = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("boolean"),
     truePerMillion: z.int().min(0).max(1_000_000).optional(),
+    inOlderRepros: z.boolean().optional(),
     ...about,
   }),
   z.strictObject({

@@ -74,3 +74,12 @@ test("an override keeps the type of a setting", () => {
   };
   expect(Object.keys(override)).toEqual(["mode", "chaosUs", "size"]);
 });
+
+test("a stored input that lacks a setting gets its value for older repros, and any other input draws it", () => {
+  const before = scenario({ ...REST, operations: () => [] });
+  const isNew = { kind: "boolean", truePerMillion: 1_000_000, inOlderRepros: false, about: "added later" } as const;
+  const after = scenario({ ...REST, settings: { isNew }, operations: () => [] });
+  const stored = resolveInput(before, { seed: "1" });
+  const inputs = [stored, { seed: "1", settings: stored.settings }, resolveInput(after, { seed: "1" })];
+  expect(inputs.map((input) => resolveInput(after, input).settings.isNew)).toEqual([false, true, true]);
+});

@@ -14,7 +14,13 @@ export type Setting =
       readonly isLogarithmic?: boolean;
       readonly about: string;
     }
-  | { readonly kind: "boolean"; readonly truePerMillion?: number; readonly about: string }
+  | {
+      readonly kind: "boolean";
+      readonly truePerMillion?: number;
+      /** The value in repros that were stored before the setting existed. Default: drawn. */
+      readonly inOlderRepros?: boolean;
+      readonly about: string;
+    }
   | {
       readonly kind: "choice";
       readonly of: readonly SettingValue[];
@@ -145,6 +151,14 @@ export function resolveSettings(
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
   return settings as Settings;
+}
+
+/** The values that a stored input has for the settings that it lacks. */
+export function olderSettings(scenario: Declaration): { [name: string]: boolean } {
+  const values: { [name: string]: boolean } = {};
+  for (const [name, setting] of Object.entries(scenario.settings ?? {}))
+    if (setting.kind === "boolean" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
+  return values;
 }
 
 function drawSetting(setting: Setting, random: Random): SettingValue {
