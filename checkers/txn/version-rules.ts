@@ -12,7 +12,8 @@ type Version = {
   readonly value: string | null;
   readonly order: number;
 };
-type Read = { readonly txn: string; readonly span: SpanRecord; readonly timestamp: number };
+/** `highest` is the highest timestamp of this read and of all before it. */
+type Read = { readonly txn: string; readonly span: SpanRecord; readonly timestamp: number; readonly highest: number };
 
 export class VersionRules {
   readonly #demand: Demand;
@@ -51,7 +52,7 @@ export class VersionRules {
     this.#demand(served.size === 0, "reads-match-versions", () => {
       return `${txn} read ${[...served.keys()].map(quoted).join(", ")}, which no transaction has committed in that span.`;
     });
-    this.#reads.push({ txn, span, timestamp });
+    this.#noteRead(txn, span, timestamp);
   }
 
   /** A read at `from` now counts as one at `timestamp`. */
@@ -63,7 +64,7 @@ export class VersionRules {
         return `${txn} moved its read of ${quoted(key)} from ${from} to ${timestamp}, past a write of ${other!.txn} at ${other!.timestamp}.`;
       });
     }
-    this.#reads.push({ txn, span, timestamp });
+    this.#noteRead(txn, span, timestamp);
   }
 
   /** All reads of the transaction count as reads at `timestamp`. */
@@ -74,7 +75,8 @@ export class VersionRules {
   commit(known: Known, timestamp: number): void {
     const { id: txn, isolation } = known;
     if (isolation === "serializable") this.advance(known, timestamp);
-    const later = this.#reads.filter((read) => read.timestamp > (read.txn === txn ? timestamp : timestamp - 1));
+    const recent = this.#reads.slice(this.#reads.findLastIndex(({ highest }) => highest < timestamp) + 1);
+    const later = recent.filter((read) => read.timestamp > (read.txn === txn ? timestamp : timestamp - 1));
     for (const { key, value } of known.writes ?? []) {
       const read = later.find(({ span }) => holds(span, key));
       this.#demand(read === undefined, "no-commit-below-read", () => {
@@ -97,6 +99,10 @@ export class VersionRules {
       this.#versions.set(key, versions);
     }
     this.#commits += 1;
+  }
+
+  #noteRead(txn: string, span: SpanRecord, timestamp: number): void {
+    this.#reads.push({ txn, span, timestamp, highest: Math.max(timestamp, this.#reads.at(-1)?.highest ?? 0) });
   }
 
   #within(span: SpanRecord): (readonly [string, readonly Version[]])[] {

@@ -31,14 +31,16 @@ type View = {
   readonly usable: readonly string[];
 };
 
-/** Each returns what is missing, and relies on those before it. */
+/** Each returns what is missing, and relies on those before it. The costly ones come last. */
 const CONDITIONS: readonly ((view: View) => string | undefined)[] = [
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, unrest(range, view))),
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, misplacement(range, view))),
-  leftovers,
+  strayReplica,
   wrongMetadata,
   wrongSizes,
   imbalance,
+  strayFiles,
+  (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, divergence(range, view))),
 ];
 
 export function settledRanges(control: Control, context: RangesContext, watched: Watched): Eventually {
@@ -97,14 +99,21 @@ function misplacement({ id, members }: DescriptorRecord, { replicas, usable }: V
   if (members.length > REPLICAS || new Set(members.map(({ node }) => node)).size < members.length)
     return "has too many members, or two on one node";
   const count = own.filter(({ host }) => usable.includes(host)).length;
-  if (count < Math.min(REPLICAS, usable.length)) return `has only ${count} replicas on live nodes that stay`;
+  return count < Math.min(REPLICAS, usable.length) ? `has only ${count} replicas on live nodes that stay` : undefined;
+}
+
+function divergence({ id }: DescriptorRecord, { replicas }: View): string | undefined {
+  const own = replicas.filter(({ range }) => range === id);
   const states = new Set(own.map(({ state }) => `${state!.index} ${state!.checksum()}`));
   return states.size === new Set(own.map(({ state }) => state!.index)).size ? undefined : "has replicas that differ";
 }
 
-function leftovers({ control, nodes, replicas, descriptors }: View): string | undefined {
+function strayReplica({ replicas, descriptors }: View): string | undefined {
   const stray = replicas.find(({ range }) => !descriptors.some(({ id }) => id === range));
-  if (stray !== undefined) return `${stray.host} keeps a replica of range ${stray.range}, which was merged`;
+  return stray && `${stray.host} keeps a replica of range ${stray.range}, which was merged`;
+}
+
+function strayFiles({ control, nodes, replicas }: View): string | undefined {
   return firstOf(nodes, ({ host, store }) => {
     const folders = replicas.filter((replica) => replica.host === host).map(({ folder }) => `${folder}/`);
     const isStray = ({ path }: { readonly path: string }): boolean =>

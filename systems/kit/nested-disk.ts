@@ -61,13 +61,15 @@ export class NestedDisk {
     if (!this.#life.isAlive) return never();
     const pending = start();
     this.#pendingCount += 1;
-    return new Promise((resolve, reject) => {
-      pending.then(
-        (value) => this.#finish() && resolve(value),
-        (error: unknown) => this.#finish() && reject(error),
-      );
-    });
+    return pending.then(this.#onDone, this.#onFailed);
   }
+
+  readonly #onDone = <T>(value: T): T | Promise<T> => (this.#finish() ? value : never());
+
+  readonly #onFailed = (error: unknown): Promise<never> => {
+    if (this.#finish()) throw error;
+    return never();
+  };
 
   /** Counts an operation as over. True if its caller may learn the result. */
   #finish(): boolean {

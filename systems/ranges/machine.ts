@@ -80,7 +80,12 @@ export class RangeMachine implements StateMachine {
 
   #step(state: RangeState, { timestamp }: Command, action: Step): Outcome {
     const { host, codec } = this.#context;
-    const before = { ...state };
+    const before = {
+      descriptor: state.descriptor,
+      lease: state.lease,
+      floor: state.floor,
+      nextMember: state.nextMember,
+    };
     const step = applyStep(state, action, timestamp, codec);
     const flaw = flawOfStep(before, state);
     if (flaw !== null) return this.#break(`after the step "${action.kind}" at index ${state.index}, ${flaw}`);

@@ -30,14 +30,19 @@ export class Route {
 
 export class RouteCache {
   #routes: Route[] = [];
+  /** One of the routes. A request looks its key up several times in a row. */
+  #recent: Route | undefined;
 
   find(key: Bytes): Route | undefined {
-    const route = this.#routes[countBefore(this.#routes, ({ descriptor }) => descriptor.start <= key) - 1];
-    return route !== undefined && contains(route.descriptor, key) ? route : undefined;
+    if (this.#recent !== undefined && contains(this.#recent.descriptor, key)) return this.#recent;
+    const before = countBefore(this.#routes, ({ descriptor }) => descriptor.start <= key);
+    this.#recent = before === 0 ? undefined : this.#routes[before - 1];
+    return this.#recent !== undefined && contains(this.#recent.descriptor, key) ? this.#recent : undefined;
   }
 
   /** Replaces the routes that a descriptor overlaps, unless one of them is as recent. */
   learn(descriptor: Descriptor): void {
+    this.#recent = undefined;
     if (this.#routes.length >= ROUTES_MAX) this.#routes = [];
     const routes = this.#routes;
     const first = countBefore(routes, ({ descriptor: { end } }) => end !== null && end <= descriptor.start);

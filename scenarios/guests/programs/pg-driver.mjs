@@ -1,5 +1,9 @@
 // Connections of pg for the workloads of scenarios/sql. A query resolves to null if its connection is lost.
-import pg from "pg";
+import { createRequire } from "node:module";
+
+// As in Node 21 and later. Without it, pg constructs a Response to detect its runtime, which loads undici at every boot.
+globalThis.navigator ??= { userAgent: "Node.js" };
+const pg = createRequire(import.meta.url)("pg");
 
 const AS_TEXT = { getTypeParser: () => (text) => text };
 const clients = new Map();
