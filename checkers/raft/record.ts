@@ -152,6 +152,7 @@ export type RaftInput =
 export type RaftOptionsRecord = {
   readonly electionTimeoutUsMin: number;
   readonly electionTimeoutUsMax: number;
+  readonly firstElectionUs?: number;
   readonly heartbeatUs: number;
   readonly hasPreVote: boolean;
   readonly hasCheckQuorum: boolean;

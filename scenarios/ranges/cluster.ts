@@ -131,6 +131,7 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
       services: variant.services(context),
       initialSplits,
       hasDirectPath: variant.hasDirectPath?.(context) ?? false,
+      hasEarlyElections: settings.isAsServed,
       limits: rangeLimits(context),
       raft: groupOptions(context),
     });

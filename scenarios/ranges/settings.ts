@@ -57,6 +57,12 @@ const OWN_SETTINGS = {
     isLogarithmic: true,
     about: "timeout after which a request goes to another node",
   },
+  isAsServed: {
+    kind: "boolean",
+    truePerMillion: 900_000,
+    inOlderRepros: false,
+    about: "new ranges elect early and routers back off, as in serve ranges",
+  },
   electionTimeoutUsMin: {
     kind: "integer",
     min: 150_000,
@@ -88,7 +94,8 @@ export type RangesContext<Own extends SettingsSpec = NoSettings> = ScenarioConte
 export const REPLICAS = 3;
 
 export function routerOptions({ nodes, settings }: RangesContext): RouterOptions {
-  return { nodes: nodes.slice(0, settings.founders), timeoutUs: settings.timeoutUs, attemptUs: settings.attemptUs };
+  const { founders, timeoutUs, attemptUs, isAsServed } = settings;
+  return { nodes: nodes.slice(0, founders), timeoutUs, attemptUs, hasBackOff: isAsServed };
 }
 
 export function rangeLimits({ settings }: RangesContext): RangeLimits {

@@ -181,6 +181,8 @@ export class RaftCore {
     // What it has promised before this boot is not on the disk.
     if (this.#term > 0) this.#bind();
     this.#drawElectionTimeout();
+    if (init.options.firstElectionUs !== undefined)
+      this.#electionDeadlineUs = this.#nowUs + init.options.firstElectionUs;
     if (init.options.hasInstantElection === true && isQuorum(this.#configurations.current, (id) => id === this.id))
       this.#electionDeadlineUs = this.#nowUs;
   }

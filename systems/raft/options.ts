@@ -49,6 +49,8 @@ export type RaftOptions = {
   readonly hasGrowingSnapshotThreshold?: boolean;
   /** A group's only voter stands for election as soon as it boots. Default false. */
   readonly hasInstantElection?: boolean;
+  /** The first election timeout of this boot, for the one founder that should lead a new group. Default: drawn. */
+  readonly firstElectionUs?: number;
   /** A leader tells followers of a commit at once, instead of with its next append or heartbeat. Default false. */
   readonly hasCommitNotices?: boolean;
   /** A segment of the write-ahead log is closed once it is this long. */
@@ -126,7 +128,11 @@ export function checkRaftOptions(options: RaftOptions): void {
   const { snapshotThresholdBytes: bytes = 1 } = options;
   if (!Number.isSafeInteger(bytes) || bytes < 1)
     throw new RangeError(`Raft option snapshotThresholdBytes is ${bytes}: it has to be an integer from 1.`);
-  const { clockDriftPpmMax: drift } = options;
+  const { firstElectionUs = 0, clockDriftPpmMax: drift } = options;
+  if (!Number.isSafeInteger(firstElectionUs) || firstElectionUs < 0 || firstElectionUs > options.electionTimeoutUsMax)
+    throw new RangeError(
+      `Raft option firstElectionUs is ${firstElectionUs}: it has to be an integer from 0 to electionTimeoutUsMax.`,
+    );
   if (!Number.isSafeInteger(drift) || drift < 0 || drift >= MILLION)
     throw new RangeError(
       `Raft option clockDriftPpmMax is ${drift}: it has to be an integer from 0 and below ${MILLION}.`,

@@ -16,6 +16,7 @@ export type NodeContext = {
   readonly name: string;
   /** It is its whole cluster: see sole.ts. */
   readonly isSole: boolean;
+  readonly hasEarlyElections: boolean;
   readonly limits: RangeLimits;
   readonly raft: RaftOptions;
   readonly services: Services;

@@ -4,12 +4,12 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { NodeContext } from "./context.ts";
 import { contains } from "./keys.ts";
 import type { Office } from "./office.ts";
-import { type Body, bytesOf } from "./parcel.ts";
+import type { Body } from "./parcel.ts";
 import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
 import type { Replica } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "./service.ts";
 import type { Store } from "./store.ts";
-import type { Answer, RequestMessage, Respond, WireMessage } from "./wire.ts";
+import { type Answer, type Reply, type RequestMessage, type Respond, replyTo, type WireMessage } from "./wire.ts";
 
 export function dispatch(context: NodeContext, store: Store, message: WireMessage, from: Address): void {
   if (message.kind === "raft") {
@@ -18,9 +18,8 @@ export function dispatch(context: NodeContext, store: Store, message: WireMessag
     // At once rather than at the next tick, since the right half of a split serves nothing until it is founded.
     if (replica?.state?.child != null) void store.found(replica.state.child);
   } else if (message.kind === "request") {
-    dispatchRequest(context, store, message, (reply) =>
-      context.wire.send(from, reply.kind === "response" ? { ...reply, body: bytesOf(reply.body) } : reply),
-    );
+    // A request in bytes gets its response in bytes.
+    dispatchRequest(context, store, message, (reply) => context.wire.send(from, reply as Reply));
   } else if (message.kind === "invite") {
     const { descriptor, member } = message;
     if (!store.accept(descriptor, member)) context.wire.send(from, { kind: "gone", range: descriptor.id, member });
@@ -35,7 +34,7 @@ export function dispatchRequest(
   respond: Respond,
 ): void {
   const answer = serve(context, store, request, respond);
-  if (answer !== null) respond({ id: request.id, to: request.to, ...answer });
+  if (answer !== null) respond(replyTo(request, answer));
 }
 
 /** The tenure that serves a service's key in this range now, if there is one. */

@@ -15,7 +15,7 @@ import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.
 import { type AnyService, type Call, type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
 import type { RangeState } from "./state.ts";
 import { ServiceTenure, type TenureBase } from "./tenure.ts";
-import type { Answer, RequestMessage, Respond } from "./wire.ts";
+import { type Answer, type RequestMessage, type Respond, replyTo } from "./wire.ts";
 
 export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
   /** The present if the lease covers it, else null. */
@@ -189,8 +189,8 @@ export class Office {
     return { kind: "redirect", descriptor: this.#state.descriptor, leader: this.#context.name };
   }
 
-  #send({ request: { id, to }, respond }: Asked, answer: Answer<Body>): void {
-    respond({ id, to, ...answer });
+  #send({ request, respond }: Asked, answer: Answer<Body>): void {
+    respond(replyTo(request, answer));
   }
 
   #report(): void {

@@ -19,6 +19,8 @@ export type RouterOptions = {
   readonly timeoutUs?: number;
   /** How long one node may take to answer before another is asked. Default: 250 ms. */
   readonly attemptUs?: number;
+  /** Whether a request to a range without a leader pauses after each attempt, rather than each third. Default: false. */
+  readonly hasBackOff?: boolean;
 };
 
 /** At the cluster's first boot, `nodes` are its founders, in the same order on each. Any other node joins through them. */
@@ -32,9 +34,11 @@ export type RangeNodeOptions = RouterOptions & {
   readonly isNew?: boolean;
   /** Whether the node's router calls the node's own replicas directly, rather than over UDP. Default: false. */
   readonly hasDirectPath?: boolean;
+  /** Whether one founder of a new range campaigns after a heartbeat interval, not an election timeout. Default: false. */
+  readonly hasEarlyElections?: boolean;
   readonly limits?: Partial<RangeLimits>;
   /** Overrides RANGE_RAFT_DEFAULTS. */
-  readonly raft?: Partial<Omit<RaftOptions, "cluster" | "transport" | "hasRepair">>;
+  readonly raft?: Partial<Omit<RaftOptions, "cluster" | "transport" | "hasRepair" | "firstElectionUs">>;
 };
 
 export type RangeLimits = {

@@ -193,3 +193,31 @@ test("a voter that is being removed, and has missed the split that founded its r
     await until(() => serving()[2]?.state?.underWay === null);
     expect(await ask(({ add }) => add("x", 1))).toBe(1);
   }));
+
+test.each([
+  [false, 400_000, 900_000],
+  [true, 100_000, 300_000],
+])("with hasEarlyElections %s, the right half of a split serves after %i to %i us", (hasEarlyElections, min, max) =>
+  withCluster({ hasEarlyElections }, async ({ control, ask, until, serving }) => {
+    await ask(({ admin }) => admin.split("\x01e"));
+    const splitUs = control.nowUs;
+    await until(() => serving().length === 3);
+    expect(control.nowUs - splitUs).toBeGreaterThan(min - 20_000);
+    expect(control.nowUs - splitUs).toBeLessThan(max);
+  }),
+);
+
+test("with hasBackOff, a range without a leader gets fewer requests", async () => {
+  const sent: number[] = [];
+  for (const hasBackOff of [false, true])
+    await withCluster({ hasBackOff }, async ({ control, ask }) => {
+      await ask(({ add }) => add("a", 1));
+      for (const name of ["n1", "n2", "n3"]) control.powerLoss(name);
+      await control.run(control.nowUs + 1_000);
+      for (const name of ["n1", "n2", "n3"]) control.boot(name);
+      const before = control.network.datagramsSent;
+      expect(await ask(({ add }) => add("a", 1))).toBe(2);
+      sent.push(control.network.datagramsSent - before);
+    });
+  expect(sent[1]).toBeLessThan(sent[0]);
+});

@@ -73,13 +73,16 @@ export class Replica {
    * `onOpened` has resolved. Resolves with false if the files cannot be trusted.
    */
   async start(files: "existing" | "empty" | Uint8Array, onOpened: () => Promise<void>): Promise<boolean> {
-    const { raft: options } = this.#context;
+    const { raft: options, hasEarlyElections } = this.#context;
     const founders = this.joined.members.map(({ id, node }) => ({ id, address: { host: node, port: 0 } }));
+    // The founders take turns, which spreads the leases. The pause lets the others learn of the split.
+    const isFirst = typeof files !== "string" && founders[this.range % founders.length]!.id === this.member;
+    const early = hasEarlyElections && isFirst ? { firstElectionUs: options.heartbeatUs } : {};
     this.#raft = await startRaftNode(this.#nested.host, {
       id: this.member,
       ...(typeof files === "string" ? { members: [] } : { members: founders, firstState: [files] }),
       isNew: files !== "existing",
-      options: { ...options, cluster: this.range },
+      options: { ...options, ...early, cluster: this.range },
       directory: "/raft",
       stateMachine: this.#machine,
       onOpened,

@@ -47,6 +47,7 @@ export class RangeRouter implements Router {
   readonly clock: HybridClock;
   readonly #host: Host;
   readonly #settings: RouterSettings;
+  readonly #hasBackOff: boolean;
   readonly #wire: Wire;
   readonly #cache = new RouteCache();
   readonly #nodes: Set<string>;
@@ -62,6 +63,7 @@ export class RangeRouter implements Router {
   constructor(host: Host, options: RouterOptions, soleClock: HybridClock | null = null) {
     this.#host = host;
     this.#settings = routerSettingsOf(host, options);
+    this.#hasBackOff = options.hasBackOff === true;
     this.clock = soleClock ?? new HybridClock(host, this.#settings.offsetUsMax);
     this.#nodes = new Set(options.nodes);
     this.#name = `${host.random.uint32().toString(36)}.${host.random.uint32().toString(36)}`;
@@ -181,11 +183,16 @@ export class RangeRouter implements Router {
       if (pending.reply === null) {
         this.#host.mark("ranges.request-repeated");
         this.#cache.find(key)?.avoid(node);
-      } else if (attempt % HOPS_MAX === 0 || this.#cache.find(key)?.target === node) {
+      } else if (this.#needsPause(pending, attempt) || this.#cache.find(key)?.target === node) {
         await this.#wait(pending, this.#host.random.between(pauseUs >> 1, pauseUs));
         pauseUs = Math.min(2 * pauseUs, Math.ceil(attemptUs / 2));
       }
     }
+  }
+
+  #needsPause({ reply }: Pending, attempt: number): boolean {
+    const isLeaderless = reply?.kind === "redirect" && reply.leader === null;
+    return attempt % HOPS_MAX === 0 || (this.#hasBackOff && isLeaderless && attempt > HOPS_MAX);
   }
 
   /** Whether it is worth sending: with a route, or to any node if the metadata range is the only one that is silent. */
@@ -222,11 +229,13 @@ export class RangeRouter implements Router {
     pending.asked = to;
     pending.reply = null;
     pending.isSent = true;
-    const { kind, id, service, key, issued, offsetUsMax, body } = pending.request;
-    const { id: range = 0, revision = 0 } = known ?? {};
+    const { kind, id, service, key, issued, offsetUsMax } = pending.request;
+    const range = known?.id ?? 0;
+    const revision = known?.revision ?? 0;
     const home = this.#home?.name === to ? this.#home : null;
+    const body = home === null ? bytesOf(pending.request.body) : pending.request.body;
     const request = { kind, id, to, service, key, issued, offsetUsMax, range, revision, body };
-    if (home === null) this.#wire.send(to, { ...request, body: bytesOf(body) });
+    if (home === null) this.#wire.send(to, request as RequestMessage);
     // Not within the call, since the sender may be one of the node's own handlers.
     else void Promise.resolve().then(() => home.serve(request, this.#receive));
     return this.#wait(pending, this.#settings.attemptUs, home === null ? this.#host.timers : this.#directWaits);

@@ -69,6 +69,7 @@ export async function bootNode(
     host,
     name,
     isSole,
+    hasEarlyElections: options.hasEarlyElections === true,
     limits,
     raft,
     services,

@@ -44,6 +44,15 @@ export type Answer<Content extends Body = Uint8Array> =
 
 export type Reply<Content extends Body = Uint8Array> = Exchange & Answer<Content>;
 
+/** Spelled out, because a spread is slow and gives each reply a hidden class that its readers have not seen. */
+export function replyTo<Content extends Body>({ id, to }: Exchange, answer: Answer<Content>): Reply<Content> {
+  if (answer.kind === "response")
+    return { kind: "response", id, to, now: answer.now, descriptor: answer.descriptor, body: answer.body };
+  if (answer.kind === "redirect")
+    return { kind: "redirect", id, to, descriptor: answer.descriptor, leader: answer.leader };
+  return { kind: "refusal", id, to, code: answer.code, reason: answer.reason };
+}
+
 /** Takes a reply to where its request came from. */
 export type Respond = (reply: Reply<Body>) => void;
 

@@ -24,6 +24,7 @@ export class ElectionRules {
   readonly #backers: Set<number> = new Set();
   /** When the election timeout last began. */
   #quietSinceUs: number;
+  readonly #bootUs: number;
   #leaderHeardUs = 0;
   /** With lease reads, the node helps no candidate until then. */
   #promisedUntilUs = 0;
@@ -33,6 +34,7 @@ export class ElectionRules {
     const { term, vote } = boot.after;
     this.#debts = debts;
     this.#due = { term, vote, role: "follower", leader: 0 };
+    this.#bootUs = boot.nowUs;
     this.#quietSinceUs = boot.nowUs;
     if (term > 0) this.#promise(boot);
   }
@@ -48,7 +50,8 @@ export class ElectionRules {
     else if (input.kind === "saved" && due.role === "candidate" && after.durableTerm === due.term)
       this.#count(turn, turn.node);
     else if (input.kind === "tick" && before.role !== "leader") {
-      if (quietUs < options.electionTimeoutUsMin)
+      const firstUs = this.#quietSinceUs === this.#bootUs ? options.firstElectionUs : undefined;
+      if (quietUs < (firstUs ?? options.electionTimeoutUsMin))
         report("raft.elections", `timed out after only ${quietUs} us without a leader`);
       this.#quietSinceUs = nowUs;
       if (!isInstalling) this.#campaign(turn, false);

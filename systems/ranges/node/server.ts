@@ -45,6 +45,8 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
         nodes: contacts.length === 0 ? [host.name] : contacts,
         isNew,
         hasDirectPath: true,
+        hasEarlyElections: true,
+        hasBackOff: true,
         cluster,
         limits,
         services: [...collectionServices(), transactionService()],
