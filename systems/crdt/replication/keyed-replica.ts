@@ -35,7 +35,6 @@ import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type Update
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
-import { encodeRecord } from "./record.ts";
 
 export type KeyedReplicaOptions<S, O> = {
   readonly type: CrdtType<S, O>;
@@ -177,13 +176,12 @@ export class KeyedReplica<S, O> {
     const records: ObjectRecord[] = [];
     let bytes = 0;
     queue.send((key) => {
-      const record = this.#store.recordOf(key);
-      const size = encodeRecord(record).length;
+      const size = this.#store.sizeOf(key);
       // One that is larger than the budget would leave nothing for comparing, so every second round goes without.
       if (size > bytesMax && this.#peers.isForPieces) return false;
       if (bytes > 0 && bytes + size > bytesMax) return false;
       bytes += size;
-      records.push(record);
+      records.push(this.#store.recordOf(key));
       return true;
     });
     if (records.length === 0) return;

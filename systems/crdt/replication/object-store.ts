@@ -26,7 +26,9 @@ export class ObjectStore<S, O> {
   readonly #objects: Map<string, StoredObject<S>>;
   readonly #journal: Journal;
   readonly #tree: MerkleTree = new MerkleTree();
-  /** Keys whose digest in the tree is out of date. */
+  /** The length of each object's encoded record. */
+  readonly #sizes: Map<string, number> = new Map();
+  /** Keys whose size, and whose digest in the tree, are out of date. */
   readonly #changed: Set<string>;
 
   private constructor(options: ObjectStoreOptions<S, O>, journal: Journal, objects: Map<string, StoredObject<S>>) {
@@ -69,9 +71,21 @@ export class ObjectStore<S, O> {
 
   /** The tree with the digests of all objects as they are. */
   get tree(): MerkleTree {
-    for (const key of this.#changed) this.#tree.set(key, digestOf(encodeRecord(this.recordOf(key))));
-    this.#changed.clear();
+    for (const key of this.#changed) this.#refresh(key);
     return this.#tree;
+  }
+
+  /** The length of the encoding of `recordOf(key)`. An object is encoded for it only once after each change. */
+  sizeOf(key: string): number {
+    if (this.#changed.has(key)) this.#refresh(key);
+    return this.#sizes.get(key)!; // set by every refresh
+  }
+
+  #refresh(key: string): void {
+    const bytes = encodeRecord(this.recordOf(key));
+    this.#tree.set(key, digestOf(bytes));
+    this.#sizes.set(key, bytes.length);
+    this.#changed.delete(key);
   }
 
   /** An object as it is. The key must be one of `keys`. */

@@ -32,14 +32,17 @@ export function sha256(bytes: Uint8Array): Uint8Array {
   setU32(padded, length - 8, Math.floor(bytes.length / 0x20000000));
   setU32(padded, length - 4, (bytes.length * 8) >>> 0);
   const hash = new Int32Array(FIRST_HASH);
-  for (let offset = 0; offset < length; offset += BLOCK) compress(hash, scheduleOf(padded, offset));
+  const schedule = new Array<number>(BLOCK).fill(0);
+  for (let offset = 0; offset < length; offset += BLOCK) {
+    fillSchedule(schedule, padded, offset);
+    compress(hash, schedule);
+  }
   const result = new Uint8Array(32);
   for (let i = 0; i < 8; i++) setU32(result, i * 4, hash[i]!);
   return result;
 }
 
-function scheduleOf(padded: Uint8Array, offset: number): readonly number[] {
-  const w = new Array<number>(BLOCK);
+function fillSchedule(w: number[], padded: Uint8Array, offset: number): void {
   for (let i = 0; i < 16; i++) w[i] = getU32(padded, offset + i * 4) | 0;
   for (let i = 16; i < BLOCK; i++) {
     const x = w[i - 15]!;
@@ -48,11 +51,17 @@ function scheduleOf(padded: Uint8Array, offset: number): readonly number[] {
     const small1 = rotate(y, 17) ^ rotate(y, 19) ^ (y >>> 10);
     w[i] = (w[i - 16]! + small0 + w[i - 7]! + small1) | 0;
   }
-  return w;
 }
 
 function compress(hash: Int32Array, w: readonly number[]): void {
-  let [a, b, c, d, e, f, g, h] = hash as unknown as [number, number, number, number, number, number, number, number];
+  let a = hash[0]!;
+  let b = hash[1]!;
+  let c = hash[2]!;
+  let d = hash[3]!;
+  let e = hash[4]!;
+  let f = hash[5]!;
+  let g = hash[6]!;
+  let h = hash[7]!;
   for (let i = 0; i < BLOCK; i++) {
     const big1 = rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25);
     const t1 = (h + big1 + ((e & f) ^ (~e & g)) + ROUND[i]! + w[i]!) | 0;
@@ -67,8 +76,14 @@ function compress(hash: Int32Array, w: readonly number[]): void {
     b = a;
     a = (t1 + t2) | 0;
   }
-  const added = [a, b, c, d, e, f, g, h];
-  for (let i = 0; i < 8; i++) hash[i] = hash[i]! + added[i]!;
+  hash[0]! += a;
+  hash[1]! += b;
+  hash[2]! += c;
+  hash[3]! += d;
+  hash[4]! += e;
+  hash[5]! += f;
+  hash[6]! += g;
+  hash[7]! += h;
 }
 
 function rotate(word: number, bits: number): number {
