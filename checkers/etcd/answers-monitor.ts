@@ -149,14 +149,15 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const refused = "error" in record ? refusalIn(record.error) : null;
     const response = "response" in record ? fieldsIn(plain(record.response)) : {};
     const leader = "leader" in record ? record.leader : 0;
-    const outcome = refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
+    const outcome = (): string =>
+      refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
     const isRight = refused !== undefined && this.#isRightNow(call, response, refused, leader, timeUs);
-    if (!isRight) this.#object(call, `${outcome}, which the member's state does not justify`);
+    if (!isRight) this.#object(call, `${outcome()}, which the member's state does not justify`);
     if (!isRight || (refused !== null && TRANSIENT.includes(refused))) return;
     const member = { state: call.member.state };
     const fits = (): boolean => this.#fitsLog(call, { response, refused, member });
     const judge = (): void => {
-      if (!fits()) this.#object(call, `${outcome}, which the log does not justify`);
+      if (!fits()) this.#object(call, `${outcome()}, which the log does not justify`);
     };
     if (this.#limits.engineUsMax === 0) judge();
     else if (!fits()) this.#doubts.push({ index: this.#store.last.index, judge });
@@ -236,7 +237,8 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   #fitsLog(call: Call, outcome: Pick<Exchange, "response" | "refused" | "member">): boolean {
     const { method, request, index } = call;
     const { response, refused } = outcome;
-    if (refused === "request-too-large" || flawsOf(method, request, this.#limits.operationsMax).length > 0) return true;
+    if (refused === "request-too-large") return true;
+    if (refused !== null && flawsOf(method, request, this.#limits.operationsMax).length > 0) return true;
     const store = this.#store;
     const states = store.since(index);
     const exchange = { method, request, ...outcome, states, log: store.log, group: this.#group, limits: this.#limits };

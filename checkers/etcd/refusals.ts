@@ -86,6 +86,7 @@ function flawsOfPart(operation: Fields, operationsMax: number): Refusal[] {
 
 /** As in etcd, a nested transaction's put is not compared with the deletions of a nested transaction after it. */
 function writesTwice(operations: readonly Fields[]): boolean {
+  if (operations.length < 2) return false;
   const writes = operations.map((operation) => ({
     isNested: "request_txn" in operation,
     puts: partsOf("request_put", operation).map(({ key }) => textOf(key)),

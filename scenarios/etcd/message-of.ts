@@ -1,17 +1,18 @@
 /** Messages of etcd's protocol out of what plans say of them. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { fieldsOf, type Message, type MessageName } from "../../systems/etcd/messages.ts";
+import { layoutOf, type Message, type MessageName } from "../../systems/etcd/messages.ts";
+import type { Values } from "../../systems/etcd/record-access.ts";
 
 /** The whole message again. Fields that it does not have are left out. */
 export function messageOf<N extends MessageName>(message: N, record: PlainJson): Message<N> {
-  const given = record as { readonly [name: string]: PlainJson };
-  const values: { [name: string]: unknown } = {};
-  for (const { name, type, kind, isList, zero } of fieldsOf(message)) {
-    const value = given[name];
-    if (value === undefined) values[name] = zero;
-    else if (kind !== "message") values[name] = value;
-    else if (isList) values[name] = (value as readonly PlainJson[]).map((item) => messageOf(type as MessageName, item));
-    else values[name] = messageOf(type as MessageName, value);
-  }
-  return values as Message<N>;
+  const { fields, recordOf, valuesOf } = layoutOf(message);
+  const given = valuesOf(record as Values) as (PlainJson | undefined)[];
+  const values = fields.map(({ place, type, kind, isList, zero }) => {
+    const value = given[place];
+    if (value === undefined) return zero;
+    if (kind !== "message") return value;
+    const inner = (item: PlainJson): unknown => messageOf(type as MessageName, item);
+    return isList ? (value as readonly PlainJson[]).map(inner) : inner(value);
+  });
+  return recordOf(values) as Message<N>;
 }

@@ -6,6 +6,7 @@
  * proto3, a field that is absent has its zero value, so a record always has all fields.
  */
 import type { Bytes } from "./bytes.ts";
+import { accessOf, type RecordAccess } from "./record-access.ts";
 
 /** A 64-bit integer that names something, in decimal: numbers of JavaScript are too short for it. "0": none. */
 export type Id = string;
@@ -301,7 +302,11 @@ export type Field = {
   readonly zero: unknown;
 };
 
-export type Layout = { readonly fields: readonly Field[]; readonly byNumber: readonly (Field | undefined)[] };
+export type Layout = RecordAccess & {
+  readonly fields: readonly Field[];
+  readonly byNumber: readonly (Field | undefined)[];
+  readonly zeros: readonly unknown[];
+};
 
 const ZEROS: Scalars = { bytes: "", string: "", int64: 0, id: "0", bool: false };
 
@@ -310,7 +315,8 @@ const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
     const fields = Object.entries(table).map(fieldOf);
     const byNumber: Field[] = [];
     for (const field of fields) byNumber[field.number] = field;
-    return [message, { fields, byNumber }];
+    const { recordOf, valuesOf } = accessOf(Object.keys(table));
+    return [message, { fields, byNumber, zeros: fields.map(({ zero }) => zero), recordOf, valuesOf }];
   }),
 );
 
@@ -341,9 +347,8 @@ export function isEnum(type: string): type is EnumName {
 
 /** A message with these fields; the others have their zero value. */
 export function make<N extends MessageName>(message: N, fields?: Partial<Message<N>>): Message<N> {
-  const values: { [field: string]: unknown } = {};
-  for (const { name, zero } of fieldsOf(message)) values[name] = zero;
-  return Object.assign(values, fields) as Message<N>;
+  const { recordOf, zeros } = layoutOf(message);
+  return Object.assign(recordOf(zeros), fields) as Message<N>;
 }
 
 /** As the store makes it: who the member is, the handler adds. */

@@ -6,9 +6,8 @@
  */
 import { arrayOfBytes, type Bytes, bytesOfArray, bytesOfText, textOfBytes } from "./bytes.ts";
 import { ENUMS, type EnumName, type Field, type Layout, layoutOf, type Message, type MessageName } from "./messages.ts";
+import type { Values } from "./record-access.ts";
 import { LENGTH, VARINT, varint, varint64, WireReader } from "./wire.ts";
-
-type Values = { [field: string]: unknown };
 
 export function encodeBytes<N extends MessageName>(message: N, record: Message<N>): Bytes {
   return writeMessage(layoutOf(message), record);
@@ -30,10 +29,11 @@ export function decode<N extends MessageName>(message: N, bytes: Uint8Array): Me
 }
 
 /** Zero values are left out, and a list of numbers is packed into one field. */
-function writeMessage({ fields }: Layout, values: Values): Bytes {
+function writeMessage({ fields, valuesOf }: Layout, record: Values): Bytes {
+  const values = valuesOf(record);
   let bytes = "";
   for (const field of fields) {
-    const value = values[field.name];
+    const value = values[field.place];
     if (value === field.zero) continue;
     if (!field.isList) bytes += tagged(field, hasLength(field), writeValue(field, value));
     else if (hasLength(field))
@@ -72,9 +72,8 @@ function writeValue({ kind, type }: Field, value: unknown): Bytes {
   }
 }
 
-function readMessage(reader: WireReader, { fields, byNumber }: Layout): Values {
-  // By place first: to store under a name that varies is slow, and so is done once for each field.
-  const found = fields.map(({ zero }) => zero);
+function readMessage(reader: WireReader, { byNumber, zeros, recordOf }: Layout): Values {
+  const found = zeros.slice();
   while (reader.hasMore) {
     const tag = Number(reader.integer("a field's tag"));
     const wire = tag % 8;
@@ -87,9 +86,7 @@ function readMessage(reader: WireReader, { fields, byNumber }: Layout): Values {
       readItems(reader, field, wire, found[field.place] as unknown[]);
     }
   }
-  const values: Values = {};
-  for (const { name, place } of fields) values[name] = found[place];
-  return values;
+  return recordOf(found);
 }
 
 function readItems(reader: WireReader, field: Field, wire: number, items: unknown[]): void {
