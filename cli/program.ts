@@ -23,6 +23,7 @@ export async function main(words: readonly string[]): Promise<number> {
   const listed = ({ summary }: Command): string | false => !isOverview && summary;
   const parser = yargs([...known])
     .scriptName("seedbed")
+    .locale("en")
     .parserConfiguration({
       "parse-numbers": false,
       "parse-positional-numbers": false,

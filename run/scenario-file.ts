@@ -7,17 +7,16 @@ import { loadedIn } from "../runtime/caller.ts";
 const OWN = /^scenario(-file)?\.[jt]s$/;
 const HERE = path.dirname(fileURLToPath(import.meta.url));
 
-const files: WeakMap<object, string> = new WeakMap();
+/** The stack is read only on demand, because that loads source maps. */
+const origins: WeakMap<object, Error> = new WeakMap();
 
 /** To be called by `scenario`. The first definition counts: what loads a file checks its scenarios once more. */
 export function rememberPlace(definition: object): void {
-  if (files.has(definition)) return;
-  const isOwn = (file: string): boolean => path.dirname(file) === HERE && OWN.test(path.basename(file));
-  const file = loadedIn(new Error("where").stack ?? "", isOwn);
-  if (file !== null) files.set(definition, file);
+  if (!origins.has(definition)) origins.set(definition, new Error("where"));
 }
 
 /** The file that called `scenario`; null for a record that did not come from there. */
 export function fileOf(definition: object): string | null {
-  return files.get(definition) ?? null;
+  const isOwn = (file: string): boolean => path.dirname(file) === HERE && OWN.test(path.basename(file));
+  return loadedIn(origins.get(definition)?.stack ?? "", isOwn);
 }

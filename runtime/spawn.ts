@@ -38,10 +38,9 @@ export function isLongLived({ runs, scenarios, runners, timeLimitMs = LONG_MS_MI
 }
 
 export function spawnRunner(options: SpawnOptions): ChildProcess {
-  const entry = fileURLToPath(options.entry);
-  const isTypeScript = entry.endsWith(".ts");
   const boot = fileURLToPath(new URL("./boot.mjs", import.meta.url));
-  return fork(isTypeScript ? boot : entry, isTypeScript ? [options.entry.href] : [], {
+  const isOwn = /\.[jt]s$/.test(options.entry.pathname);
+  return fork(isOwn ? boot : fileURLToPath(options.entry), isOwn ? [options.entry.href] : [], {
     execArgv: [...engineFlags(options)],
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
     ...(options.env === undefined ? {} : { env: { ...process.env, ...options.env } }),

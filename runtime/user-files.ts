@@ -5,6 +5,8 @@
  * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx at the first such
  * file only.
  */
+import Module from "node:module";
+import { fileURLToPath } from "node:url";
 import { builtUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
 import { registerHooks } from "./loader/hooks.mjs";
@@ -30,4 +32,13 @@ async function prepare(): Promise<void> {
   for (const [specifier, folder] of Object.entries(ENTRY_POINTS))
     faces[specifier] = builtUrl(new URL(`../${folder}/index.${extension}`, import.meta.url).href);
   await registerHooks(new URL("./loader/self.mjs", import.meta.url), faces);
+  if (isBuilt()) redirectRequire(faces);
+}
+
+/** Before Node 22.15, `require` passes no loader hook, and would load a second, unbundled copy of the tool. */
+function redirectRequire(faces: Record<string, string>): void {
+  const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
+  const resolve = loader._resolveFilename.bind(loader);
+  loader._resolveFilename = (request, ...rest) =>
+    Object.hasOwn(faces, request) ? fileURLToPath(faces[request]!) : resolve(request, ...rest);
 }

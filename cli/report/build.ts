@@ -4,22 +4,53 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { transform } from "esbuild";
+import { shippedEntries } from "../../runtime/loader/build.mjs";
+import { bundle } from "../../runtime/loader/bundle.mjs";
 import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
+import { toolRoot } from "../../runtime/version.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 
-const [dist] = process.argv.slice(2);
+const dist = fs.realpathSync(process.argv[2]!);
 const write = (file: string, value: unknown): void =>
-  fs.writeFileSync(path.join(dist!, "cli", "report", file), JSON.stringify(value));
+  fs.writeFileSync(path.join(dist, "cli", "report", file), JSON.stringify(value));
 write("html/page.json", await buildBundle());
 write("list-parts.json", collectParts());
 
-// As the build that sources are started from (runtime/loader/build.mjs).
-for (const name of fs.readdirSync(dist!, { recursive: true, encoding: "utf8" })) {
-  const file = path.join(dist!, name);
-  if (!name.endsWith(".js")) continue;
+const scripts = fs.readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".js"));
+await Promise.all(scripts.map((name) => quicken(path.join(dist, name))));
+await bundleCommand();
+
+/** As in a bundle: guests and programs that import the package load the unbundled files. */
+async function quicken(file: string): Promise<void> {
   const text = fs.readFileSync(file, "utf8");
-  if (!text.includes("...")) continue;
+  if (!text.includes("...")) return;
   fs.writeFileSync(file, (await transform(text, { supported: SUPPORTED })).code);
   quickenSpreads(file);
+}
+
+/** The command line and its workers run from dist/bundle. */
+async function bundleCommand(): Promise<void> {
+  const main = path.join(dist, "cli", "main.js");
+  fs.renameSync(main, path.join(dist, "cli", "start.js"));
+  const lines = [
+    "#!/usr/bin/env node",
+    'import { shippedOf } from "../runtime/loader/build.mjs";',
+    'await import(shippedOf(new URL("start.js", import.meta.url).href));',
+  ];
+  fs.writeFileSync(main, `${lines.join("\n")}\n`);
+  const outdir = path.join(dist, "bundle");
+  const inputs = await bundle({ root: dist, entries: shippedEntries(toolRoot()), outdir, isShipped: true });
+  const packages = new Set(inputs.flatMap((name) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(name) ?? []));
+  const licences = [...packages].sort().map((folder) => licenceOf(path.resolve(dist, folder)));
+  fs.writeFileSync(path.join(outdir, "LICENSES.txt"), licences.join("\n\n"));
+}
+
+/** A package without a licence file has the text at the end of its README. */
+function licenceOf(folder: string): string {
+  const name = fs.readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+  const text = fs.readFileSync(path.join(folder, name ?? "README.md"), "utf8");
+  const licence = name === undefined ? /^licen[cs]e\b.*/ims.exec(text)?.[0] : text;
+  if (licence === undefined) throw new Error(`${folder} is bundled, but its licence was not found`);
+  return `# ${path.basename(folder)}\n\n${licence}`;
 }

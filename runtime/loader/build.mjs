@@ -1,13 +1,12 @@
-// The tool's own TypeScript, built by esbuild into a few files when it is first started and kept until a source changes: tsx, which
-// compiles file by file through a loader, takes four times as long to start a runner.
+// Starts the tool from a bundle (bundle.mjs), which loads several times faster than its modules one by one. The package ships one.
+// The sources are bundled when they are first started, and the bundle is kept until a source changes.
 //
-// Every file keeps the import.meta.url that it has as a source, and source maps lead stacks back: to the code it looks as if the
-// sources ran. What lies outside of the tool, such as scenarios of users, still goes through tsx.
+// What lies outside of the tool, such as scenarios of users, goes through tsx.
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { pathToFileURL } from "node:url";
-import { overlaidText, overlayFolder } from "./overlay.mjs";
-import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { overlayFolder } from "./overlay.mjs";
+import { mapStacks } from "./stacks.mjs";
 
 /** What is started most often; one build for all of them. */
 const STARTED = ["cli/main.ts", "campaign/runner.ts", "campaign/coverage/runner.ts", "tla/runner/worker.ts"];
@@ -15,7 +14,8 @@ const STARTED = ["cli/main.ts", "campaign/runner.ts", "campaign/coverage/runner.
 const CLOCK_MS = 10;
 /** Builds that nothing used for a day are removed: until then a campaign may still load parts of one. */
 const KEPT_MS = 24 * 3600 * 1000;
-const META = /\bimport\.meta\.(url|dirname|filename)\b/g;
+/** The entries of the package's bundle, apart from what it exports. Coverage and mutation need the unbundled files. */
+const SHIPPED = ["cli/start.js", "campaign/runner.js"];
 
 /** The source files of this process that others must share, by URL, with the URL of their built form. */
 const built = new Map();
@@ -38,16 +38,47 @@ export async function buildOf(entry) {
   const root = rootOf(entry);
   if (root === null) return null;
   const name = path.relative(root, entry);
-  const names = [...new Set([...STARTED, ...facesOf(root), name])].filter((each) => fs.existsSync(path.join(root, each)));
+  const faces = facesOf(root).map((face) => face.replace(/js$/, "ts"));
+  const entries = entriesOf([...STARTED, ...faces, name].filter((each) => fs.existsSync(path.join(root, each))));
   const folder = path.join(placeOf(root), STARTED.includes(name) ? "tool" : name.replace(/\W+/g, "-"));
   try {
-    const outputs = readKept(folder, root) ?? (await build(folder, root, names));
-    for (const each of names) built.set(urlOf(root, each), urlOf(outputs, each.replace(/\.m?[jt]s$/, ".js")));
+    use(root, entries, readKept(folder, root) ?? (await build(folder, root, entries)));
     return built.get(urlOf(root, name)) ?? null;
   } catch {
     // tsx reports what is wrong with a source.
     return null;
   }
+}
+
+/** What a process of the package imports to run the compiled file with the URL `entry`. */
+export function shippedOf(entry) {
+  const dist = fileURLToPath(new URL("../..", import.meta.url));
+  if (overlayFolder() !== null || !SHIPPED.some((name) => urlOf(dist, name) === entry)) return entry;
+  use(dist, shippedEntries(path.dirname(dist)), path.join(dist, "bundle"));
+  return builtUrl(entry);
+}
+
+/** The entries of the package's bundle, relative to dist/. `root` has the package.json. */
+export function shippedEntries(root) {
+  return entriesOf([...SHIPPED, ...facesOf(root)]);
+}
+
+/** Files by their names in a bundle, which has no subfolders. */
+function entriesOf(files) {
+  return Object.fromEntries(files.map((file) => [file.replace(/\.m?[jt]s$/, "").replace(/\W+/g, "-"), file]));
+}
+
+/** The import.meta of a bundled module, whose URL may be relative to this file. */
+export function metaOf(relative) {
+  const url = new URL(relative, import.meta.url).href;
+  const filename = fileURLToPath(url);
+  return { url, filename, dirname: path.dirname(filename) };
+}
+
+function use(root, entries, outputs) {
+  for (const [name, file] of Object.entries(entries)) built.set(urlOf(root, file), urlOf(outputs, `${name}.js`));
+  // Node names a module by its real path.
+  mapStacks(fs.realpathSync(outputs));
 }
 
 function urlOf(folder, name) {
@@ -63,11 +94,11 @@ function rootOf(entry) {
   }
 }
 
-/** The sources of what the package exports. */
+/** What the package exports, relative to dist/. */
 function facesOf(root) {
   const { exports } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"));
   const compiled = Object.values(exports).flatMap((face) => (typeof face === "string" ? [] : [face.default]));
-  return compiled.map((file) => file.replace(/^\.\/dist\//, "").replace(/js$/, "ts"));
+  return compiled.map((file) => file.replace(/^\.\/dist\//, ""));
 }
 
 /** A mutant borrows the packages of the tool, and what is built of it must go when it goes. */
@@ -100,52 +131,18 @@ function stampOf(file) {
   return stat === undefined ? "" : `${stat.size} ${stat.mtimeMs} ${stat.ctimeMs}`;
 }
 
-async function build(folder, root, names) {
-  const esbuild = await import("esbuild");
+async function build(folder, root, entries) {
+  const { bundle } = await import("./bundle.mjs");
   const startMs = Date.now();
   const outputs = `${startMs.toString(36)}-${process.pid}`;
-  const { metafile } = await esbuild.build({
-    absWorkingDir: root,
-    entryPoints: names,
-    outbase: ".",
-    outdir: path.join(folder, outputs),
-    bundle: true,
-    splitting: true,
-    format: "esm",
-    platform: "node",
-    target: "node20",
-    packages: "external",
-    // The package promises bundlers of users that its files have no side effects; entries of ours have.
-    ignoreAnnotations: true,
-    sourcemap: "linked",
-    sourcesContent: false,
-    metafile: true,
-    logLevel: "silent",
-    supported: SUPPORTED,
-    plugins: [placed],
-  });
-  await esbuild.stop();
-  for (const name of Object.keys(metafile.outputs)) if (name.endsWith(".js")) quickenSpreads(path.join(root, name));
-  keep(folder, root, { outputs, startMs, sources: Object.keys(metafile.inputs) });
+  const sources = await bundle({ root, entries, outdir: path.join(folder, outputs), isShipped: false });
+  keep(folder, root, { outputs, startMs, sources });
   return path.join(folder, outputs);
 }
 
-/** Gives each file the place of its source; this file stays outside, as it knows what the process started from. */
-const placed = {
-  name: "placed",
-  setup({ onLoad, onResolve }) {
-    onResolve({ filter: /\/build\.mjs$/ }, () => ({ path: import.meta.url, external: true }));
-    onLoad({ filter: /\.m?ts$|\.mjs$/ }, async ({ path: file }) => {
-      const values = { url: pathToFileURL(file).href, dirname: path.dirname(file), filename: file };
-      const text = overlaidText(file) ?? await fs.promises.readFile(file, "utf8");
-      return { contents: text.replace(META, (_all, name) => JSON.stringify(values[name])), loader: file.endsWith("ts") ? "ts" : "js" };
-    });
-  },
-};
-
 /** Not kept if a source was written while it was built: nobody knows which form was read. */
 function keep(folder, root, { outputs, startMs, sources }) {
-  const own = ["build.mjs", "spreads.mjs"].map((name) => path.join("runtime", "loader", name));
+  const own = ["build.mjs", "bundle.mjs", "spreads.mjs"].map((name) => path.join("runtime", "loader", name));
   const files = [...sources, ...own];
   const isSettled = (name) => fs.statSync(path.join(root, name)).ctimeMs < startMs - CLOCK_MS;
   if (overlayFolder() !== null || files.every(isSettled)) {

@@ -37,17 +37,21 @@ it("makes the objects that the language makes, and in one call", async () => {
   }
 });
 
+const BUNDLED_FOLDERS = ["zod/v4/core", "zod/v4/classic", "yargs/build", "chalk/source"].map(
+  (folder) => `node_modules/${folder}`,
+);
+
 it("finds no accessor in a literal with a spread, which it would turn into a value", async () => {
   const root = path.join(import.meta.dirname, "../..");
   const accessor = /^\s*(?:get|set) [\w#]+\(/m;
   expect(accessorsAfterSpread(await lowered("const a = { ...b, c: { d }, get e() { return 1; } };"))).toHaveLength(1);
   expect(accessorsAfterSpread(await lowered("const a = { ...b, c: { get d() { return 1; } } };"))).toEqual([]);
   const found: string[] = [];
-  for (const folder of SOURCE_FOLDERS) {
+  for (const folder of [...SOURCE_FOLDERS, ...BUNDLED_FOLDERS]) {
     for (const name of fs.readdirSync(path.join(root, folder), { recursive: true, encoding: "utf8" })) {
-      if (!name.endsWith(".ts") || name.endsWith(".test.ts")) continue;
+      if (!name.endsWith(BUNDLED_FOLDERS.includes(folder) ? ".js" : ".ts") || name.endsWith(".test.ts")) continue;
       const text = fs.readFileSync(path.join(root, folder, name), "utf8");
-      if (!accessor.test(text) || !text.includes("{ ...")) continue;
+      if (!accessor.test(text) || !text.includes("...")) continue;
       found.push(...accessorsAfterSpread(await lowered(text)).map((literal) => `${folder}/${name}: ${literal}`));
     }
   }

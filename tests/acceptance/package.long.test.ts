@@ -71,6 +71,7 @@ test("the package holds what runs, and no tests or sources", () => {
       "docs/samples/register-ok.edn",
       "dist/cli/main.js",
       "dist/campaign/runner.js",
+      "dist/bundle/LICENSES.txt",
       "dist/runtime/loader/self.mjs",
       "tla/specs/raft/RaftTrace.tla",
     ]),
@@ -93,6 +94,19 @@ test("every entry point has its types", () => {
   };
   const faces = Object.entries(exports).filter(([, target]) => typeof target !== "string");
   for (const [, target] of faces) expect(files).toContain((target as { types: string }).types.replace("./", ""));
+});
+
+test("a user's file gets one copy of the bundled tool, whose stack traces name the compiled files", () => {
+  project.write({
+    "probe.mjs": `import { createRequire } from "node:module";
+      import { scenario } from "seedbed";
+      console.log("same:", createRequire(import.meta.url)("seedbed").scenario === scenario);
+      try { scenario({}); } catch (error) { console.log(error.stack); }`,
+  });
+  const { said } = seedbed("run", "probe.mjs");
+  expect(said).toContain("same: true");
+  const [, file, line] = /at scenario \((.*\/dist\/run\/scenario\.js):(\d+):\d+\)/.exec(said)!;
+  expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain("requireScenario(");
 });
 
 test("a built-in scenario holds", () => FEATURES.campaign(project));

@@ -50,6 +50,11 @@ test("a server that cannot start says why in one line, and changes nothing on di
   await store.start();
 });
 
+function sourcesOf(chunk: string): string[] {
+  const { sources } = JSON.parse(fs.readFileSync(new URL(`${chunk}.map`), "utf8")) as { sources: string[] };
+  return sources.map((source) => new URL(source, chunk).href);
+}
+
 test("a server loads neither the simulator nor tsx", async () => {
   const [[node], coverage] = [await Node.plan("balancer", 1), temporaryFolder()];
   await node.start([], { NODE_V8_COVERAGE: coverage });
@@ -57,7 +62,8 @@ test("a server loads neither the simulator nor tsx", async () => {
   const loaded = fs
     .readdirSync(coverage)
     .flatMap((name) => JSON.parse(fs.readFileSync(path.join(coverage, name), "utf8")).result)
-    .map(({ url }) => url as string);
+    .map(({ url }) => url as string)
+    .flatMap((url) => (url.includes("/dist/bundle/") ? sourcesOf(url) : url));
   expect(loaded.filter((url) => /\/tsx\/|\/dist\/(sim|run|scenarios|campaign|checkers)\//.test(url))).toEqual([
     expect.stringMatching(/dist\/sim\/host\.js$/),
   ]);

@@ -1,0 +1,35 @@
+// Maps the frames of a bundle to the files that it was made of. Node's own support would read every source map at start-up;
+// this reads one when a stack trace needs it.
+import fs from "node:fs";
+import { SourceMap } from "node:module";
+import * as path from "node:path";
+import { pathToFileURL } from "node:url";
+
+// A stack may be read inside a simulated host, where the file system is guarded.
+const { readFileSync } = fs;
+
+export function mapStacks(folder) {
+  const prefix = `${pathToFileURL(folder).href}/`;
+  const maps = new Map();
+  const placeOf = (name, line, column) => {
+    if (!maps.has(name)) maps.set(name, readMap(path.join(folder, `${name}.map`)));
+    const { originalSource, originalLine, originalColumn } = maps.get(name)?.findEntry(line - 1, column - 1) ?? {};
+    if (originalSource === undefined) return `${prefix}${name}:${line}:${column}`;
+    return `${path.join(folder, decodeURIComponent(originalSource))}:${originalLine + 1}:${originalColumn + 1}`;
+  };
+  const frame = new RegExp(`${prefix.replace(/[^\w/]/g, "\\$&")}([\\w-]+\\.js):(\\d+):(\\d+)`, "g");
+  const format = Error.prepareStackTrace;
+  Error.prepareStackTrace = (error, sites) => {
+    const stack = format(error, sites);
+    return typeof stack === "string" ? stack.replace(frame, (_all, ...place) => placeOf(...place)) : stack;
+  };
+}
+
+/** Null if the map is gone, as after an upgrade under a running server. */
+function readMap(file) {
+  try {
+    return new SourceMap(JSON.parse(readFileSync(file, "utf8")));
+  } catch {
+    return null;
+  }
+}
