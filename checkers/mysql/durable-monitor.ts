@@ -1,6 +1,6 @@
 /** At all times, a shard's primary has each acknowledged write or a later one, unless a failover reported its loss. */
 import type { Monitor, Violation } from "../monitor.ts";
-import { contains, type Fleet } from "./fleet.ts";
+import { contains, endOf, type Fleet } from "./fleet.ts";
 import type { MysqlRecords, PoolRecord } from "./record.ts";
 
 type Write = { readonly value: string; readonly sequence: number };
@@ -43,7 +43,7 @@ export class DurableMonitor implements Monitor<MysqlRecords> {
         timeUs,
       ),
     "mysql.stored": (_, { timeUs }) => {
-      for (const pool of this.#fleet.losing) this.#giveUp(pool);
+      for (const pool of this.#fleet.losing) this.#giveUp(pool, timeUs);
       for (const pool of this.#fleet.serving()) this.#check(pool, timeUs);
     },
   };
@@ -56,8 +56,13 @@ export class DurableMonitor implements Monitor<MysqlRecords> {
     return this.#order.get(value) ?? 0;
   }
 
-  #giveUp({ range, loss }: PoolRecord): void {
+  #giveUp({ range, loss, primary }: PoolRecord, timeUs: number): void {
     const after = loss?.after[0]?.sequence ?? 0;
+    const end = endOf(this.#fleet.servers.get(primary)!);
+    if (after < end) {
+      const message = `A failover gave up the writes after transaction ${after}, but ${primary} has ${end}.`;
+      this.violations.push({ message, host: primary, timeUs });
+    }
     for (const [id, writes] of this.#acknowledged) {
       if (!contains(range, id)) continue;
       const kept = writes.filter(({ sequence }) => sequence <= after);

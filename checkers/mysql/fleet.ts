@@ -11,11 +11,16 @@ export function endOf({ start, log }: ServerRecord): number {
   return start + log.length;
 }
 
+function serversOf({ pools, spares, retired }: TopologyRecord): string[] {
+  const members = pools.flatMap(({ primary, replicas }) => [primary, ...replicas.map(({ server }) => server)]);
+  return [...members, ...spares, ...retired];
+}
+
 export class Fleet implements Monitor<MysqlRecords> {
   readonly name = "mysql.one-primary";
   readonly violations: Violation[] = [];
   readonly servers: Map<string, ServerRecord> = new Map();
-  topology: TopologyRecord = { version: 0, pools: [], operations: [] };
+  topology: TopologyRecord = { version: 0, pools: [], spares: [], retired: [], operations: [] };
   /**
    * Primaries that a failover has replaced without reaching them, until they rejoin. True if it reported a loss.
    * Otherwise they may stay open, but must acknowledge nothing that their successor lacks.
@@ -77,6 +82,11 @@ export class Fleet implements Monitor<MysqlRecords> {
       else if (JSON.stringify(pool.loss) !== JSON.stringify(before.loss))
         this.violations.push({ message: `${pool.name} may have lost writes, which nobody accepted.`, timeUs });
     }
+    const gone = this.topology.operations.flatMap(({ request }) => (request.isGone ? request.server! : []));
+    const listed = [...serversOf(topology), ...gone];
+    const forgotten = serversOf(this.topology).find((server) => !listed.includes(server));
+    if (forgotten !== undefined)
+      this.violations.push({ message: `${forgotten} has left the topology, but was not declared gone.`, timeUs });
     this.topology = topology;
     this.losing = losing;
   }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Monitor } from "../monitor.ts";
 import { DurableMonitor } from "./durable-monitor.ts";
 import { Fleet } from "./fleet.ts";
-import type { MysqlRecords } from "./record.ts";
+import type { MysqlRecords, TopologyRecord } from "./record.ts";
 import { ReplicaMonitor } from "./replica-monitor.ts";
 import { ReportMonitor } from "./report-monitor.ts";
 import { RoutingMonitor } from "./routing-monitor.ts";
@@ -32,7 +32,19 @@ function stored(primary: string, other: string, state: string, acceptsLoss = fal
   const replicas = [{ server: other, role: "standby", state }];
   const pool = { name: "a", range: { min: 0, max: null }, state: "serving", parent: null, primary, replicas, loss };
   const operations = [{ request: { kind: "failover", pool: "a", acceptsLoss }, pools: ["a"], choice: { doubts: [] } }];
-  return ["mysql.stored", "store", { version: 1, pools: [pool], operations }];
+  return ["mysql.stored", "store", { version: 1, pools: [pool], spares: [], retired: [], operations }];
+}
+
+/** The first topology with other fields. */
+function changed(fields: object, ofPool: object = {}): Step {
+  const topology = stored("p", "r", "attached")[2] as TopologyRecord;
+  return ["mysql.stored", "store", { ...topology, pools: [{ ...topology.pools[0], ...ofPool }], ...fields }];
+}
+
+function removing(isGone: boolean, retired: string[]): Step[] {
+  const request = { kind: "remove", pool: "a", server: "r", isGone };
+  const begun = changed({ operations: [{ request, pools: ["a"], choice: null }] });
+  return [begun, changed({ retired }, { replicas: [] }), ["mysql.reported", "m", { request }]];
 }
 
 function published(max: number | null, writer: string, reader: string): Step {
@@ -56,6 +68,10 @@ test.each<[string, Step[], string[]]>([
   ],
   ["an accepted loss", [stored("r", "p", "detached", true, LOSS)], []],
   ["a true configuration", [published(null, "p", "p")], []],
+  ["a retired replica", removing(false, ["r"]), []],
+  ["a replica that is gone", removing(true, []), []],
+  ["a forgotten replica", removing(false, []), ["mysql.one-primary", "mysql.reports"]],
+  ["too great a loss", [server("r", true, "x"), stored("r", "p", "detached", true, LOSS)], ["mysql.durable"]],
   ["a silent loss", [stored("r", "p", "detached", true)], ["mysql.durable"]],
   ["a loss that nobody accepted", [stored("r", "p", "detached", false, LOSS)], ["mysql.one-primary", "mysql.durable"]],
   ["a writable replica", [server("r", false)], ["mysql.one-primary"]],

@@ -34,11 +34,17 @@ export type RequestRecord = {
   readonly pool?: string;
   readonly to?: string | null;
   readonly acceptsLoss?: boolean;
+  readonly server?: string;
+  readonly role?: string;
+  readonly isGone?: boolean;
+  readonly min?: number;
 };
 
 export type TopologyRecord = {
   readonly version: number;
   readonly pools: readonly PoolRecord[];
+  readonly spares: readonly string[];
+  readonly retired: readonly string[];
   readonly operations: readonly {
     readonly request: RequestRecord;
     /** The pools that it holds. An unfinished cutover or split may have released the one that its request names. */

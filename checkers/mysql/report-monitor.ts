@@ -1,6 +1,6 @@
-/** What a manager reports at the end of a promotion, a failover or a step of a split is what it has stored. */
+/** A request that a manager reports as done has had its effect, and the report has the stored primary and loss. */
 import type { Monitor, Violation } from "../monitor.ts";
-import type { MysqlRecords, TopologyRecord } from "./record.ts";
+import type { MysqlRecords, RequestRecord, TopologyRecord } from "./record.ts";
 
 /** The state in which each step of a split leaves the children. */
 const CHILD_STATES: ReadonlyMap<string, string> = new Map([
@@ -9,34 +9,49 @@ const CHILD_STATES: ReadonlyMap<string, string> = new Map([
   ["split-writes", "serving"],
 ]);
 
+/** Whether the topology shows the request's effect. */
+function isDone(request: RequestRecord, { pools, spares, retired }: TopologyRecord): boolean {
+  const { kind, server = "" } = request;
+  const pool = pools.find(({ name }) => name === request.pool);
+  const attached = pool?.replicas.filter(({ state }) => state === "attached") ?? [];
+  if (kind === "clone") return attached.some(({ role }) => role === request.role);
+  if (kind === "rejoin") return attached.some((one) => one.server === server);
+  if (kind === "remove") return request.isGone === true || retired.includes(server);
+  if (kind === "add-spare") return spares.includes(server) && !retired.includes(server);
+  if (kind === "cutover") return pools.some(({ state, range }) => state === "serving" && range.min === request.min);
+  if (kind === "split-cleanup") return pool === undefined && pools.every(({ parent }) => parent !== request.pool);
+  const childState = CHILD_STATES.get(kind);
+  return childState === undefined || pools.some(({ parent, state }) => parent === request.pool && state === childState);
+}
+
 export class ReportMonitor implements Monitor<MysqlRecords> {
   readonly name = "mysql.reports";
   readonly violations: Violation[] = [];
   /** The request, the primary and the loss of each operation that has chosen a primary, as JSON. */
   readonly #outcomes = new Set<string>();
-  /** Each parent with each state that its children have had. */
-  readonly #childStates = new Set<string>();
+  /** The requests, as JSON, whose effect was stored while they ran or as they ended. */
+  readonly #done = new Set<string>();
   #last: TopologyRecord | null = null;
 
   readonly listens: Monitor<MysqlRecords>["listens"] = {
     "mysql.stored": (topology) => {
       for (const { request, choice } of this.#last?.operations ?? []) {
+        if (isDone(request, topology)) this.#done.add(JSON.stringify(request));
         const pool = topology.pools.find(({ name }) => name === request.pool);
         if (pool === undefined || choice === null) continue;
         this.#outcomes.add(
           JSON.stringify([request.kind, pool.name, pool.primary, choice.doubts.length > 0 ? pool.loss : null]),
         );
       }
-      for (const { parent, state } of topology.pools) if (parent !== null) this.#childStates.add(`${parent} ${state}`);
       this.#last = topology;
     },
     "mysql.reported": ({ request, primary, loss }, { host, timeUs }) => {
-      const state = CHILD_STATES.get(request.kind);
-      if (state !== undefined && !this.#childStates.has(`${request.pool} ${state}`)) {
-        const message = `${request.kind} of ${request.pool} was reported, but no child has had the state "${state}".`;
-        this.violations.push({ message, host, timeUs });
+      if (!["promote", "failover", "reopen"].includes(request.kind)) {
+        const text = JSON.stringify(request);
+        if (!this.#done.has(text))
+          this.violations.push({ message: `${text} was reported as done, but has had no effect.`, host, timeUs });
+        return;
       }
-      if (!["promote", "failover", "reopen"].includes(request.kind)) return;
       const isStored = this.#outcomes.has(JSON.stringify([request.kind, request.pool, primary, loss]));
       if (isStored && (request.to ?? primary) === primary) return;
       const message = `${request.kind} of ${request.pool} reported ${primary} and the loss ${JSON.stringify(loss)}.`;

@@ -15,6 +15,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./mysql.ts")).mysqlLossy,
   },
   {
+    name: "mysql-calm",
+    title: "the MySQL manager without faults: every request must finish or be refused",
+    default: false,
+    load: async () => (await import("./mysql.ts")).mysqlCalm,
+  },
+  {
     name: "mysql-failover",
     title: "the MySQL manager replaces a dead or isolated primary without loss",
     default: true,

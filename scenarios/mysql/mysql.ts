@@ -4,6 +4,7 @@ import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { mysqlServer, storeServer } from "../../systems/mysql/index.ts";
 import { floorsOf } from "../floors.ts";
+import { calmConsole } from "./calm.ts";
 import { listed } from "./index.ts";
 import { operatorOf } from "./operator.ts";
 import { drawPlan, failoverPlan, KINDS, POINTS } from "./plans.ts";
@@ -59,6 +60,30 @@ export const mysqlLossy: Scenario = scenario({
   plan: drawPlan,
   watch: watchMysql,
   checks: [],
+});
+
+export const mysqlCalm: Scenario = scenario({
+  ...listed("mysql-calm"),
+  ...SHARED,
+  nodeNames: [STORE, ...SERVERS],
+  settings: {
+    ...MYSQL_SETTINGS,
+    isSemiSync: { ...MYSQL_SETTINGS.isSemiSync, truePerMillion: 700_000 },
+    lagUsMax: { ...MYSQL_SETTINGS.lagUsMax, of: [0, 20_000] },
+    isSteady: { kind: "boolean", truePerMillion: 1_000_000, about: "every message takes exactly latencyUs" },
+  },
+  client: (host, context) => {
+    const application = clientOf(host);
+    const operator = host.name === context.clients[0] ? calmConsole(host, context) : application;
+    return { invoke: (operation) => (operation.f === "request" ? operator : application).invoke(operation) };
+  },
+  operations: (random, context) => [
+    ...Array.from({ length: 40 }, () => ({ process: 0, afterUs: random.below(40_000), f: "request", value: null })),
+    ...writesOf(random, context),
+  ],
+  faults: { kinds: [] },
+  watch: watchMysql,
+  checks: [lastWrite],
 });
 
 export const mysqlFailover: Scenario = scenario({

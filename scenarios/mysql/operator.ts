@@ -43,7 +43,7 @@ function deskOf(host: Host, context: MysqlContext): Desk {
 }
 
 /** Null after a failure that the manager declares. */
-function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
+export function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
   return work.catch((error) => {
     const isDeclared =
       error instanceof mysql.ServerError || (error instanceof mysql.ManagerError && error.code !== "corrupt");
@@ -74,14 +74,17 @@ async function failOver(desk: Desk, pool: string): Promise<void> {
     await run(desk, { kind: "failover", pool, acceptsLoss: true });
 }
 
-function splitRequestOf({ pools }: mysql.Topology, { name, range }: mysql.Pool): mysql.Request {
+/** The next step of the split that has begun, if there is one. */
+export function splitStepOf({ pools }: mysql.Topology): mysql.Request | null {
   const child = pools.find(({ parent }) => parent !== null);
-  if (child === undefined) {
-    const children = [0, 1].map((half) => ({ name: `${name}${half}`, min: range.min + 7 * half }));
-    return { kind: "split", pool: name, children, replicas: 1 };
-  }
+  if (child === undefined) return null;
   const kind = child.state === "copied" ? "split-reads" : child.state === "reads" ? "split-writes" : "split-cleanup";
   return { kind, pool: child.parent! };
+}
+
+function splitOf({ name, range }: mysql.Pool): mysql.Request {
+  const children = [0, 1].map((half) => ({ name: `${name}${half}`, min: range.min + 7 * half }));
+  return { kind: "split", pool: name, children, replicas: 1 };
 }
 
 async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
@@ -97,7 +100,7 @@ async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
   if (order === "rejoin") return run(desk, { kind: order, pool, server });
   if (order === "clone")
     return run(desk, { kind: order, pool, role: (["active", "standby", "backup"] as const)[pick % 3]! });
-  if (order === "split") return run(desk, splitRequestOf(topology, serving[0]!));
+  if (order === "split") return run(desk, splitStepOf(topology) ?? splitOf(serving[0]!));
   if (order === "replace") {
     const removal = await run(desk, { kind: "remove", pool, server, isGone: false });
     // No client has ever sent a write to a backup, so it can be used again at once.

@@ -4,7 +4,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import * as mysql from "../../systems/mysql/index.ts";
 import { openCalls } from "../../systems/mysql/model/calls.ts";
-import { type Console, ORDERS, type Order } from "./operator.ts";
+import { type Console, ORDERS, type Order, splitStepOf, tolerate } from "./operator.ts";
 import { CUTOVER_ID, IDS, MANAGERS, type MysqlContext, STORE } from "./settings.ts";
 
 const KEYS = [...Array.from({ length: IDS }, (_, id) => id), CUTOVER_ID, CUTOVER_ID + 1].map(String);
@@ -35,10 +35,19 @@ export function clientOf(host: Host): Client {
     }
     return { type: "fail", error: "no answer" };
   };
+  /** Takes one step, and fails until no split is left halfway. */
+  const finishSplit = async (): Promise<Outcome> => {
+    const step = splitStepOf(await manager.topology());
+    if (step === null) return { type: "ok" };
+    await manager.run(step);
+    return { type: "fail", error: "a split is unfinished" };
+  };
   return {
     invoke: async ({ f, key, value }): Promise<Outcome> => {
       if (f === "put") return put(Number(key), String(value));
       if (f === "get") return get(Number(key));
+      if (f === "finish-split")
+        return (await tolerate(host, finishSplit())) ?? { type: "fail", error: "a step failed" };
       const [at, pick] = value as readonly [string, number];
       return tell(at, "order", f as Order, pick).then(
         () => ({ type: "ok" }),
@@ -86,6 +95,8 @@ export function livenessOf(process: number): PlannedOperation[] {
   return [0, IDS - 1].map((id) => ({ process, afterUs: 0, f: "put", key: String(id), value: `${process}.live.${id}` }));
 }
 
+/** A split that has begun must be able to finish, and the reads then check its copies. */
 export function finalReads(): PlannedOperation[] {
-  return KEYS.map((key) => ({ process: 0, afterUs: 0, f: "get", key, value: null }));
+  const reads = KEYS.map((key) => ({ process: 0, afterUs: 0, f: "get", key, value: null }));
+  return [{ process: 0, afterUs: 0, f: "finish-split", value: null }, ...reads];
 }
