@@ -10,6 +10,7 @@ type Grant = Extract<LockRecords["txn.locker"], { kind: "granted" }>;
 /** `order` counts the grants and the requests to commit before this one. */
 export type Lock = Grant & {
   readonly order: number;
+  readonly grantedUs: number;
   /** The timestamp of its session's first snapshot after the grant. */
   nextSnapshot: number | null;
   hasOutlastedTenure: boolean;
@@ -49,8 +50,8 @@ export class ExclusionRules {
     this.#demand = demand;
   }
 
-  grant(grant: Grant): Lock {
-    return { ...grant, order: this.#order++, nextSnapshot: null, hasOutlastedTenure: false };
+  grant(grant: Grant, grantedUs: number): Lock {
+    return { ...grant, order: this.#order++, grantedUs, nextSnapshot: null, hasOutlastedTenure: false };
   }
 
   /** The application asks to commit. Writes also rely on the session's own locks. */

@@ -23,6 +23,7 @@ export class LossRules {
   readonly #origins = new Map<string, Origin>();
   /** By node and session: the earliest true time of its expiry. */
   readonly #expiries = new Map<string, number>();
+  readonly #livesUs = new Map<string, number>();
   /** By transaction: the keys that it writes without the lock for that. */
   readonly #unlocked = new Map<string, string[]>();
 
@@ -55,6 +56,7 @@ export class LossRules {
   table(record: Exclude<LockTableRecord, { kind: "table" }>, { host, incarnation, timeUs }: Moment): void {
     const { session } = record;
     if (record.kind === "heard") {
+      this.#livesUs.set(session, record.lifeUs);
       this.#expiries.set(`${host} ${session}`, timeUs + record.lifeUs / CLOCK_RATE_MAX);
       return;
     }
@@ -66,7 +68,7 @@ export class LossRules {
       isDropped: false,
     };
     this.#origins.set(name, origin);
-    if (record.kind === "granted") return;
+    if (record.kind !== "lost") return;
     origin.isDropped = true;
     const { key } = record;
     const isJustified =
@@ -91,6 +93,13 @@ export class LossRules {
     };
     this.#demand(held.some(isLost), RULE, () => {
       return `${session} reported a lost lock, but no node has dropped one, and its keys have stayed on their nodes.`;
+    });
+  }
+
+  /** A session gives up its lock on `key`, which it has held for `heldUs`, because no leaseholder confirms it. */
+  unconfirmed(session: string, key: string, heldUs: number): void {
+    this.#demand(heldUs >= (this.#livesUs.get(session) ?? 0) / CLOCK_RATE_MAX, RULE, () => {
+      return `${session} gave up its lock on ${quoted(key)} after ${heldUs} µs, before any node could have dropped it.`;
     });
   }
 

@@ -45,6 +45,9 @@ const giveUp = (isUnconfirmed: boolean): Event[] => [
   locker("s", { kind: "lost", key: "k", isUnconfirmed }),
   locker("s", { kind: "released", numbers: [1] }),
 ];
+const RELEASED: Event = ["txn.lock-table", { kind: "released", session: "s", number: 1 }];
+const FORGOTTEN = locker("s", { kind: "released", numbers: [1] });
+const wanted = (mode: ModeRecord, isOfSession = false): Event => ["txn.wanted", [{ key: "k", mode, isOfSession }]];
 const MOVED = [tenure("m"), ...giveUp(false)];
 
 const CASES: readonly (readonly [name: string, rule: string | null, events: readonly Event[]])[] = [
@@ -66,6 +69,14 @@ const CASES: readonly (readonly [name: string, rule: string | null, events: read
     "next-holder-sees-commit",
     [...HELD, ...commit("s"), ...grant("t", "k"), snapshot(49), ...commit("t")],
   ],
+  ["a release by the commit", null, [...HELD, wanted("update"), ASKED, RELEASED]],
+  ["a release by the session", null, [...HELD, FORGOTTEN, RELEASED, ["txn.wanted", []], ASKED]],
+  ["a wanted lock that is lost", null, [...OWN, ...MOVED, wanted("share", true), ASKED]],
+  ["a node's release without a request", "release-has-cause", [...HELD, RELEASED]],
+  ["a release of a session's lock by a commit", "release-has-cause", [...OWN, ASKED, RELEASED]],
+  ["a release of a wanted lock", "release-has-cause", [...HELD, FORGOTTEN, wanted("share"), ASKED]],
+  ["a lock that is not wanted", "unwanted-lock-is-released", [...HELD, ["txn.wanted", []], ASKED]],
+  ["a lock that goes unconfirmed at once", CAUSE, [...HELD, ...giveUp(true)]],
   ["a deadlock", null, [...CROSSED, ...DEADLOCK]],
   [
     "a deadlock with a wait that has ended",

@@ -2,12 +2,13 @@
  * The monitor of locks. It compares the results that sessions return with each other, with the commits that
  * replicas apply, and with the leases. Its transactions are those of `TransactionMonitor`, which checks the rest.
  */
-import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
+import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
 import type { RangeRecords } from "../ranges/records.ts";
 import { type Demand, holds, quoted } from "./ledger.ts";
 import { conflict, ExclusionRules, type Lock } from "./lock-exclusion.ts";
 import { LossRules } from "./lock-losses.ts";
+import { checkWanted } from "./lock-releases.ts";
 import type { AppliedRecord, CoordinatorRecord, LockRecords, ModeRecord, TxnRecords } from "./record.ts";
 
 type Records = TxnRecords & LockRecords & Pick<RangeRecords, "ranges.tenure" | "ranges.step">;
@@ -20,13 +21,20 @@ export class LockMonitor implements Monitor<Records> {
   readonly name: string = "locks";
   readonly violations: Violation[] = [];
   readonly listens: Listeners<Records & HostRecords> = {
-    "txn.locker": (record, { host }) => this.#locker(record, host),
-    "txn.coordinator": (record) => this.#coordinator(record),
+    "txn.locker": (record, moment) => this.#locker(record, moment),
+    "txn.coordinator": (record, { host }) => this.#coordinator(record, host),
+    "txn.wanted": (wanted, { host }) => void this.#wanted.set(host, wanted),
     "txn.applied": (record) => this.#applied(record),
     "txn.lock-table": (record, moment) => {
       if (record.kind === "table") this.#tables.set(moment.host, record.inspect);
       else this.#losses.table(record, moment);
       if (record.kind === "lost") this.#take(record.cause);
+      if (record.kind !== "released") return;
+      const session = this.#sessions.get(record.session);
+      const lock = session?.locks.get(record.number);
+      this.#demand(lock === undefined || lock.txn === session!.commit?.txn, "release-has-cause", () => {
+        return `${moment.host} released the lock of ${record.session} on ${quoted(lock!.key)}, which that session still holds.`;
+      });
     },
     "ranges.tenure": (record, moment) => this.#tenure(record, moment.incarnation),
     "ranges.step": (record) => this.#losses.step(record),
@@ -43,6 +51,10 @@ export class LockMonitor implements Monitor<Records> {
   readonly #prefix: string;
   readonly #sessions = new Map<string, Session>();
   readonly #tables = new Map<string, () => readonly string[]>();
+  /** By host, until the commit that follows. */
+  readonly #wanted = new Map<string, LockRecords["txn.wanted"]>();
+  /** By session and key: the locks of sessions whose loss was reported to the application. */
+  readonly #lost = new Set<string>();
   readonly #commands = new AppliedCommands();
   readonly #exclusion = new ExclusionRules(this.#demand);
   readonly #losses: LossRules;
@@ -65,14 +77,14 @@ export class LockMonitor implements Monitor<Records> {
     return null;
   }
 
-  #locker(record: LockRecords["txn.locker"], host: string): void {
+  #locker(record: LockRecords["txn.locker"], { host, timeUs }: Moment): void {
     const { session: id } = record;
     const session = this.#sessions.get(id) ?? { host, locks: new Map<number, Lock>(), wait: null, commit: null };
     const held = [...session.locks.values()];
     this.#sessions.set(id, session);
     if (record.kind === "granted") {
       if (held.some(({ key }) => key === record.key)) this.#take("upgrade");
-      session.locks.set(record.number, this.#exclusion.grant(record));
+      session.locks.set(record.number, this.#exclusion.grant(record, timeUs));
       this.#grants += 1;
     }
     if (record.kind === "released") for (const number of record.numbers) session.locks.delete(number);
@@ -95,7 +107,10 @@ export class LockMonitor implements Monitor<Records> {
     // The commit fails for a loss that a heartbeat has found first, and that was checked then.
     if (record.key === null && commit?.hasLostLock) return;
     if (record.key !== null && commit?.keys.includes(record.key)) commit.hasLostLock = true;
-    if (!record.isUnconfirmed) this.#losses.reported(id, held, record.key);
+    if (record.key !== null) this.#lost.add(`${id} ${record.key}`);
+    const oldest = held.find(({ key }) => key === record.key);
+    if (record.isUnconfirmed) this.#losses.unconfirmed(id, record.key!, timeUs - (oldest?.grantedUs ?? timeUs));
+    else this.#losses.reported(id, held, record.key);
   }
 
   /** Only holders count: the order of a queue never justifies a deadlock. */
@@ -115,16 +130,20 @@ export class LockMonitor implements Monitor<Records> {
     return false;
   }
 
-  #coordinator(record: CoordinatorRecord): void {
+  #coordinator(record: CoordinatorRecord, host: string): void {
     const { txn } = record;
-    const session = this.#sessions.get(txn.split("/")[0]!);
+    const id = txn.split("/")[0]!;
+    const session = this.#sessions.get(id);
     const held = [...(session?.locks.values() ?? [])];
     if (record.kind === "snapshot") for (const lock of held) lock.nextSnapshot ??= record.timestamp;
     if (record.kind === "commit") {
       this.#exclusion.ask(txn, record.writes, held);
       this.#losses.ask(txn, record.writes, held);
-      const keys = held.filter((lock) => lock.txn === "").map(({ key }) => key);
-      if (session !== undefined && record.writes.length > 0) session.commit = { txn, keys, hasLostLock: false };
+      const wanted = this.#wanted.get(host);
+      this.#wanted.delete(host);
+      if (wanted !== undefined) checkWanted(this.#demand, wanted, { id, held, lost: this.#lost });
+      const keys = held.filter((lock) => lock.txn === "" && record.writes.length > 0).map(({ key }) => key);
+      if (session !== undefined) session.commit = { txn, keys, hasLostLock: false };
     }
     if (record.kind === "outcome" && session?.commit?.txn === txn) session.commit = null;
     if (record.kind === "outcome" && record.outcome === "committed") this.#commit(txn, record.timestamp);

@@ -12,7 +12,11 @@ export type TxnRecords = {
 export type LockRecords = {
   readonly "txn.locker": LockerStep & { readonly session: string };
   readonly "txn.lock-table": LockTableRecord;
+  /** From the application, just before it commits: the locks that it has taken and not given up. */
+  readonly "txn.wanted": readonly WantedLock[];
 };
+
+export type WantedLock = { readonly key: string; readonly mode: ModeRecord; readonly isOfSession: boolean };
 
 export type IsolationRecord = "serializable" | "snapshot" | "read-committed";
 export type SpanRecord = { readonly start: string; readonly end: string | null };
@@ -132,5 +136,5 @@ export type LockTableRecord =
   /** `inspect` returns the keys that have a holder or a waiter. */
   | { readonly kind: "table"; readonly inspect: () => readonly string[] }
   | { readonly kind: "heard"; readonly session: string; readonly lifeUs: number }
-  | { readonly kind: "granted"; readonly session: string; readonly number: number }
+  | { readonly kind: "granted" | "released"; readonly session: string; readonly number: number }
   | ({ readonly kind: "lost"; readonly session: string; readonly number: number; readonly key: string } & LockLoss);

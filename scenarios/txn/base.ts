@@ -11,7 +11,7 @@ import { LockError, type Session, transactionClient, transactionService } from "
 import type { Listing } from "../listed.ts";
 import { type PaceOptions, paced } from "../pace.ts";
 import { combineWatches } from "../raft/groups.ts";
-import { rangesScenario } from "../ranges/cluster.ts";
+import { type RangesVariant, rangesScenario } from "../ranges/cluster.ts";
 import { runLocking } from "./locking.ts";
 import { withMishaps } from "./mishaps.ts";
 import { tryOddInput } from "./odd-input.ts";
@@ -32,6 +32,8 @@ export type Performing = {
 type Planned = Pick<PlannedOperation, "f" | "value">;
 
 export type TxnVariant = Listing & {
+  readonly kinds?: RangesVariant["kinds"];
+  readonly watch?: RangesVariant<typeof TXN_SETTINGS>["watch"];
   /** Settings that it declares with other ranges. */
   readonly settings?: SettingsSpec;
   /** The paths of the protocol that a campaign must reach. Default: all. */
@@ -83,9 +85,13 @@ export function txnScenario(variant: TxnVariant): Scenario {
     watch: (control, context, options) => {
       const anomalies: Watch = { sometimes: (run) => variant.sometimes?.(withoutProbes(run.history), context) ?? {} };
       const { nodes, clients } = context;
-      const locks = isLocker(context, clients[0]!) ? watchLocks(control, [...nodes, ...clients], options) : {};
-      return combineWatches(watchTransactions(control, context, options, variant.paths ?? ALL_PATHS), anomalies, locks);
+      const locks = isLocker(context, clients[0]!)
+        ? watchLocks(control, [...nodes, ...clients], options, variant.kinds?.length === 0)
+        : {};
+      const transactions = watchTransactions(control, context, options, variant.paths ?? ALL_PATHS);
+      return combineWatches(transactions, anomalies, locks, variant.watch?.(control, context, options) ?? {});
     },
+    ...(variant.kinds === undefined ? {} : { kinds: variant.kinds }),
     killsClients: true,
     operationsMin: 20,
   });

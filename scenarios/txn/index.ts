@@ -50,6 +50,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     load: async () => (await import("./bank.ts")).txnLocksBank,
   },
+  {
+    name: "txn-calm",
+    title: "transactions without faults: no commit is ambiguous, and nothing expires",
+    default: false,
+    load: async () => (await import("./calm.ts")).txnCalm,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -2,6 +2,7 @@
  * Runs a workload's transactions in a session, as a SQL front end would: it locks what it writes, and gives up if the
  * key has changed after its snapshot. In between it takes locks that it does not need, in every way there is.
  */
+import type { WantedLock } from "../../checkers/txn/record.ts";
 import type { Host } from "../../sim/host.ts";
 import { Cancellation, LockError, TransactionRetryError } from "../../systems/transactions/index.ts";
 import type { Isolation, KeyValue, Locked, LockingTransaction, LockMode } from "../../systems/transactions/index.ts";
@@ -28,6 +29,7 @@ export async function runLocking<T>(
     if (host.random.chance(context.settings.detoursPerMille * 400)) await operations.lockInSession(session);
     const result = await body(operations);
     await operations.flush();
+    host.observe("txn.wanted", () => operations.wanted);
     await txn.commit();
     return result;
   } finally {
@@ -38,6 +40,8 @@ export async function runLocking<T>(
 
 class LockingOperations implements Operations {
   readonly isolation: Isolation;
+  /** The locks that it has taken and not given up. */
+  readonly wanted: WantedLock[] = [];
   readonly #host: Host;
   readonly #settings: TxnContext["settings"];
   /** Those of the workload, and next to some of them one that has no row. */
@@ -91,7 +95,10 @@ class LockingOperations implements Operations {
 
   async lockInSession(session: Session): Promise<void> {
     const { random } = this.#host;
-    await this.#trying((waiting) => session.lock(random.pick(this.#keys), random.pick(MODES), waiting));
+    await this.#trying(async (waiting) => {
+      const [key, mode] = [random.pick(this.#keys), random.pick(MODES)];
+      if (await session.lock(key, mode, waiting)) this.wanted.push({ key, mode, isOfSession: true });
+    });
   }
 
   #step<T>(work: () => Promise<T>): Promise<T> {
@@ -117,6 +124,7 @@ class LockingOperations implements Operations {
   async #lock(key: string, mode: LockMode): Promise<Locked> {
     this.#txn.statement();
     const [locked] = await this.#txn.lock([key], mode, { ...this.#waiting(), isWrite: mode !== "share" });
+    this.wanted.push({ key, mode, isOfSession: false });
     if (locked!.isChanged && this.isolation !== "read-committed") throw new TransactionRetryError("conflict");
     return locked!;
   }
@@ -136,6 +144,8 @@ class LockingOperations implements Operations {
     const mode = random.pick(MODES);
     const all = (await this.#trying((waiting) => txn.lock(keys, mode, waiting))) ?? [];
     this.#host.sometimes(all.includes(null), "locks: a locked key is skipped");
+    if (detour === "keep")
+      for (const [i, key] of keys.entries()) if (all[i]) this.wanted.push({ key, mode, isOfSession: false });
     if (detour === "release") for (const locked of all) locked?.release();
     if (detour !== "savepoint") return;
     for (const key of keys) txn.put(key, "rolled back");

@@ -60,7 +60,7 @@ function drawing(f: "w" | "append"): TxnVariant["workload"] {
   };
 }
 
-const APPENDING = {
+export const APPENDING: Pick<TxnVariant, "perform" | "asRead" | "finalRead" | "workload" | "checks"> = {
   ...SHARED,
   workload: drawing("append"),
   checks: [isolated("list-append"), seesCompletedAppends],

@@ -20,8 +20,8 @@ const PATHS: { readonly [path: string]: string } = {
   "session-lost": "a session is told that one of its own locks is lost",
 };
 
-/** `hosts` are the nodes and the clients. */
-export function watchLocks(control: Control, hosts: readonly string[], options: WatchOptions): Watch {
+/** `hosts` are the nodes and the clients. Most paths need faults, so a calm scenario requires none. */
+export function watchLocks(control: Control, hosts: readonly string[], options: WatchOptions, isCalm: boolean): Watch {
   const monitor = new LockMonitor(wholeKey(PREFIXES.transactions, ""));
   const count = (path: string): number => monitor.paths.get(path) ?? 0;
   return {
@@ -29,6 +29,8 @@ export function watchLocks(control: Control, hosts: readonly string[], options: 
     silently: [{ name: "locks-released", withinUs: RELEASED_WITHIN_US, pending: () => monitor.leftover() }],
     counts: () => ({ lockWaits: count("wait"), deadlocks: count("deadlock"), lostLocks: count("lost") }),
     sometimes: () =>
-      Object.fromEntries(Object.entries(PATHS).map(([path, text]) => [`locks: ${text}`, count(path) > 0])),
+      Object.fromEntries(
+        Object.entries(isCalm ? {} : PATHS).map(([path, text]) => [`locks: ${text}`, count(path) > 0]),
+      ),
   };
 }

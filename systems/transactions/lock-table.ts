@@ -205,10 +205,15 @@ export class LockTable {
 
   #lose(claim: Claim, loss: LockLoss): void {
     this.#observe(() => ({ kind: "lost", session: claim.session, number: claim.number, key: claim.key, ...loss }));
-    this.#release(claim);
+    this.#drop(claim);
   }
 
   #release(claim: Claim): void {
+    this.#observe(() => ({ kind: "released", session: claim.session, number: claim.number }));
+    this.#drop(claim);
+  }
+
+  #drop(claim: Claim): void {
     this.#locksOf(claim).delete(claim.number);
     this.#count -= 1;
     this.#leave(claim);
