@@ -57,7 +57,7 @@ function violationsOf(changes) {
   const monitors = [
     new TilingMonitor(layout),
     new LeaseMonitor(layout, (timeUs) => timeUs + 5),
-    new RequestMonitor(layout, { splits: false, merges: true, moves: false }),
+    new RequestMonitor(layout, { splits: false, merges: true, moves: false, repairs: false }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, () => false),
   ];
@@ -77,7 +77,15 @@ test("the monitors accept a split, a change of leaseholder and a merge", () => {
   expect(violationsOf({})).toEqual([]);
 });
 
+const after = (kind, index) => step(kind, index, MERGED, lease(2, 3, 100, 300));
+const MOVE = { ask: ["request", { kind: "move", key: "", node: "n1" }], begin: after("begin-change", 7) };
+
+test("the monitors accept moves that follow each other", () => {
+  expect(violationsOf({ ...MOVE, end: after("end-change", 8), again: after("begin-change", 9) })).toEqual([]);
+});
+
 test.each([
+  ["begin-change without a cause", { ...MOVE, giveUp: after("begin-change", 8) }],
   ["no range starts", changed("succeed", { descriptor: { ...MERGED, end: "z" } })],
   ["without a split", { foundRight: replica("founded", { ...RIGHT, id: 9 }) }],
   ["the new range has", changed("split", { right: { ...RIGHT, start: "n" } })],

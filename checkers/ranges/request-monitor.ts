@@ -4,8 +4,8 @@ import type { RangeFacts, RangeLayout } from "./layout.ts";
 import type { RangeStepRecord } from "./record.ts";
 import { Findings, isWithin, type RangeRecords, type RequestRecord } from "./records.ts";
 
-/** What the store may do without a request. Faults justify moves, since replicas must be replaced. */
-export type Automatic = { readonly splits: boolean; readonly merges: boolean; readonly moves: boolean };
+/** What the store may do without a request. Only `repairs`, which need faults, justify giving up a move. */
+export type Automatic = { readonly [policy in "splits" | "merges" | "moves" | "repairs"]: boolean };
 
 export class RequestMonitor extends Findings implements Monitor<RangeRecords> {
   readonly name = "ranges-requests";
@@ -30,6 +30,8 @@ export class RequestMonitor extends Findings implements Monitor<RangeRecords> {
   readonly #asked: Set<string> = new Set();
   /** The open requests whose goal has not been true since they were sent. */
   readonly #unmet: Set<RequestRecord> = new Set();
+  /** The ranges whose members are changing. */
+  readonly #changing: Set<number> = new Set();
 
   constructor(layout: RangeLayout, automatic: Automatic) {
     super();
@@ -41,15 +43,17 @@ export class RequestMonitor extends Findings implements Monitor<RangeRecords> {
     if (this.#layout.before(step) === undefined) return;
     this.#dropMet();
     this.require(this.#hasCause(step), () => `range ${step.descriptor.id} took the step ${step.kind} without a cause.`);
+    if (step.kind === "begin-change") this.#changing.add(step.descriptor.id);
+    if (step.kind === "end-change") this.#changing.delete(step.descriptor.id);
   }
 
   #hasCause(step: RangeStepRecord): boolean {
-    const { splits, merges, moves } = this.#automatic;
-    const mayMove = moves || this.#asked.has("move") || this.#asked.has("leave");
+    const { splits, merges, moves, repairs } = this.#automatic;
+    const mayMove = moves || repairs || this.#asked.has("move") || this.#asked.has("leave");
     if (step.kind === "split") return splits || this.#asked.has(`split ${step.right.start}`);
     if (step.kind === "freeze") return merges || this.#asked.has(`merge ${step.descriptor.start}`);
     if (step.kind === "release") return mayMove || this.#asked.has("lease");
-    return step.kind !== "begin-change" || mayMove;
+    return step.kind !== "begin-change" || (this.#changing.has(step.descriptor.id) ? repairs : mayMove);
   }
 
   #dropMet(): void {

@@ -6,9 +6,10 @@ import { adminOf, PREFIXES, type Router, wholeKey } from "../../systems/ranges/i
 import { collectionClient, rangesScenario } from "./cluster.ts";
 import { listed } from "./index.ts";
 import { kvVariant } from "./kv.ts";
+import { goalsOf } from "./goals.ts";
 import { observeRequest } from "./operator.ts";
 import { failedProbes } from "./probes.ts";
-import { routerOptions } from "./settings.ts";
+import { type RangesContext, routerOptions } from "./settings.ts";
 
 const KV = kvVariant(listed("ranges-calm"));
 /** No row is behind it, so that no policy splits or merges here first. */
@@ -30,11 +31,12 @@ export const rangesCalm: Scenario = rangesScenario({
   kinds: [],
   settings: {
     chaosUs: { kind: "integer", min: 2_000_000, max: 3_000_000, about: "length of the workload, in microseconds" },
+    splitRequestsPerSecond: { kind: "choice", of: [0, 40], about: "load at which a range splits; 0 disables it" },
     timeoutUs: { kind: "choice", of: [5_000_000], about: "how long a request is tried" },
     resultUs: { kind: "choice", of: [5_000_000], about: "how long results are kept for retries" },
   },
   client: (host, router, context) => {
-    const [kv, admin] = [KV.client(host, router, context), adminClient(host, router)];
+    const [kv, admin] = [KV.client(host, router, context), adminClient(host, router, context)];
     const probe = async (): Promise<Outcome> => {
       const failed = await failedProbes(host, router, routerOptions(context));
       host.always(failed.length === 0, "calls-end-as-documented", () => failed);
@@ -51,7 +53,7 @@ export const rangesCalm: Scenario = rangesScenario({
   ],
   livenessOperations: (process, context) => [
     ...KV.livenessOperations(process, context),
-    ...(process === 0 ? ["lease", "move", "split", "merge"] : []).map(
+    ...(process === 0 ? ["lease", "move", "split", "direct", "merge", "hot"] : []).map(
       (value): PlannedOperation => ({ process, afterUs: 0, f: "admin", value }),
     ),
   ],
@@ -66,10 +68,12 @@ export const rangesCalm: Scenario = rangesScenario({
   ],
 });
 
-function adminClient(host: Host, router: Router): Client {
+function adminClient(host: Host, router: Router, context: RangesContext): Client {
+  const goals = goalsOf(host, router, context);
   const admin = adminOf(router);
   const key = LAST_KEY;
   const request = async (kind: unknown): Promise<boolean> => {
+    if (kind === "direct" || kind === "hot") return goals[kind]();
     if (kind === "split" || kind === "merge") return observeRequest(host, { kind, key }, admin[kind](key));
     const holders = (await admin.ranges()).at(-1)!.members.map(({ node }) => node);
     const holder = host.random.pick(holders);

@@ -1,6 +1,8 @@
 /** What must come true after healing, without new operations: the ranges are at rest, whole, balanced and tidy. */
 import type { RangeLayout } from "../../checkers/ranges/layout.ts";
 import type { DescriptorRecord, RangeNodeRecord, ReplicaView } from "../../checkers/ranges/record.ts";
+import type { RangeRecords } from "../../checkers/ranges/records.ts";
+import { listenTo } from "../../run/monitors.ts";
 import type { Eventually } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { DATA_START, METADATA_RANGE } from "../../systems/ranges/descriptor.ts";
@@ -27,6 +29,8 @@ type View = {
   readonly metadata: ReadonlyMap<string, MetadataRow>;
   /** The metadata range's log never stops growing, so its replicas must reach the index that it had at first. */
   readonly metadataGoal: { index?: number };
+  /** By host and boot: the tenures that have begun and not ended. */
+  readonly tenures: ReadonlyMap<string, number>;
   /** The live nodes that are not leaving. */
   readonly usable: readonly string[];
 };
@@ -39,12 +43,17 @@ const CONDITIONS: readonly ((view: View) => string | undefined)[] = [
   wrongMetadata,
   wrongSizes,
   imbalance,
-  strayFiles,
+  leftovers,
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, divergence(range, view))),
 ];
 
 export function settledRanges(control: Control, context: RangesContext, watched: Watched): Eventually {
   const metadataGoal = {};
+  const tenures = new Map<string, number>();
+  listenTo<RangeRecords>(control, {
+    "ranges.tenure": ({ host, isOpen }, { incarnation }) =>
+      void tenures.set(`${host} ${incarnation}`, (tenures.get(`${host} ${incarnation}`) ?? 0) + (isOpen ? 1 : -1)),
+  });
   const pending = (): string | null => {
     const nodes = watched.nodes();
     const metadata = rowsOf<MetadataRow>(watched.nodes, PREFIXES.metadata);
@@ -57,6 +66,7 @@ export function settledRanges(control: Control, context: RangesContext, watched:
       replicas: nodes.flatMap(({ host, inspect }) => inspect().map((replica) => ({ ...replica, host }))),
       metadata,
       metadataGoal,
+      tenures,
       usable: nodes.map(({ host }) => host).filter((host) => metadata.get(`n${host}`)?.isLeaving !== true),
     };
     return firstOf(CONDITIONS, (condition) => condition(view)) ?? null;
@@ -113,8 +123,11 @@ function strayReplica({ replicas, descriptors }: View): string | undefined {
   return stray && `${stray.host} keeps a replica of range ${stray.range}, which was merged`;
 }
 
-function strayFiles({ control, nodes, replicas }: View): string | undefined {
+function leftovers({ control, nodes, replicas, tenures }: View): string | undefined {
   return firstOf(nodes, ({ host, store }) => {
+    const served = replicas.filter((replica) => replica.host === host && replica.isServing).length;
+    if ((tenures.get(`${host} ${control.host(host).incarnationNumber}`) ?? 0) > served)
+      return `${host} has not ended its tenure of a range that it no longer leads`;
     const folders = replicas.filter((replica) => replica.host === host).map(({ folder }) => `${folder}/`);
     const isStray = ({ path }: { readonly path: string }): boolean =>
       path.startsWith(`${FOLDER}/${store}-`) && !folders.some((folder) => path.startsWith(folder));

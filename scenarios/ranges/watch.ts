@@ -45,13 +45,15 @@ export function watchRanges(
     new RequestMonitor(layout, {
       splits: settings.splitBytes < NEVER_SPLIT_BYTES || settings.splitRequestsPerSecond > 0,
       merges: settings.mergePerMille > 0,
+      moves: settings.isBalancing,
       // Healing to a core keeps a node down, even in a run without faults.
-      moves: settings.isBalancing || (settings.hasFaults && hasFaultKinds) || settings.healing === "core",
+      repairs: (settings.hasFaults && hasFaultKinds) || settings.healing === "core",
     }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, isDamaged),
   ];
   const { monitors } = watchMonitors<RangeRecords>(control, context.nodes, options, options.hasMonitors ? chosen : []);
+  const reached = hasFaultKinds || settings.operatorEveryUs > 0 ? REACHED : [];
   const steps = new Map<string, number>();
   let leaseholder: string[] = [];
   const point = (state: string, host: string): void => {
@@ -84,6 +86,6 @@ export function watchRanges(
       moves: steps.get("end-change") ?? 0,
       leases: steps.get("acquire") ?? 0,
     }),
-    sometimes: () => Object.fromEntries(REACHED.map((step) => [`ranges: a range applies ${step}`, steps.has(step)])),
+    sometimes: () => Object.fromEntries(reached.map((step) => [`ranges: a range applies ${step}`, steps.has(step)])),
   });
 }
