@@ -53,8 +53,12 @@ export function livenessOperations(process: number): PlannedOperation[] {
   return [{ process, afterUs: 0, f: "probe", value: null }];
 }
 
+/** A schema change must be able to finish too. It comes last, so that the audit sees the indexes as the faults left them. */
 export function finalOperations(context: SqlContext, workload: Workload): PlannedOperation[] {
-  return [...workload.reads(context), { ...AUDIT, value: "all" }].map((read) => ({ process: 0, afterUs: 0, ...read }));
+  const { name, indexes } = workload.schema(context).tables.find((table) => table.indexes.length > 0)!;
+  const change = [`DROP INDEX IF EXISTS ${name}_last`, `CREATE INDEX ${name}_last ON ${name} ${indexes[0]}`];
+  const operations = [...workload.reads(context), { ...AUDIT, value: "all" }, { f: "probe", value: change }];
+  return operations.map((operation) => ({ process: 0, afterUs: 0, ...operation }));
 }
 
 export function declarePaths(host: Host, { paths }: Workload): void {
@@ -74,7 +78,7 @@ export function sqlClient(host: Host, context: SqlContext, workload: Workload, d
       if (f === "schema") return changeSchema(session, host, value);
       if (f !== "probe") return workload.perform(operation, session, { host, context });
       return session.run({ level: "read-committed" }, async (transaction) => {
-        await transaction.change(schema.probe);
+        for (const statement of (value as string[] | null) ?? [schema.probe]) await transaction.change(statement);
         return { type: "ok" };
       });
     },
