@@ -1,5 +1,5 @@
 /** The package `seedbed`: write a scenario, run it once or in a campaign, and investigate its failures. */
-import type { ExplainResult } from "./cli/library/explain.ts";
+import type { ExplainOptions, ExplainResult } from "./cli/library/explain.ts";
 import type { MergeOptions, MergeResult } from "./cli/library/merge.ts";
 import type { Notice, ReproOptions } from "./cli/library/options.ts";
 import type { ReportOptions, ReportResult } from "./cli/library/report.ts";
@@ -69,6 +69,7 @@ export {
   type Watch,
   type WatchOptions,
 } from "./run/scenario.ts";
+export type { Sentence, Sentences, Wording } from "./run/sentences.ts";
 export { type Setting, SettingError, type Settings, type SettingsSpec, type SettingValue } from "./run/settings.ts";
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";
@@ -76,6 +77,7 @@ export type { Random } from "./sim/random.ts";
 export type { PublicTraceRecord as TraceRecord } from "./sim/trace.ts";
 export { jsonCodec } from "./systems/kit/json-codec.ts";
 export type {
+  ExplainOptions,
   ExplainResult,
   MergeOptions,
   MergeResult,
@@ -102,7 +104,7 @@ export async function shrinkRepro(file: string, options?: ShrinkOptions): Promis
  * Finds which faults the failure in a repro file needs, and which event decided it. It runs the repro a few hundred
  * times, so shrink it first. Rejects with UsageError for invalid input, and with the signal's reason after an abort.
  */
-export async function explainRepro(file: string, options?: ReproOptions): Promise<ExplainResult> {
+export async function explainRepro(file: string, options?: ExplainOptions): Promise<ExplainResult> {
   return (await import("./cli/library/explain.ts")).explainRepro(file, options);
 }
 

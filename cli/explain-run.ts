@@ -26,6 +26,8 @@ export type AskOptions = {
   readonly workers: number;
   readonly signal: AbortSignal;
   readonly onProgress?: ((text: string) => void) | undefined;
+  /** The story has every step, instead of a selection. */
+  readonly hasAllSteps?: boolean | undefined;
 };
 
 /** Message contents make a run several times slower, so longer runs are told without them. */
@@ -52,7 +54,7 @@ export async function explainRun(run: ExplainableRun, options: AskOptions): Prom
 export async function explainIn(
   laboratory: Laboratory,
   { outcome, scenario, execute, as: recordedAs }: ExplainableRun,
-  { signal, onProgress }: Omit<AskOptions, "workers">,
+  { signal, onProgress, hasAllSteps }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so a run that was recorded past it ends there.
   const { goesOnAfterMonitors: _, ...as } = recordedAs;
@@ -78,5 +80,5 @@ export async function explainIn(
     contrasts.push({ suspect, recording: without });
     spent += without.outcome.result.events;
   }
-  return { ...explanation, story: storyOf(explanation, recording, contrasts, scenario) };
+  return { ...explanation, story: storyOf(explanation, recording, contrasts, scenario, hasAllSteps) };
 }

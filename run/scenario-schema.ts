@@ -89,6 +89,7 @@ const scenarioSchema = z.strictObject({
   watch: anyFunction.optional(),
   checks: z.array(check),
   specification: specification.optional(),
+  sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
   episodes: z.strictObject({ count: z.int().min(0), scenarioOf: anyFunction }).optional(),
   floors: z
@@ -183,6 +184,7 @@ const NEXT: { readonly [path: string]: string } = {
   faults: "For a scenario without faults write faults: { kinds: [] }.",
   "faults.kinds": "For a scenario without faults write kinds: [].",
   checks: 'Add a check, such as checks: [linearizable("register")].',
+  sentences: "It must return a function for each kind of observation: sentences: () => ({ commit: (record) => `…` }).",
   title: "It is the one line that `list` shows.",
   "checks.check": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
   "checks.name": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',

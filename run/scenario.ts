@@ -18,6 +18,7 @@ import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns } from "./episodes.ts";
 import { rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
+import type { Sentences } from "./sentences.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import type { StateReaders } from "./states.ts";
 
@@ -235,6 +236,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
   readonly checks: readonly Check<S>[];
   readonly specification?: Specification<S>;
+  /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
+  readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
   /** Set by `application`: runs that a campaign has before its seeds (docs/episodes.md). */

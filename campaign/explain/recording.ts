@@ -4,8 +4,10 @@
  */
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import type { Sentence } from "../../run/sentences.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
+import { type Narrator, narratorOf } from "./sentences.ts";
 
 /** One call of `host.observe` or `host.mark`. */
 export type Report = {
@@ -17,6 +19,8 @@ export type Report = {
   readonly kind: string;
   /** Null for a mark. */
   readonly fields: Fields | null;
+  /** From the scenario's `sentences`; empty if it has none for this report. */
+  readonly sentences: readonly Sentence[];
 };
 
 export type Recording = { readonly outcome: RunOutcome; readonly reports: readonly Report[] };
@@ -39,8 +43,9 @@ export async function record(
   kinds: ReadonlySet<string>,
 ): Promise<Recording> {
   const reports: Report[] = [];
+  const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
-    listen(control, kinds, reports);
+    listen(control, kinds, narrator, reports);
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
@@ -48,15 +53,16 @@ export async function record(
   return all.size > kinds.size ? record(execute, scenario, all) : { outcome, reports };
 }
 
-function listen({ world }: Control, kinds: ReadonlySet<string>, reports: Report[]): void {
-  const add = (host: string, kind: string, fields: Fields | null): void => {
+function listen({ world }: Control, kinds: ReadonlySet<string>, narrator: Narrator, reports: Report[]): void {
+  const add = (host: string, kind: string, value: unknown, fields: Fields | null): void => {
     if (reports.length === REPORTS_MAX) reports.splice(0, REPORTS_MAX / 2);
-    reports.push({ at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host, kind, fields });
+    const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs };
+    reports.push({ ...place, host, kind, fields, sentences: narrator(kind, value, host) });
   };
-  for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, fieldsOf(value)));
+  for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
   const before = world.onPoint;
   world.onPoint = (on, name, incarnation) => {
-    if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null);
+    if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null, null);
     before?.(on, name, incarnation);
   };
 }

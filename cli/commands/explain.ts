@@ -11,6 +11,7 @@ export type ExplainArguments = {
   readonly target: string;
   readonly scenario?: string | undefined;
   readonly workers?: string | undefined;
+  readonly all?: boolean | undefined;
   readonly json: boolean;
   readonly color?: boolean | undefined;
 };
@@ -24,6 +25,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
     const result = await explainRepro(args.target, {
       scenarioFile: args.scenario,
       workers: workerCount(args.workers),
+      hasAllSteps: args.all,
       signal: interrupt.signal,
       onNotice: noticePrinter(terminal),
       onProgress: progress.show,

@@ -53,7 +53,12 @@ export const DEBUGGING: CommandGroup = {
       name: "explain",
       summary: "find the faults and the steps that led to a failure",
       positionals: { target: REPRO },
-      flags: { scenario: SCENARIO_FILE, workers: WORKERS, json: JSON_OUTPUT },
+      flags: {
+        scenario: SCENARIO_FILE,
+        all: toggle("list every step of every layer, instead of a selection"),
+        workers: WORKERS,
+        json: JSON_OUTPUT,
+      },
       run: async (args) => (await import("../commands/explain.ts")).explainCommand(args),
     }),
     command({

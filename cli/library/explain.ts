@@ -1,4 +1,5 @@
 /** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
+import { z } from "zod";
 import type { Explanation } from "../../campaign/explain/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts";
@@ -7,6 +8,11 @@ import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { explanationLines } from "../report/explanation.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
+
+export type ExplainOptions = ReproOptions & {
+  /** Lists every step up to the violation, instead of a selection. Default: false. */
+  readonly hasAllSteps?: boolean | undefined;
+};
 
 export type ExplainResult =
   | {
@@ -30,10 +36,10 @@ const REASONS: { readonly [verdict in RunVerdict]: string } = {
   unknown: "its verdict is now unknown",
 };
 
-export async function explainRepro(target: string, options: ReproOptions = {}): Promise<ExplainResult> {
+export async function explainRepro(target: string, options: ExplainOptions = {}): Promise<ExplainResult> {
   demandPath("explainRepro", target);
-  demandOptions("explainRepro", options, REPRO_OPTIONS);
-  const { signal = new AbortController().signal } = options;
+  demandOptions("explainRepro", options, { ...REPRO_OPTIONS, hasAllSteps: z.boolean().optional() });
+  const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
   signal.throwIfAborted();
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
@@ -56,7 +62,7 @@ export async function explainRepro(target: string, options: ReproOptions = {}): 
     execute: opened.execute,
     runnerEntry: opened.runnerEntry,
   };
-  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
+  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
   if (explanation === null) throw signal.reason;
   return { kind: "explained", explanation, lines: explanationLines(explanation, outcome) };
 }

@@ -34,6 +34,7 @@ export const BLINK: EngineUnderTest<BlinkSpec> = {
     (mark) => `blink.${mark}`,
   ),
   specification: SPECIFICATION,
+  sentences: async () => (await import("./sentences.ts")).blinkSentences(),
   monitors: (control, { nodes, settings }) => {
     const isTrusted = watchTrust(control, nodes[0]!);
     const structure = new StructureMonitor(isTrusted);

@@ -35,6 +35,7 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
     "lsm.logs-replayed",
   ],
   monitors: monitorsOf(false),
+  sentences: async () => (await import("./sentences.ts")).lsmSentences(),
   specification: LSM_SPECIFICATION,
 };
 

@@ -3,6 +3,7 @@ import { linearizable } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { mysqlServer, storeServer } from "../../systems/mysql/index.ts";
+import type { Sentences } from "../../run/sentences.ts";
 import { floorsOf } from "../floors.ts";
 import { calmConsole } from "./calm.ts";
 import { listed } from "./index.ts";
@@ -34,6 +35,7 @@ const SHARED = {
   finalOperations: finalReads,
   faults: { kinds: KINDS, points: POINTS },
   targets: TARGETS,
+  sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).mysqlSentences(),
   floors: floorsOf(25),
   limits: { livenessUsMax: 20_000_000 },
 } as const;

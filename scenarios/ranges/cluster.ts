@@ -56,6 +56,8 @@ export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   /** What is validated besides the ranges and their Raft groups. */
   readonly specification?: Specification;
   readonly operationsMin?: number;
+  /** Default: those of the ranges. */
+  readonly sentences?: Scenario["sentences"];
 };
 
 export function rangesScenario<const Own extends SettingsSpec = NoSettings>(variant: RangesVariant<Own>): Scenario;
@@ -107,6 +109,7 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     specification:
       specification === undefined ? { ...ranges, also: [groups] } : { ...specification, also: [ranges, groups] },
     ...(plan === undefined ? {} : { plan }),
+    sentences: variant.sentences ?? (async () => (await import("./sentences.ts")).rangeSentences()),
     floors: floorsOf(variant.operationsMin ?? 30),
   });
 }

@@ -95,6 +95,7 @@ function clusterScenario(name: string, workload?: Workload): Scenario {
         watchTransactions(control, context, options, ["one-phase", "commit"]),
         watchFrontEnds(control, options),
       ),
+    sentences: async () => (await import("./sentences.ts")).sqlSentences(),
     killsClients: true,
     intensityPerMille: 1000,
     operationsMin: 20,

@@ -69,6 +69,7 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
       return watchFrontEnds(control, options, hasSnapshots ? [snapshotMonitor()] : []);
     },
     checks: [DRAWN_CHECKS],
+    sentences: async () => (await import("./sentences.ts")).sqlSentences(),
     floors: floorsOf(isBrief ? 10 : 20),
   });
 }

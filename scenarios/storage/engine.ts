@@ -2,7 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Change } from "../../checkers/storage/record.ts";
-import type { FaultPolicy, ScenarioContext, Specification } from "../../run/scenario.ts";
+import type { FaultPolicy, Scenario, ScenarioContext, Specification } from "../../run/scenario.ts";
 import type { Settings, SettingsSpec } from "../../run/settings.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -49,6 +49,7 @@ export type EngineUnderTest<S extends SettingsSpec> = {
   readonly marks: readonly string[];
   /** Monitors of the engine's internal steps. */
   monitors?(control: Control, context: ScenarioContext<S>): readonly Monitor<never>[];
+  readonly sentences?: Scenario["sentences"];
   readonly specification?: Specification<S>;
   readonly episodes?: FaultPolicy<S>["episodes"];
 };

@@ -120,6 +120,7 @@ export function engineScenario<S extends SettingsSpec>(
     watch: (control, context, options) => watchEngine(engine, control, own(context), options),
     checks: [],
     ...(engine.specification === undefined ? {} : { specification: engine.specification as never }),
+    ...(engine.sentences === undefined ? {} : { sentences: engine.sentences }),
     floors: floorsOf(20),
   });
 }

@@ -2,6 +2,7 @@
 import { splitByCluster } from "../../checkers/supervisor/clusters.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
+import type { Sentences } from "../../run/sentences.ts";
 import { floorsOf } from "../floors.ts";
 import { listed } from "./index.ts";
 import { programOf } from "./nodes.ts";
@@ -29,6 +30,7 @@ const SHARED = {
     points: POINTS,
   },
   targets: TARGETS,
+  sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).supervisorSentences(),
   checks: [eachCluster],
   floors: floorsOf(12),
 } as const;

@@ -92,6 +92,7 @@ export function txnScenario(variant: TxnVariant): Scenario {
       return combineWatches(transactions, anomalies, locks, variant.watch?.(control, context, options) ?? {});
     },
     ...(variant.kinds === undefined ? {} : { kinds: variant.kinds }),
+    sentences: async () => (await import("./sentences.ts")).txnSentences(),
     killsClients: true,
     operationsMin: 20,
   });

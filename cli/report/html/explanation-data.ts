@@ -10,7 +10,8 @@ import { hasEffect } from "../story/faults.ts";
 import { wrongRecord } from "../story/leads.ts";
 import { lostUpdateSteps } from "../story/lost-update.ts";
 import { serviceSteps } from "../story/service.ts";
-import { DECISIVE, failedIn } from "../story/story.ts";
+import { failedIn } from "../story/story.ts";
+import { DECISIVE } from "../story/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
 /** The faults that `stepsPart` names. */

@@ -7,12 +7,14 @@ import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeFates } from "../fates.ts";
 import { counted } from "../numbers.ts";
-import { shownAt } from "../trace/deeds.ts";
+import { type ChainLine, inWords } from "../trace/chain.ts";
+import { deedOf, type Near, shownAt } from "../trace/deeds.ts";
 import { groupedBy } from "./habits.ts";
 import { listed, ms } from "./words.ts";
 
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
+const MESSAGE_FAULTS_MAX = 3;
 
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
   if (suspect === "messages") return trace.filter(isMessageFault);
@@ -22,6 +24,17 @@ export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): read
 /** `replay` counts a fault as effective by the same calls that write these records. */
 export function hasEffect(fault: number, trace: readonly TraceRecord[]): boolean {
   return trace.some(({ action, data }) => action === "nemesis.effect" && data!["fault"] === fault);
+}
+
+/** The effect of each of these faults that is nearest to the failure. */
+export function deedsOf(trace: readonly TraceRecord[], suspect: Suspect, near: Near): readonly ChainLine[] {
+  const deeds =
+    suspect === "messages"
+      ? trace.flatMap((record, at) =>
+          at < near.before && isMessageFault(record) ? [{ at, text: inWords(record) }] : [],
+        )
+      : suspect.flatMap((fault) => deedOf(trace, fault, near) ?? []);
+  return deeds.slice(-MESSAGE_FAULTS_MAX).filter(({ at }) => at <= near.before);
 }
 
 export function isMessageFault({ action, data }: TraceRecord): boolean {

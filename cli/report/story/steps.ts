@@ -82,7 +82,8 @@ export function stepsOf(
   return { steps, reader };
 }
 
-function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null {
+/** What the record says of a machine, its disk or its log; null for any other record. */
+export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null {
   const record = trace[at]!;
   const { action, data = {} } = record;
   if (OF_MACHINE.test(action) || (action === "host.boot" && data["incarnation"] !== 1))

@@ -13,25 +13,24 @@ import type { Scenario } from "../../../run/scenario.ts";
 import type { Settings } from "../../../run/settings.ts";
 import { counted } from "../numbers.ts";
 import { causalTrace } from "../trace/chain.ts";
+import { allSteps } from "./all-steps.ts";
 import { Ranking } from "./choose.ts";
 import { firstDifference } from "./difference.ts";
-import { hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
+import { deedsOf, hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { habitsOf } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
 import { lostUpdateSteps } from "./lost-update.ts";
+import { sentenceSteps } from "./sentences.ts";
 import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
 import { SQLITE_STATEMENT, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import { Terms } from "./terms.ts";
 import { Timeline } from "./timeline.ts";
-import { ms } from "./words.ts";
+import { DECISIVE, ms } from "./words.ts";
 
 /** The same run without a fault that the failure may depend on. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
-
-/** The mark of the step at which the share of failing reruns rises. */
-export const DECISIVE = "timing decides";
 
 const FAULTS_TOLD_MAX = 3;
 /** No operation and no fault comes earlier. */
@@ -48,6 +47,7 @@ export function storyOf(
   recording: Recording,
   contrasts: readonly Contrast[],
   naming: Pick<Scenario, "nodeNames"> = {},
+  hasAllSteps = false,
 ): readonly StoryLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
@@ -76,10 +76,10 @@ export function storyOf(
         clients: context.clients,
         strikes: suspects.flatMap((each) => strikesOf(each, trace)),
       }));
-  if (ofService !== null) {
-    const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
-    return [...sentences("fault", rest === null ? told : [...told, rest]), ...ofService];
-  }
+  const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
+  const ofFaults = sentences("fault", rest === null ? told : [...told, rest]);
+  if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];
+  if (ofService !== null) return [...ofFaults, ...ofService];
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);
   const clients = new Set<string | null>(context.clients);
@@ -91,6 +91,14 @@ export function storyOf(
   const stall = end === null && failed.evidence.proof.length === 0 ? stallOf(steps, outcome, workloadEndUs) : null;
   const leads = leadsTo(causal, end, evidence.proof, callsOf(outcome, workloadEndUs, stall !== null));
   const act = stepAt(leads.act);
+  const near = { before: end ?? trace.length, host: act?.host ?? null, events: new Set(leads.events.keys()) };
+  const deeds = suspects.flatMap((suspect) => deedsOf(trace, suspect, near));
+  const decisive = decisiveIn(steps, explanation);
+  const worded = sentenceSteps(recording, { evidence, end, deeds, decisiveEvent: decisive?.event });
+  if (worded !== null) {
+    const shown = worded.some(({ step }) => step?.mark === DECISIVE) ? decisive : undefined;
+    return [...ofFaults, ...worded, ...sentences("note", notesOf(explanation, shown, recording))];
+  }
   const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
   const others = needed.map((each) => stepsOf(each.recording, habits).steps);
   const strikes = needed.map(({ suspect }) => strikesOf(suspect, trace));
@@ -114,7 +122,6 @@ export function storyOf(
     timeline.add(act, "", stepsOf(recording, habits, leads.act!).reader.stateOf(act.host));
   for (const onset of stall?.onsets ?? []) timeline.add(onset, "repeats from here on");
   if (stall !== null && stall.last !== null) timeline.add(stall.last, "last change of state");
-  const near = { before: end ?? trace.length, host: act?.host ?? null, events: new Set(leads.events.keys()) };
   const faults = needed.flatMap(({ suspect }, i): readonly string[] => {
     timeline.addFault(trace, suspect, near);
     const { here, there } = firstDifference(steps, others[i]!, clients, strikes[i]![0]?.timeUs ?? 0);
@@ -129,7 +136,6 @@ export function storyOf(
     if (isHereFirst || there === null) return [sentence];
     return [sentence, `First difference in state, at ${ms(there.timeUs)}: only without it, ${timeline.brief(there)}`];
   });
-  const decisive = decisiveIn(steps, explanation);
   if (decisive !== undefined) timeline.add(decisive, DECISIVE);
   timeline.fill();
 

@@ -3,10 +3,10 @@ import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Suspect } from "../../../campaign/explain/without.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { inWords } from "../trace/chain.ts";
-import { deedOf, type Near } from "../trace/deeds.ts";
+import type { Near } from "../trace/deeds.ts";
 import type { Ranking } from "./choose.ts";
 import { type Detail, detailText } from "./facts.ts";
-import { isMessageFault } from "./faults.ts";
+import { deedsOf } from "./faults.ts";
 import type { Step } from "./steps.ts";
 import type { Terms } from "./terms.ts";
 import { cut, listed, stepText, unquoted } from "./words.ts";
@@ -25,7 +25,6 @@ const STEPS_MAX = 12;
 const TEXT_MAX = 150;
 const BRIEF_MAX = 110;
 const STATE_MAX = 70;
-const MESSAGE_FAULTS_MAX = 3;
 /** Hosts that do the same within this time share a line. */
 const TOGETHER_US = 20_000;
 
@@ -82,15 +81,8 @@ export class Timeline {
 
   /** The effect of each of these faults that is nearest to the failure. */
   addFault(trace: readonly TraceRecord[], suspect: Suspect, near: Near): void {
-    const deeds =
-      suspect === "messages"
-        ? trace.flatMap((record, at) =>
-            at < near.before && isMessageFault(record) ? [{ at, text: inWords(record) }] : [],
-          )
-        : suspect.flatMap((fault) => deedOf(trace, fault, near) ?? []);
-    for (const { at, text } of deeds.slice(-MESSAGE_FAULTS_MAX)) {
+    for (const { at, text } of deedsOf(trace, suspect, near)) {
       const { event, timeUs, action, host } = trace[at]!;
-      if (at > near.before) continue;
       const step = /^host\.|^disk\.harm/.test(action)
         ? this.#steps.find((each) => each.event === event && each.host === host)
         : undefined;

@@ -15,6 +15,9 @@ export type Wording = {
   readonly isNamed: (detail: Detail) => boolean;
 };
 
+/** The mark of the step at which the share of failing reruns rises. */
+export const DECISIVE = "timing decides";
+
 const DETAIL_MAX = 48;
 const REQUEST_MAX = 44;
 const CONTENT_MAX = 64;

@@ -1,0 +1,20 @@
+/** How a system words its observations and marks in explanations. See docs/explaining.md. */
+
+/** What a host did, without the host's name: "splits range 3". */
+export type Sentence = {
+  readonly text: string;
+  /** Its objects, the main ones first, spelled as in the messages of violations: "range 3", an id, a quoted key. */
+  readonly about: readonly string[];
+};
+
+/** A string is a sentence about no particular object, a list has one for each item of a batch, and null is routine. */
+export type Wording = Sentence | string | null | readonly (Sentence | string)[];
+
+/**
+ * A function for each kind of observation, or name of a mark, that explanations show. It is called for every record, in
+ * order, and must not change the record. `Records` has the type of each kind.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: without `Records`, a function declares the type of its own record.
+export type Sentences<Records = { readonly [kind: string]: any }> = {
+  readonly [Kind in keyof Records]?: (record: Records[Kind], host: string) => Wording;
+};

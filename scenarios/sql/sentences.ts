@@ -1,0 +1,46 @@
+/** The observations of SQL front ends in explanations. */
+import type { Access } from "../../checkers/lost-updates/record.ts";
+import type { Sentences } from "../../run/sentences.ts";
+import type { InternalRecord, RefusedRecord, StatementRecord } from "../../systems/sql/records.ts";
+import { txnSentences } from "../txn/sentences.ts";
+
+const SQL_MAX = 108;
+const ROWS_MAX = 60;
+
+export function sqlSentences(): Sentences {
+  /** The rows that each client's running statement has used. */
+  const rows = new Map<string | null, string[]>();
+  return {
+    ...txnSentences(),
+    "sql.access": (access: Access) => {
+      if (access.type !== "commit")
+        rows.set(access.client, [...(rows.get(access.client) ?? []), `${access.table} ${access.row}`]);
+      return null;
+    },
+    "sql.statement": ({ client, transaction, sql, parameters, tag, code, ...result }: StatementRecord, host) => {
+      const used = rows.get(client) ?? [];
+      rows.delete(client);
+      const from = client?.split(":")[0] ?? host;
+      const values = result.rows.map((row) => `(${row.map(String).join(", ")})`).join(" ");
+      const filled = sql.replace(/\$(\d+)/g, (name, n) =>
+        n <= parameters.length ? (parameters[n - 1] ?? "NULL") : name,
+      );
+      const outcome = brief(values, ROWS_MAX) || (tag ?? `error ${code}`);
+      // The workloads write unique numbers, by which violations name rows. Single digits name none.
+      const numbers = `${filled} ${values}`.match(/\b\d\d+\b/g) ?? [];
+      return {
+        text: `runs ${brief(filled)} -> ${outcome} (transaction ${transaction}, for ${from})`,
+        about: [`transaction ${host}/${transaction}`, from, ...used, ...numbers],
+      };
+    },
+    "sql.refused": ({ feature, sql }: RefusedRecord) => `refuses ${brief(sql)}: ${feature}`,
+    "sql.internal": ({ message, sql }: InternalRecord) => `has an internal error in ${brief(sql)}: ${message}`,
+    "sql.statement-restarted": () => "restarts a statement",
+  };
+}
+
+/** Cuts the middle: a statement has its condition at the end. */
+function brief(whole: string, lengthMax = SQL_MAX): string {
+  const text = whole.replace(/\s+/g, " ").trim();
+  return text.length > lengthMax ? `${text.slice(0, lengthMax / 3)}…${text.slice((-lengthMax * 2) / 3)}` : text;
+}
