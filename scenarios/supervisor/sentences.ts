@@ -57,6 +57,8 @@ export function supervisorSentences(): Sentences<SupervisorRecords> {
       return news(`status ${task}`, `learns that ${task} has ${answer.hasLeader ? "a" : "no"} leader`, task);
     },
     "nested.life": ({ label, isAlive }) => (isAlive ? null : { text: `ends ${taskOf(label)}`, about: [taskOf(label)] }),
+    "nested/etcd.applied": ({ label, data: { revision } }) =>
+      news(`revision ${label}`, `has ${taskOf(label)} at revision ${revision}`, taskOf(label), `revision ${revision}`),
     "nested/raft.state": ({ label, data: { role, term } }) =>
       role === "leader" ? news(label, `has ${taskOf(label)} elected as leader of term ${term}`, taskOf(label)) : null,
   };

@@ -48,6 +48,10 @@ export function txnSentences(): Sentences<TxnRecords & LockRecords> {
           return of(step.kind === "deadlock" ? "reports a deadlock" : "stops waiting");
       }
     },
+    "txn.wanted": (locks) => {
+      const text = `relies on its locks: ${locks.map(({ key, mode }) => `${mode} on ${quoted(key)}`).join(", ")}`;
+      return locks.length === 0 ? null : { text, about: locks.map(({ key }) => quoted(key)) };
+    },
     "txn.lock-table": (record) => {
       if (record.kind !== "lost") return null;
       const { session, key } = record;

@@ -1,6 +1,7 @@
 /** A run as steps: all that one host did in one event, with what made it act, what it reported and what it sent. */
 import type { Recording } from "../../../campaign/explain/recording.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
+import { counted } from "../numbers.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { unsyncedAt } from "../trace/unsynced.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";
@@ -94,7 +95,9 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   }
   if (action === "disk.power-loss") {
     const isHarmful = Object.entries(data).some(([name, count]) => name !== "sectorsKept" && Number(count) > 0);
-    return isHarmful ? notice(action, `loses unsynced data${unsyncedAt(trace, at)}`) : null;
+    const names = Number(data["namesLost"]);
+    const ofNames = names > 0 ? ` (${counted(names, "change")} of file names, whose directory was not synced)` : "";
+    return isHarmful ? notice(action, `loses unsynced data${unsyncedAt(trace, at) || ofNames}`) : null;
   }
   const isFailedDisk = action.startsWith("disk.") && ["EIO", "ENOSPC"].includes(String(data["result"]));
   if (isFailedDisk) return notice(`${action} fails`, describeRecord(record));
