@@ -348,7 +348,9 @@ export class ByteReader {
 }
 
 /** Four bytes at an offset, most significant first. A DataView would move a short array out of the heap. */
-export function getU32(bytes: Uint8Array, at: number): number {
+export function getU32(bytes: Uint8Array, offset: number): number {
+  // An offset that comes from an earlier result may be a boxed number, on which V8 deoptimizes again and again.
+  const at = offset | 0;
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
 }
 

@@ -9,6 +9,10 @@ import { DecodeError } from "./decode-error.ts";
 /** Below this many characters, calling the decoder costs more than putting the text together. */
 const SHORT_TEXT = 32;
 const ASCII_DECODER = new TextDecoder();
+/** From this many characters on, native code measures and writes ASCII faster than a loop. */
+const LONG_TEXT = 200;
+const ASCII = /^[^\u0080-\uffff]*$/;
+const ASCII_ENCODER = new TextEncoder();
 
 /** Compares strings by code point, which is the order of their UTF-8 bytes. Encodings and tie-breaks use this order. */
 export function compareText(a: string, b: string): number {
@@ -27,8 +31,13 @@ function codePointRank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
+function isLongAscii(value: string): boolean {
+  return value.length >= LONG_TEXT && ASCII.test(value);
+}
+
 /** The number of bytes that writeText needs. */
 export function utf8Length(value: string): number {
+  if (isLongAscii(value)) return value.length;
   let size = 0;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
@@ -44,6 +53,7 @@ export function utf8Length(value: string): number {
 
 /** Writes the text at an offset of bytes that have room for it; returns where it ends. */
 export function writeText(bytes: Uint8Array, offset: number, value: string): number {
+  if (isLongAscii(value)) return offset + ASCII_ENCODER.encodeInto(value, bytes.subarray(offset)).written;
   let at = offset;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
