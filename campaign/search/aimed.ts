@@ -12,10 +12,10 @@ const PERIOD = 3;
 /** Names that contain a number would otherwise fill the memory and every job. */
 const POINTS_MAX = 2_000;
 
-/** A scenario with a plan of its own keeps it. */
-export function isAimable({ aimsFaults, plan, faults }: Scenario): boolean {
+/** Whether the scenario asks for aimed runs, and allows a fault that can be aimed. */
+export function isAimable({ aimsFaults, faults }: Scenario): boolean {
   const hasKinds = interruptionsOf({ kinds: faults.kinds, nodes: ["n1", "n2"] }).length > 0;
-  return aimsFaults === true && plan === undefined && faults.intensityPerMille !== 0 && hasKinds;
+  return aimsFaults === true && faults.intensityPerMille !== 0 && hasKinds;
 }
 
 /** `<base>/0`, `<base>/1`, `<base>/aimed/0`, `<base>/2` and so on. */

@@ -58,7 +58,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
-    aimsFaults: true,
+    aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },
     node: (name, context) =>

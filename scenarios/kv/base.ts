@@ -67,7 +67,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
-    aimsFaults: true,
+    aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
     node: (_name, context) =>

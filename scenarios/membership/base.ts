@@ -71,7 +71,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     name: variant.name,
     title: variant.title,
     hasProductionLimits: true,
-    aimsFaults: true,
+    aimsFaults: variant.plan === undefined,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },
     node: (name, context) =>

@@ -99,6 +99,7 @@ export const mysqlFailover: Scenario = scenario({
   },
   operations: writesOf,
   plan: failoverPlan,
+  aimsFaults: false,
   watch: (control, context, options) => watchMysql(control, context, options, true),
   checks: [lastWrite],
 });

@@ -70,7 +70,7 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     title: variant.title,
     default: variant.default,
     hasProductionLimits: true,
-    aimsFaults: true,
+    aimsFaults: plan === undefined,
     settings: { ...RANGES_SETTINGS, ...variant.settings },
     clocks: ({ settings }) => ({ offsetUsMax: settings.offsetUsMax }),
     node: (name, context) => nodeProgram(name, context, variant),

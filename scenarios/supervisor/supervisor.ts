@@ -58,5 +58,6 @@ export const supervisorLoss: Scenario = scenario({
     loss: { kind: "choice", of: LOSSES, about: "which members end, and whether a machine stays down" },
   },
   plan: (random, { settings }) => lossPlan(random, settings.loss),
+  aimsFaults: false,
   watch: (control, context, options) => watchSupervisor(control, context, options, true),
 });
