@@ -46,7 +46,8 @@ export type Checks = {
   readonly postconditions: readonly Predicate[];
 };
 
-export function createChecks(model: Model): Checks {
+/** Without `hasNext`, the next-state relation is not compiled. */
+export function createChecks(model: Model, { hasNext = true }: { readonly hasNext?: boolean } = {}): Checks {
   const { config } = model;
   demandSettingLevels(model);
   const behaviour = behaviourOf(model);
@@ -64,7 +65,7 @@ export function createChecks(model: Model): Checks {
   return {
     behaviour,
     init: init && initOf(model, init),
-    next: next && actionAt(model, next, { mode: "next", owner: name }),
+    next: hasNext ? next && actionAt(model, next, { mode: "next", owner: name }) : undefined,
     invariants: config.invariants.map((setting) => settingPredicate(model, setting)),
     constraints: config.constraints.map((setting) => settingPredicate(model, setting)),
     actionConstraints: config.actionConstraints.map((setting) => settingPredicate(model, setting)),

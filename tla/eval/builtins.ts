@@ -111,11 +111,15 @@ function compileBinary(c: Compiler, node: NodeOf<"apply">, place: Place): Evalua
       const left = compile(c, first, place);
       const right = compile(c, second, place);
       const wanted = node.name === "=";
-      return located(node, (frame) => {
-        const a = left(frame);
-        const b = right(frame);
-        return (a === b || u.equal(a, b)) === wanted;
-      });
+      return (frame) => {
+        try {
+          const a = left(frame);
+          const b = right(frame);
+          return (a === b || u.equal(a, b)) === wanted;
+        } catch (error) {
+          throw locate(error, node.span);
+        }
+      };
     }
     case "\\in":
     case "\\notin":
@@ -166,19 +170,12 @@ function compileMembership(c: Compiler, node: NodeOf<"apply">, place: Place): Ev
   return located(node, (frame) => contains(u, set(frame), element(frame)) === wanted);
 }
 
-const comparisons: Readonly<Record<string, (a: number, b: number) => boolean>> = {
-  "<": (a, b) => a < b,
-  ">": (a, b) => a > b,
-  "=<": (a, b) => a <= b,
-  ">=": (a, b) => a >= b,
-};
-
 function compileArithmetic(c: Compiler, node: NodeOf<"apply">, place: Place): Evaluate | undefined {
   const entity = lookup(place.scope, node.name);
   if (entity?.kind !== "native") return undefined;
   const [first, second] = node.args;
   const { name } = node;
-  if (!["+", "-", "*", "..", "%", "\\div"].includes(name) && comparisons[name] === undefined) return undefined;
+  if (!["+", "-", "*", "..", "%", "\\div", "<", ">", "=<", ">="].includes(name)) return undefined;
   const left = compile(c, first!, place);
   const right = compile(c, second!, place);
   const operands = (compute: (a: number, b: number) => Value): Evaluate => {
@@ -206,8 +203,14 @@ function compileArithmetic(c: Compiler, node: NodeOf<"apply">, place: Place): Ev
       return located(node, operands(modulo));
     case "\\div":
       return located(node, operands(divide));
-    default:
-      return operands(comparisons[name]!);
+    default: {
+      const [ifBelow, ifEqual, ifAbove] = [name.includes("<"), name.includes("="), name.includes(">")];
+      return (frame) => {
+        const a = left(frame);
+        const b = right(frame);
+        return numberAt(a, first!, name) < numberAt(b, second!, name) ? ifBelow : a === b ? ifEqual : ifAbove;
+      };
+    }
   }
 }
 

@@ -11,6 +11,7 @@ import type { Value } from "../values/types.ts";
 import { compileAction } from "./actions.ts";
 import { compileBuiltin } from "./builtins.ts";
 import { type Compiler, hopsTo, linkTo, locate, outer, type Place, unknownName, virtualIndex } from "./compiler.ts";
+import { compilePeek, constantCost, memoized } from "./constant-operators.ts";
 import { compileFunction } from "./data.ts";
 import { compileNativeArgument, compileOperator } from "./operators.ts";
 import { compile, variableIndex } from "./expressions.ts";
@@ -152,10 +153,9 @@ function compileNative(
   const args = node.args.map((arg) => compileNativeArgument(c, arg, place));
   return (frame) => {
     try {
-      return run(
-        m,
-        args.map((arg) => arg(frame)),
-      );
+      const values = new Array<Value>(args.length);
+      for (let i = 0; i < args.length; i++) values[i] = args[i]!(frame);
+      return run(m, values);
     } catch (error) {
       const known = locate(error, node.span);
       if (known instanceof TlaError && known.isAssertion && m.onAssertion !== undefined) {
@@ -177,7 +177,7 @@ function force(m: Machine, thunk: Thunk): Value {
 }
 
 function isThunk(slot: Slot): slot is Thunk {
-  return typeof slot === "object" && !Array.isArray(slot) && slot.kind === "thunk";
+  return typeof slot === "object" && (slot as Thunk).kind === "thunk";
 }
 
 function compileSlot(c: Compiler, node: NodeOf<"apply">, entity: SlotEntity, place: Place): Evaluate {
@@ -250,8 +250,10 @@ function compileLetUse(c: Compiler, entity: LetEntity, place: Place): Evaluate {
 export function codeOf(c: Compiler, definition: DefinitionEntity): Code {
   if (definition.code !== undefined) return definition.code;
   const layout: Layout = { up: definition.up, size: 1 };
+  const cost = definition.params.length === 0 ? undefined : constantCost(definition);
   const code: Code = {
     layout,
+    isConstant: cost !== undefined,
     evaluate: () => failAt(definition.span, `${definition.name} is used while it is being compiled`),
     action: { init: undefined, next: undefined },
     labelled: { init: undefined, next: undefined },
@@ -262,6 +264,7 @@ export function codeOf(c: Compiler, definition: DefinitionEntity): Code {
   const { bounds, body, name } = definition;
   if (bounds !== undefined) code.evaluate = compileFunction(c, bounds, body, place, name);
   else code.evaluate = compile(c, body, place);
+  if (cost === "costly") code.evaluate = memoized(definition.params.length, code.evaluate);
   return code;
 }
 
@@ -283,7 +286,7 @@ function compileCall(c: Compiler, node: NodeOf<"apply">, definition: DefinitionE
     return () => value;
   }
   if (definition.params.length === 0 && node.args.length === 0) return compilePlainCall(c, node, definition, site);
-  const makeFrame = compileFrame(c, node, definition, site);
+  const makeFrame = compileFrame(c, node, definition, site, true);
   const code = codeOf(c, definition);
   const { name } = definition;
   return (frame) => {
@@ -328,22 +331,27 @@ function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: Defini
   };
 }
 
-/** Makes the frame for a call: the link to the enclosing scope, then the arguments. */
+/**
+ * Makes the frame for a call: the link to the enclosing scope, then the arguments. `isForValue` is false where the body is
+ * entered as an action, which needs the expressions of its arguments.
+ */
 export function compileFrame(
   c: Compiler,
   node: NodeOf<"apply">,
   definition: DefinitionEntity,
   site: CallSite,
+  isForValue: boolean = false,
 ): (frame: Frame) => Frame {
   checkArity(node, definition.params.length);
-  const link = linkTo(site.inner, definition.up);
+  const link = definition.up && linkTo(site.inner, definition.up);
   const args = compileArguments(c, { name: node.name, args: node.args }, definition.params, site.place, node);
+  const { layout, isConstant } = codeOf(c, definition);
+  const peeks = node.args.map((arg) => (isForValue && isConstant ? compilePeek(c, arg, site.place) : undefined));
   const { enter } = site;
-  const layout = (): number => definition.code?.layout.size ?? 1 + args.length;
   return (frame) => {
-    const made: Frame = new Array(layout());
-    made[0] = link(enter === undefined ? frame : enter(frame));
-    for (let i = 0; i < args.length; i++) made[i + 1] = args[i]!(frame);
+    const made: Frame = new Array(layout.size);
+    made[0] = link?.(enter === undefined ? frame : enter(frame));
+    for (let i = 0; i < args.length; i++) made[i + 1] = peeks[i]?.(frame) ?? args[i]!(frame);
     return made;
   };
 }

@@ -277,12 +277,7 @@ function applyUpdate(c: Compiler, update: Update, depth: number, target: Value, 
   if (typeof fcn !== "object" || fcn.kind !== "fcn")
     return failAt(node.span, `${showValue(target)} is not a function, so EXCEPT cannot change it`);
   const key = u.normalise(update.keys[depth]!(frame));
-  const at =
-    fcn.isTuple && typeof key === "number"
-      ? key >= 1 && key <= fcn.values.length
-        ? key - 1
-        : -1
-      : u.position(fcn.domain, key);
+  const at = u.position(fcn.domain, key);
   if (at < 0) return fcn;
   const old = fcn.values[at]!;
   let value: Value;
@@ -291,8 +286,5 @@ function applyUpdate(c: Compiler, update: Update, depth: number, target: Value, 
     frame[update.slot] = old;
     value = u.normalise(update.value(frame));
   }
-  if (value === old) return fcn;
-  const values = fcn.values.slice();
-  values[at] = value;
-  return u.fcn(fcn.domain, values);
+  return u.replaced(fcn, at, value);
 }

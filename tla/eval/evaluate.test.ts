@@ -47,6 +47,28 @@ describe("values", () => {
     expect(evaluated("First(1, 1 \\div 0)", "First(a, b) == a")).toBe("1");
   });
 
+  it("memoizes an operator only if it reads nothing but its arguments, also through mutual recursion", () => {
+    const body = `VARIABLE x
+RECURSIVE A(_), B(_)
+A(n) == IF n = 0 THEN x ELSE B(n - 1)
+B(n) == A(n)
+Count(set, unused) == Cardinality({k \\in set : k > 0})
+Init == x = 0
+Next == x' = (x + 1) % 3
+Holds == \\A n \\in 0..2, s \\in SUBSET {1, 2} : A(n) = x /\\ B(n) = x /\\ Count(s, s[9]) = Cardinality(s)`;
+    expect(checkText(body, "INIT Init NEXT Next INVARIANT Holds")).toMatchObject({ violations: [], distinct: 3 });
+  });
+
+  it("gives one value to equal sequences, however they were made", () => {
+    const chunks = fc.array(fc.array(fc.nat(1), { maxLength: 3 }), { maxLength: 6 });
+    const property = fc.property(chunks, fc.nat(), (parts, n) => {
+      const length = n % (parts.flat().length + 1);
+      const joined = [[], ...parts].map((part) => `<<${part}>>`).join(" \\o ");
+      expect(evaluated(`SubSeq(${joined}, 1, ${length}) = <<${parts.flat().slice(0, length)}>>`)).toBe("TRUE");
+    });
+    fc.assert(property, { numRuns: 40 });
+  });
+
   it("evaluates recursive operators and operators of operators", () => {
     const definitions =
       "RECURSIVE Sum(_)\nSum(S) == IF S = {} THEN 0 ELSE LET x == CHOOSE x \\in S : TRUE IN x + Sum(S \\ {x})\nTwice(F(_), x) == F(F(x))\nInc(x) == x + 1";

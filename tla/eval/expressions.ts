@@ -20,7 +20,7 @@ import {
   compileSetForm,
   compileTuple,
 } from "./data.ts";
-import { type Evaluate, undo } from "./machine.ts";
+import { type Evaluate, type Frame, undo } from "./machine.ts";
 import { addInstance } from "./modules.ts";
 import { isClosed } from "./levels.ts";
 import { compileChoose, compileFilter, compileMap, compileQuantifier } from "./quantifiers.ts";
@@ -120,9 +120,17 @@ function compileNode(c: Compiler, node: Node, place: Place): Evaluate {
   }
 }
 
-export function compileTest(c: Compiler, node: Node, place: Place): (frame: Parameters<Evaluate>[0]) => boolean {
+export function compileTest(c: Compiler, node: Node, place: Place): (frame: Frame) => boolean {
   const evaluate = compile(c, node, place);
+  if (isBoolean(node, place)) return evaluate as (frame: Frame) => boolean;
   return (frame) => truth(evaluate(frame), node);
+}
+
+function isBoolean(node: Node, place: Place): boolean {
+  if (node.kind !== "apply") return ["and", "or", "forall", "exists"].includes(node.kind);
+  if (node.prefix.length > 0 || node.args.length === 0) return false;
+  if (["<", ">", "=<", ">="].includes(node.name)) return lookup(place.scope, node.name)?.kind === "native";
+  return ["=", "#", "\\in", "\\notin", "~", "=>"].includes(node.name);
 }
 
 function compileJunction(c: Compiler, node: NodeOf<"and"> | NodeOf<"or">, place: Place): Evaluate {

@@ -9,7 +9,7 @@ import { type Span, TlaError } from "../errors.ts";
 import { builtinModules, standardModules } from "../modules/builtin.ts";
 import { missingModules } from "../modules/missing.ts";
 import type { InstanceUnit, Module, Node, Param, Unit } from "../syntax/ast.ts";
-import { parseFile } from "../syntax/parse-module.ts";
+import { type ParsedFile, parseFile } from "../syntax/parse-module.ts";
 import { demandLevels } from "./level-rules.ts";
 import { demandMeaning, type Surrounding } from "./meaning.ts";
 import {
@@ -116,7 +116,7 @@ function findModule(
       : "";
     throw new TlaError("resolve", `module ${name} cannot be found${hint}`, at);
   }
-  const file = parseFile(text, name);
+  const file = parsed(text, name);
   if (hasUntranslated(text)) library.untranslated.add(name);
   if (own !== undefined) for (const word of file.words) library.words.push(word);
   for (const module of file.modules) if (!library.modules.has(module.name)) library.modules.set(module.name, module);
@@ -125,6 +125,14 @@ function findModule(
   if (module === undefined)
     throw new TlaError("resolve", `the text of module ${name} declares no module of that name`, at);
   return { module, parent: undefined };
+}
+
+/** The latest text of each module name and its syntax tree, which nothing changes. Every validated run loads the same. */
+const files = new Map<string, { readonly text: string; readonly file: ParsedFile }>();
+
+function parsed(text: string, name: string): ParsedFile {
+  if (files.get(name)?.text !== text) files.set(name, { text, file: parseFile(text, name) });
+  return files.get(name)!.file;
 }
 
 function hasUntranslated(text: string): boolean {

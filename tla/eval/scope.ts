@@ -35,6 +35,8 @@ export type VariableEntity = { readonly kind: "variable"; readonly name: string;
 /** What a definition compiles to; made at first use. */
 export type Code = {
   readonly layout: Layout;
+  /** Whether the result depends on the arguments alone: see constant-operators.ts. */
+  readonly isConstant?: boolean;
   evaluate: Evaluate;
   readonly action: { init: Action | undefined; next: Action | undefined };
   /** The same, with the definition's disjuncts labelled as actions of their own. */

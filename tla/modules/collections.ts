@@ -4,6 +4,7 @@ import type { Machine } from "../eval/machine.ts";
 import { isFiniteSet } from "../values/finiteness.ts";
 import { cardinality, interval, visit } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
+import { extend, prefix } from "../values/sequences.ts";
 import type { Value } from "../values/types.ts";
 import { BIJECTION, mappings } from "./mappings.ts";
 import { randomizationNatives } from "./random.ts";
@@ -14,6 +15,7 @@ import {
   asOperator,
   asSequence,
   asString,
+  asTuple,
   type BuiltinModule,
   elementsOf,
   type Native,
@@ -27,9 +29,7 @@ function isText(value: Value | undefined): boolean {
 
 function concatenate(m: Machine, left: Value, right: Value): Value {
   if (isText(left) && isText(right)) return m.u.string(asString(left, "\\o") + asString(right, "\\o"));
-  const first = asSequence(m, left, "\\o");
-  const second = asSequence(m, right, "\\o");
-  return second.length === 0 ? m.u.normalise(left) : m.u.normalTuple(first.concat(second));
+  return extend(m.u, asTuple(m, left, "\\o"), asSequence(m, right, "\\o"));
 }
 
 function subSequence(m: Machine, args: readonly Value[]): Value {
@@ -40,14 +40,14 @@ function subSequence(m: Machine, args: readonly Value[]): Value {
   if (from < 1 || to > items.length)
     return fail(`SubSeq from ${from} to ${to} is out of range for the sequence ${showValue(args[0]!)}`);
   if (typeof items === "string") return m.u.string(items.slice(from - 1, to));
-  return to - from + 1 === items.length ? m.u.normalise(args[0]!) : m.u.normalTuple(items.slice(from - 1, to));
+  return from === 1 ? prefix(m.u, asTuple(m, args[0], "SubSeq"), to) : m.u.normalTuple(items.slice(from - 1, to));
 }
 
 const sequences: Readonly<Record<string, Native>> = {
   Seq: pure(1, (_m, args) => ({ kind: "sequences", of: args[0]!, normal: undefined })),
   Len: pure(1, (m, args) => (isText(args[0]) ? asString(args[0], "Len").length : asSequence(m, args[0], "Len").length)),
   "\\o": pure(2, (m, args) => concatenate(m, args[0]!, args[1]!)),
-  Append: pure(2, (m, args) => m.u.normalTuple(asSequence(m, args[0], "Append").concat([m.u.normalise(args[1]!)]))),
+  Append: pure(2, (m, args) => extend(m.u, asTuple(m, args[0], "Append"), [m.u.normalise(args[1]!)])),
   Head: pure(1, (m, args) => asSequence(m, args[0], "Head")[0] ?? fail("Head of the empty sequence")),
   Tail: pure(1, (m, args) => {
     const items = isText(args[0]) ? asString(args[0], "Tail") : asSequence(m, args[0], "Tail");

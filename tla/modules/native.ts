@@ -54,8 +54,12 @@ export function asBoolean(value: Value | undefined, operator: string): boolean {
 
 /** The items of a sequence. */
 export function asSequence(m: Machine, value: Value | undefined, operator: string): readonly Value[] {
+  return asTuple(m, value, operator).values;
+}
+
+export function asTuple(m: Machine, value: Value | undefined, operator: string): FcnValue {
   const normal = value === undefined ? undefined : m.u.normalise(value);
-  if (typeof normal === "object" && normal.kind === "fcn" && normal.isTuple) return normal.values;
+  if (typeof normal === "object" && normal.kind === "fcn" && normal.isTuple) return normal;
   return fail(`${operator} needs a sequence, found ${normal === undefined ? "nothing" : showValue(normal)}`);
 }
 

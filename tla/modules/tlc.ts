@@ -4,7 +4,7 @@ import type { Machine } from "../eval/machine.ts";
 import type { Node } from "../syntax/ast.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
-import { enumerate, visit } from "../values/lazy.ts";
+import { enumerate, unite, visit } from "../values/lazy.ts";
 import { collectionNatives } from "./collections.ts";
 import { BIJECTION, mappings } from "./mappings.ts";
 import { randomElement } from "./random.ts";
@@ -38,11 +38,14 @@ function permutations(m: Machine, set: Value): Value {
 function overlay(m: Machine, left: Value, right: Value): Value {
   const first = asFunction(m, left, "@@");
   const second = asFunction(m, right, "@@");
-  const pairs: (readonly [Value, Value])[] = [];
-  for (const fcn of [first, second]) {
-    for (let i = 0; i < fcn.values.length; i++) pairs.push([fcn.domain.elements[i]!, fcn.values[i]!]);
-  }
-  return m.u.fcnOf(pairs);
+  const domain = enumerate(m.u, unite(m.u, first.domain, second.domain));
+  let i = 0;
+  let j = 0;
+  const values = domain.elements.map((argument) => {
+    const other = second.domain.elements[j] === argument ? second.values[j++] : undefined;
+    return first.domain.elements[i] === argument ? first.values[i++]! : other!;
+  });
+  return m.u.fcn(domain, values);
 }
 
 /**

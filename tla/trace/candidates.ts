@@ -58,9 +58,7 @@ export function replaceAt(
       `the trace changes index ${showValue(path[depth]!)} of ${target === undefined ? "nothing" : showValue(target)}, which is outside its domain`,
     );
   }
-  const values = target.values.slice();
-  values[at] = replaceAt(run, values[at], path, depth + 1, value);
-  return u.fcn(target.domain, values);
+  return u.replaced(target, at, replaceAt(run, target.values[at], path, depth + 1, value));
 }
 
 /** Adds an outcome that agrees with what was seen, once; true when there are too many to follow. */

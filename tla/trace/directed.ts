@@ -11,6 +11,7 @@ import { TlaError } from "../errors.ts";
 import { bodyPlace, codeOf } from "../eval/calls.ts";
 import { undo } from "../eval/machine.ts";
 import { showValue } from "../values/print.ts";
+import { extend, prefix } from "../values/sequences.ts";
 import type { FcnValue, Value } from "../values/types.ts";
 import { argumentsOf, count, replaceAt, type Run } from "./candidates.ts";
 import { explainFalse, type Falsehood } from "./explain.ts";
@@ -104,8 +105,7 @@ function expectedAfter(run: Run, from: State, changes: readonly ObservedChange[]
           "evaluation",
           `${change.variable} has no index ${change.from}: it ends at ${whole.values.length}`,
         );
-      const joined = [...whole.values.slice(0, change.from - 1), ...end];
-      values[variable] = replaceAt(run, values[variable], path, 0, u.fcn(u.range(joined.length), joined));
+      values[variable] = replaceAt(run, values[variable], path, 0, extend(u, prefix(u, whole, change.from - 1), end));
     }
   }
   for (const { variable } of ends) values[variable] = undefined;

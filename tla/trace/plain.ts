@@ -33,7 +33,7 @@ export function fromPlain(u: Universe, data: PlainValue): Value {
       throw new TlaError("evaluation", `${data} is not an integer, so it has no TLA+ value`);
     return data + 0;
   }
-  if (Array.isArray(data)) return u.tuple(data.map((item: PlainValue) => fromPlain(u, item)));
+  if (Array.isArray(data)) return u.normalTuple(data.map((item: PlainValue) => fromPlain(u, item)));
   if (data instanceof Set) return u.set([...data].map((item: PlainValue) => fromPlain(u, item)));
   if (data instanceof Map)
     return u.fcnOf(

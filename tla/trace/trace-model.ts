@@ -37,7 +37,7 @@ export type TraceModel = {
  */
 export function createTraceModel(source: ModelSource, mapping: TraceMapping): TraceModel {
   const model = createModel(source);
-  const checks = createChecks(model);
+  const checks = createChecks(model, { hasNext: false });
   const { init, next, name } = checks.behaviour;
   if (init === undefined || next === undefined)
     throw new TlaError("config", "a trace can only be validated against a specification with Init and Next");

@@ -291,11 +291,7 @@ function insert(u: Universe, set: SetValue, value: Value): SetValue {
     if (u.compare(elements[middle]!, value) < 0) low = middle + 1;
     else high = middle;
   }
-  const result = new Array<Value>(elements.length + 1);
-  for (let i = 0; i < low; i++) result[i] = elements[i]!;
-  result[low] = value;
-  for (let i = low; i < elements.length; i++) result[i + 1] = elements[i]!;
-  return u.sortedSet(result);
+  return u.inserted(set, low, value);
 }
 
 function merge(u: Universe, a: readonly Value[], b: readonly Value[]): SetValue {

@@ -21,8 +21,9 @@ export type SetValue = {
   readonly hash: number;
   /** Invariant: sorted by `Universe.compare`, no duplicates, every element finite and interned. */
   readonly elements: readonly Value[];
-  /** Position of each element; made at the first look-up in a set too large to scan. */
+  /** Position of each element; made once a large set has been scanned often. */
   positions: Map<Value, number> | undefined;
+  scans?: number;
 };
 export type FcnValue = {
   readonly kind: "fcn";
@@ -32,6 +33,9 @@ export type FcnValue = {
   /** Invariant: values[i] belongs to domain.elements[i]. */
   readonly values: readonly Value[];
   readonly isTuple: boolean;
+  /** For a sequence: a proper prefix, and an extension by one item, where `extend` has seen them. */
+  shorter?: FcnValue | undefined;
+  longer?: FcnValue | undefined;
 };
 
 /** A finite set as a count, and its elements by their position from 0. */

@@ -13,6 +13,8 @@ import { showValue } from "./print.ts";
 import type { FcnValue, LazyFcn, ModelValue, OperatorValue, SetValue, StringValue, Thing, Value } from "./types.ts";
 
 const SCAN_MAX = 8;
+/** Indexing a set costs about as much as this many scans of it. */
+const SCANS_BEFORE_INDEX = 64;
 const SMALL = 0x20000000;
 const CODE_OF_FALSE = 0;
 const CODE_OF_TRUE = 1;
@@ -22,10 +24,24 @@ function mix(hash: number, value: number): number {
   return product ^ (product >>> 15);
 }
 
-export function hashOf(value: Value): number {
+function hashOf(value: Value): number {
   if (typeof value === "number") return mix(0x51ed27, value | 0);
   if (typeof value === "boolean") return value ? 0x2f0b4c : 0x6e1d77;
   return (value as Thing).hash;
+}
+
+/**
+ * The hash of a function is its domain's plus one such term for each value, and that of a set has one term for each
+ * element. So the hash of a changed copy follows from the original's in constant time.
+ */
+export function hashAt(position: number, value: Value): number {
+  return mix(hashOf(value), Math.imul(position + 1, 0x85ebca6b));
+}
+
+function hashOfAll(seed: number, values: readonly Value[], stride: number): number {
+  let hash = seed;
+  for (let i = 0; i < values.length; i++) hash = (hash + hashAt(i * stride, values[i]!)) | 0;
+  return hash;
 }
 
 function hashText(text: string, seed: number): number {
@@ -104,16 +120,14 @@ export class Universe {
   }
 
   /** Interns a set whose elements are normal, sorted and distinct; the array is kept and must not change. */
-  sortedSet(elements: readonly Value[]): SetValue {
-    let hash = 0x3c6ef372;
-    for (let i = 0; i < elements.length; i++) hash = mix(hash, hashOf(elements[i]!));
+  sortedSet(elements: readonly Value[], hash: number = hashOfAll(0x3c6ef372, elements, 0)): SetValue {
     const mask = this.#setTable.length - 1;
     let at = hash & mask;
     for (let found = this.#setTable[at]; found !== undefined; found = this.#setTable[at]) {
       if (found.hash === hash && sameElements(found.elements, elements)) return found;
       at = (at + 1) & mask;
     }
-    const made: SetValue = { kind: "set", id: this.#byId.length, hash, elements, positions: undefined };
+    const made: SetValue = { kind: "set", id: this.#byId.length, hash, elements, positions: undefined, scans: 0 };
     this.#byId.push(made);
     this.#setTable[at] = made;
     if (++this.#setCount * 2 > mask) this.#setTable = grow(this.#setTable);
@@ -121,9 +135,7 @@ export class Universe {
   }
 
   /** Interns a function; values must be normal and belong to the domain's elements one by one. */
-  fcn(domain: SetValue, values: readonly Value[]): FcnValue {
-    let hash = domain.hash;
-    for (let i = 0; i < values.length; i++) hash = mix(hash, hashOf(values[i]!));
+  fcn(domain: SetValue, values: readonly Value[], hash: number = hashOfAll(domain.hash, values, 1)): FcnValue {
     const mask = this.#fcnTable.length - 1;
     let at = hash & mask;
     for (let found = this.#fcnTable[at]; found !== undefined; found = this.#fcnTable[at]) {
@@ -132,17 +144,37 @@ export class Universe {
     }
     // The domain is sorted and has no duplicates, so its two ends decide whether it is 1..n.
     const isTuple = values.length === 0 || (domain.elements[0] === 1 && domain.elements.at(-1) === values.length);
-    const made: FcnValue = { kind: "fcn", id: this.#byId.length, hash, domain, values, isTuple };
+    const id = this.#byId.length;
+    const made: FcnValue = { kind: "fcn", id, hash, domain, values, isTuple, shorter: undefined, longer: undefined };
     this.#byId.push(made);
     this.#fcnTable[at] = made;
     if (++this.#fcnCount * 2 > mask) this.#fcnTable = grow(this.#fcnTable);
     return made;
   }
 
+  /** A function with the normal `value` at one position of its domain. */
+  replaced(fcn: FcnValue, at: number, value: Value): FcnValue {
+    const old = fcn.values[at]!;
+    if (value === old) return fcn;
+    const values = fcn.values.slice();
+    values[at] = value;
+    return this.fcn(fcn.domain, values, (fcn.hash - hashAt(at, old) + hashAt(at, value)) | 0);
+  }
+
+  /** A set with a new normal element, which belongs at this position. */
+  inserted(set: SetValue, at: number, value: Value): SetValue {
+    return this.sortedSet(set.elements.toSpliced(at, 0, value), (set.hash + hashAt(0, value)) | 0);
+  }
+
   /** The set 1..n. */
   range(n: number): SetValue {
-    this.#ranges[n] ??= this.sortedSet(Array.from({ length: n }, (_, i) => i + 1));
-    return this.#ranges[n];
+    const known = this.#ranges[n];
+    if (known !== undefined) return known;
+    const before = n > 0 ? this.#ranges[n - 1] : undefined;
+    return (this.#ranges[n] =
+      before === undefined
+        ? this.sortedSet(Array.from({ length: n }, (_, i) => i + 1))
+        : this.inserted(before, n - 1, n));
   }
 
   /** A tuple of values that need not be normal. */
@@ -163,16 +195,11 @@ export class Universe {
 
   /** A function from pairs of argument and value; of two pairs with one argument the first counts. */
   fcnOf(pairs: readonly (readonly [Value, Value])[]): FcnValue {
-    const byArgument = new Map<Value, Value>();
-    for (const [argument, value] of pairs) {
-      const key = this.normalise(argument);
-      if (!byArgument.has(key)) byArgument.set(key, this.normalise(value));
-    }
-    const domain = this.set([...byArgument.keys()]);
-    return this.fcn(
-      domain,
-      domain.elements.map((argument) => byArgument.get(argument)!),
-    );
+    const keys = pairs.map((pair) => this.normalise(pair[0]));
+    const domain = this.set(keys);
+    const values = new Array<Value>(domain.elements.length);
+    for (let i = 0; i < pairs.length; i++) values[this.position(domain, keys[i]!)] ??= this.normalise(pairs[i]![1]);
+    return this.fcn(domain, values);
   }
 
   /** The finite, interned form of a value; endless sets and operators stay what they are. */
@@ -231,8 +258,11 @@ export class Universe {
   /** Index of a normal value in a set, or -1. */
   position(set: SetValue, value: Value): number {
     const { elements } = set;
+    if (typeof value === "number" && value > 0 && value <= elements.length && elements[value - 1] === value)
+      return value - 1;
     if (elements.length <= SCAN_MAX) return elements.indexOf(value);
     if (set.positions === undefined) {
+      if (set.scans!++ < SCANS_BEFORE_INDEX) return elements.indexOf(value);
       set.positions = new Map();
       for (let i = 0; i < elements.length; i++) set.positions.set(elements[i]!, i);
     }
@@ -247,6 +277,7 @@ export class Universe {
   equal(a: Value, b: Value): boolean {
     if (a === b) return true;
     if (typeof a === "number" && typeof b === "number") return false;
+    if (typeof a === "object" && typeof b === "object" && a.kind === "string" && b.kind === "string") return false;
     const left = this.normalise(a);
     const right = this.normalise(b);
     if (left === right) return true;

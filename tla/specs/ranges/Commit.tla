@@ -21,6 +21,7 @@ vars == <<txns, intents, versions, cache>>
 Init == txns = <<>> /\ intents = {} /\ versions = {} /\ cache = {}
 
 Write(t, key, ts) == [txn |-> t, key |-> key, ts |-> ts]
+WritesIn(span, writes) == {write \in writes : Has(span, write.key)}
 
 -----------------------------------------------------------------------------
 (* The coordinator *)
@@ -35,14 +36,14 @@ Begin(t, isolation, ts) ==
 
 Accept(t, span, ts) ==
   /\ txns[t].isolation = "read-committed" \/ ts = txns[t].snapshot
-  /\ \E read \in cache : read.txn = t /\ read.ts = ts /\ read.span = span
+  /\ \E read \in cache : read.ts = ts /\ read.txn = t /\ read.span = span
   /\ txns' = [txns EXCEPT ![t].reads = @ \cup {[span |-> span, ts |-> ts]}]
   /\ UNCHANGED <<intents, versions, cache>>
 
 (* Leaseholders have confirmed that all reads of t give the same at ts as at its snapshot. *)
 IsRefreshed(t, ts) ==
   \/ ts = txns[t].snapshot
-  \/ LET parts == {read.span : read \in {r \in cache : r.txn = t /\ r.ts = ts /\ r.from <= txns[t].snapshot}}
+  \/ LET parts == {read.span : read \in {r \in cache : r.ts = ts /\ r.txn = t /\ r.from <= txns[t].snapshot}}
      IN \A read \in txns[t].reads : Cover(parts, read.span)
 
 Advance(t, ts) ==
@@ -71,7 +72,7 @@ Lowest(t) == Max(txns[t].ts, txns[t].highest)   \* t cannot commit below it
 (* A read, if from = ts. Otherwise the refresh of a read at `from`. *)
 Serve(t, span, from, ts) ==
   /\ \A intent \in intents : intent.txn # t /\ intent.ts <= ts /\ Has(span, intent.key) => Lowest(intent.txn) > ts
-  /\ LET seen == {version \in versions : version.ts <= ts /\ Has(span, version.key)}
+  /\ LET seen == {version \in WritesIn(span, versions) : version.ts <= ts}
      IN /\ \A version \in seen : version.ts <= from
         /\ cache' = cache \cup {[txn |-> t, span |-> span, from |-> from, ts |-> ts, seen |-> seen]}
   /\ UNCHANGED <<txns, intents, versions>>
@@ -174,8 +175,9 @@ Atomic ==
 
 (* A read saw everything that commits at or below its timestamp, earlier or later. *)
 ReadsAreFinal ==
-  \A write \in CommittedWrites : \A read \in cache :
-    write.ts <= read.ts /\ write \notin read.seen /\ write.txn # read.txn => ~Has(read.span, write.key)
+  LET writes == [span \in {read.span : read \in cache} |-> WritesIn(span, CommittedWrites)]
+  IN \A read \in cache :
+       {write \in writes[read.span] : write.ts <= read.ts /\ write.txn # read.txn} \subseteq read.seen
 
 IsUnchanged(t, from, IsOwn(_)) ==
   \A write \in CommittedWrites : write.ts > from /\ write.ts <= txns[t].ts /\ write.txn # t => ~IsOwn(write.key)
