@@ -20,7 +20,7 @@ export function listened(
       if (label === undefined) observations.push(observation);
       tell(observation, label);
     });
-  return { scenario: { ...scenario, specification: { ...specification, observe } }, observations };
+  return { scenario: { ...scenario, specification: { ...specification, observe, isBatched: false } }, observations };
 }
 
 /** The text of the document. Null where the steps of the run leave its states open. */

@@ -27,13 +27,31 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
-    return await executeGuarded(guarded(underGuards(scenario, input.seed)), input, options);
+    const once = (mayBatch: boolean): Promise<RunOutcome> =>
+      executeGuarded(guarded(underGuards(scenario, input.seed)), input, options, mayBatch);
+    // Runs that are traced or shrunk mostly fail, and so would mostly be executed twice.
+    const mayBatch =
+      scenario.specification?.isBatched === true && options.isTracing !== true && options.soughtProperty === undefined;
+    const outcome = await once(mayBatch);
+    if (!mayBatch || !hasMismatch(outcome)) return outcome;
+    const exact = await once(false);
+    // A scenario that is not deterministic must not lose its mismatch.
+    return hasMismatch(exact) ? exact : outcome;
   } finally {
     removeGuards();
   }
 }
 
-async function executeGuarded(sound: Scenario, input: RunInput, options: RunOptions): Promise<RunOutcome> {
+function hasMismatch({ result: { specification } }: RunOutcome): boolean {
+  return specification !== undefined && specification.verdict !== "valid";
+}
+
+async function executeGuarded(
+  sound: Scenario,
+  input: RunInput,
+  options: RunOptions,
+  mayBatch: boolean,
+): Promise<RunOutcome> {
   const { parts, trouble } = resolveParts(sound, input);
   if (trouble !== null) return outcomeWithout(sound, parts, trouble);
   const engineOptions = {
@@ -43,7 +61,7 @@ async function executeGuarded(sound: Scenario, input: RunInput, options: RunOpti
     isCheckingClaims: options.isDeepChecking ?? false,
   };
   const isValidating = options.isValidating === true && sound.specification !== undefined;
-  const validate = isValidating ? (await import("./validate.ts")).validateRun : null;
+  const validate = isValidating ? (await import("./validate.ts")).validateRun.bind(null, mayBatch) : null;
   return withNodeEngine(engineOptions, async (engine) => {
     let made: Run;
     try {

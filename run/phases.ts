@@ -34,8 +34,7 @@ import { followStates, type StateVisit } from "./states.ts";
 import { trafficDecoder } from "./traffic/traffic.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
-import type { validateRun } from "./validate.ts";
-import type { RunValidation } from "./validation.ts";
+import type { RunValidation, ValidateRun } from "./validation.ts";
 import { Workload } from "./workload.ts";
 
 export type RunOptions = {
@@ -138,7 +137,7 @@ export class Run {
     input: WholeInput,
     options: RunOptions,
     engine: Engine,
-    validate: typeof validateRun | null,
+    validate: ValidateRun | null,
     aim?: PairHits,
   ) {
     this.#scenario = scenario;

@@ -69,6 +69,7 @@ const oneSpecification = z.strictObject({
   config: anyFunction,
   mapping: z.custom<object>((value) => typeof value === "object" && value !== null),
   observe: anyFunction,
+  isBatched: z.boolean().optional(),
 });
 
 const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });

@@ -153,6 +153,11 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
     context: ScenarioContext<S>,
     tell: (observation: Observation, label?: string) => void,
   ) => void;
+  /**
+   * Judges observations, those of `also` too, in batches, which is faster. They must not be modified after `tell`. A
+   * run with a mismatch is executed a second time without batches, so that it ends at the mismatch. Default: false.
+   */
+  readonly isBatched?: boolean;
   /** Further specifications that the same run must satisfy. */
   readonly also?: readonly Omit<Specification<S>, "also">[];
 };

@@ -14,6 +14,7 @@ import type { ScenarioContext, Specification } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
 import {
   createTraceModel,
+  type Observation,
   startValidation,
   type TraceMismatch,
   type TraceModel,
@@ -35,6 +36,9 @@ type Behaviour = {
 };
 
 type Moment = { readonly timeUs: number; readonly event: number };
+
+/** Steps that are judged together find the evaluator in the processor's caches, and take about half the time. */
+const BATCH_SIZE = 1024;
 
 const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
 
@@ -64,9 +68,10 @@ export function specificationModel(specification: Specification, context: Scenar
 
 /**
  * Attaches the specification of a scenario to a run that is about to start. Throws TlaError for a specification that
- * cannot be read: that is an error of ours, not of the system.
+ * cannot be read: that is an error of ours, not of the system. In a batch, a mismatch is found late.
  */
 export function validateRun(
+  mayBatch: boolean,
   specification: Specification,
   control: Control,
   context: ScenarioContext,
@@ -77,6 +82,8 @@ export function validateRun(
   let stop: (Moment & { readonly behaviour: Behaviour }) | null = null;
   // An error of ours must not be thrown into the system, which would be blamed for it.
   let failure: unknown;
+  const batchSize = mayBatch && specification.isBatched === true ? BATCH_SIZE : 1;
+  const flushes: (() => void)[] = [];
   for (const part of specifications) {
     const model = specificationModel(part, context);
     const byLabel = new Map<string | undefined, Behaviour>();
@@ -88,7 +95,7 @@ export function validateRun(
     };
     // Even without observations, its actions are listed as never matched.
     start(undefined);
-    part.observe(control, context, (observation, label) => {
+    const judge = (observation: Observation, label: string | undefined): void => {
       if (stop !== null) return;
       const behaviour = byLabel.get(label) ?? start(label);
       try {
@@ -101,9 +108,18 @@ export function validateRun(
       const host = world.traceRecords.at(-1)?.host ?? null;
       world.trace("property.violated", host, { property: SPECIFICATION_PROPERTY, details: part.module });
       onMismatch();
+    };
+    const batch: Parameters<typeof judge>[] = [];
+    const flush = (): void => {
+      for (const [observation, label] of batch.splice(0)) judge(observation, label);
+    };
+    flushes.push(flush);
+    part.observe(control, context, (observation, label) => {
+      if (batch.push([observation, label]) === batchSize) flush();
     });
   }
   const result = (): ValidationResult => {
+    for (const flush of flushes) flush();
     if (failure !== undefined) throw failure;
     const last = stop?.behaviour.validation.result();
     const mismatch = last?.mismatch === undefined ? null : describe(stop!.behaviour, last.mismatch, stop!);

@@ -48,6 +48,14 @@ describe("a run of kv", () => {
     expect(events).toBeLessThan((await run(kv, { seed })).events);
   });
 
+  it("has the same result at a mismatch with and without batches", async () => {
+    const wrong = tampered((told) => (told.event === "advance-commit" ? { ...told, changes: [] } : told));
+    const unbatched = { ...wrong, specification: { ...wrong.specification!, isBatched: false } };
+    const result = await run(wrong, { seed }, { isValidating: true });
+    expect(result.specification!.mismatch).toMatchObject({ step: "advance-commit" });
+    expect(result).toEqual(await run(unbatched, { seed }, { isValidating: true }));
+  });
+
   it("follows each label of each further specification as a behaviour of its own", async () => {
     const lsm = await loadScenario({ name: "lsm", file: null });
     const original = lsm.specification!;

@@ -5,7 +5,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Verdict } from "../checkers/verdict.ts";
-import type { Scenario, Specification } from "./scenario.ts";
+import type { Scenario, ScenarioContext, Specification } from "./scenario.ts";
+import type { Control } from "../sim/control.ts";
 import { hashText } from "../sim/hash.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { toolRoot } from "../runtime/version.ts";
@@ -13,7 +14,7 @@ import { toolRoot } from "../runtime/version.ts";
 /** Which runs are validated: one in VALIDATED_ONE_IN, chosen by scenario and seed; all; or none. */
 export type ValidationMode = "sampled" | "all" | "none";
 
-/** By default, one run in this many is validated. Validation costs several times as much as the run itself. */
+/** By default, one run in this many is validated. Validation makes a run slower. */
 export const VALIDATED_ONE_IN: number = 10;
 
 /** The property that a mismatch violates. */
@@ -67,6 +68,8 @@ export function specificationFolder({ folder }: Specification): string | null {
   const roots = [toolRoot(), path.dirname(toolRoot())];
   return roots.map((root) => path.join(root, "tla", "specs", folder)).find((found) => fs.existsSync(found)) ?? null;
 }
+
+export type ValidateRun = (...args: [Specification, Control, ScenarioContext, onMismatch: () => void]) => RunValidation;
 
 export type RunValidation = {
   result(): ValidationResult;

@@ -13,7 +13,7 @@ import type { FollowerMatch } from "../../systems/raft/leader.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
 import { type RaftStep, STEP_ARGUMENTS } from "../../systems/raft/step.ts";
 import type { Observation } from "../../tla/index.ts";
-import { groupOf, RAFT_MAPPING, raftConfig, stepReader } from "./specification.ts";
+import { groupOf, type ObservedStep, RAFT_MAPPING, raftConfig, stepReader } from "./specification.ts";
 
 /** More than a run has room for: a host has to be replaced in its group before its disk is lost again. */
 const MEMBERS_MAX = 16;
@@ -48,6 +48,7 @@ export function membershipSpecification(founders: number): Specification {
       },
     },
     observe: observeMembers,
+    isBatched: true,
   };
 }
 
@@ -82,6 +83,7 @@ export function memberReader(first: readonly NodeId[], tell: (observation: Obser
     const before = seen.get(told.node);
     seen.set(told.node, told);
     const step = renumbered(told, numberOf);
+    const group = isGroupAsked(told, before) ? renumberedGroup(told.configuration, numberOf) : undefined;
     // Nobody is number 0.
     if (numbers.size - 1 > MEMBERS_MAX) {
       tell({ event: "too-many-members" });
@@ -92,7 +94,7 @@ export function memberReader(first: readonly NodeId[], tell: (observation: Obser
       tell({ event: "follow", args, changes: [{ variable: "match", path: args, value: 0 }] });
     }
     tell(withGroup(step, readStep(step)));
-    if (isGroupAsked(told, before)) tell({ event: "know-group", args: [step.node, groupOf(step.configuration)] });
+    if (group !== undefined) tell({ event: "know-group", args: [step.node, groupOf(group)] });
   };
   return { numberOf, read };
 }
@@ -105,7 +107,7 @@ function newFollowers({ match }: RaftStep, before: RaftStep | undefined): readon
 }
 
 /** A leader that appends who belongs to the group does not propose a value. */
-function withGroup(step: RaftStep, observation: Observation): Observation {
+function withGroup(step: ObservedStep, observation: Observation): Observation {
   const group = step.name === "propose" ? step.log?.entries[0]?.configuration : undefined;
   return group === undefined
     ? observation
@@ -121,24 +123,28 @@ function isGroupAsked({ name, log, configuration }: RaftStep, before: RaftStep |
   );
 }
 
-function renumbered(step: RaftStep, numberOf: (id: NodeId) => number): RaftStep {
-  const group = ({ voters, outgoing, learners }: RaftConfigurationRecord): RaftConfigurationRecord => ({
-    voters: voters.map(numberOf),
-    outgoing: outgoing.map(numberOf),
-    learners: learners.map(numberOf),
-  });
+function renumberedGroup(group: RaftConfigurationRecord, numberOf: (id: NodeId) => number): RaftConfigurationRecord {
+  const { voters, outgoing, learners } = group;
+  return { voters: voters.map(numberOf), outgoing: outgoing.map(numberOf), learners: learners.map(numberOf) };
+}
+
+function renumbered(step: RaftStep, numberOf: (id: NodeId) => number): ObservedStep {
   const names: readonly string[] = STEP_ARGUMENTS[step.name];
   return {
-    ...step,
+    name: step.name,
+    term: step.term,
+    role: step.role,
+    commit: step.commit,
     node: numberOf(step.node),
     vote: numberOf(step.vote),
     args: step.args.map((value, i) => (MEMBER_ARGUMENTS.has(names[i]!) ? numberOf(value) : value)),
     match: step.match?.map(({ node, index }) => ({ node: numberOf(node), index })) ?? null,
-    configuration: group(step.configuration),
     log: step.log && {
-      ...step.log,
+      from: step.log.from,
       entries: step.log.entries.map((entry) =>
-        entry.configuration === undefined ? entry : { ...entry, configuration: group(entry.configuration) },
+        entry.configuration === undefined
+          ? entry
+          : { ...entry, configuration: renumberedGroup(entry.configuration, numberOf) },
       ),
     },
   };

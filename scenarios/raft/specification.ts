@@ -13,10 +13,16 @@ import type { Observation, ObservedChange, PlainValue, TraceMapping } from "../.
 import { listenTo } from "../../run/monitors.ts";
 import type { ScenarioContext, Specification } from "../../run/scenario.ts";
 
-type StepMapping = { readonly action: string; readonly args: (step: RaftStep) => readonly PlainValue[] };
+/** The fields of a step that become an observation. */
+export type ObservedStep = Pick<
+  RaftStep,
+  "name" | "node" | "args" | "term" | "vote" | "role" | "commit" | "log" | "match"
+>;
 
-const nodeOnly = ({ node }: RaftStep): PlainValue[] => [node];
-const nodeAndAll = ({ node, args }: RaftStep): PlainValue[] => [node, ...args];
+type StepMapping = { readonly action: string; readonly args: (step: ObservedStep) => readonly PlainValue[] };
+
+const nodeOnly = ({ node }: ObservedStep): PlainValue[] => [node];
+const nodeAndAll = ({ node, args }: ObservedStep): PlainValue[] => [node, ...args];
 const action = (name: string, args: StepMapping["args"] = nodeAndAll): StepMapping => ({ action: name, args });
 
 /** The action of each step, and what it takes next to the node. */
@@ -110,6 +116,7 @@ export const RAFT_SPECIFICATION: Specification = {
   config: ({ nodes }) => raftConfig("TraceSpec", nodes.length),
   mapping: RAFT_MAPPING,
   observe: observeRaft,
+  isBatched: true,
 };
 
 /** For a group with `hasLeaseReads`. */
@@ -145,7 +152,7 @@ function isBetrayed(control: Control, host: string): boolean {
 type Mirror = { term: number; vote: number; role: string; commit: number; match: readonly number[] };
 
 /** Reads the steps of `count` nodes, which are numbered from 1, as observations: what each step has changed. */
-export function stepReader(count: number): (step: RaftStep) => Observation {
+export function stepReader(count: number): (step: ObservedStep) => Observation {
   const nobody: readonly number[] = Array.from({ length: count }, () => 0);
   const mirrors: Mirror[] = nobody.map(() => ({ term: 0, vote: 0, role: "follower", commit: 0, match: nobody }));
   return (step) => ({
@@ -155,7 +162,7 @@ export function stepReader(count: number): (step: RaftStep) => Observation {
   });
 }
 
-function changesOf(step: RaftStep, mirror: Mirror, nobody: readonly number[]): ObservedChange[] {
+function changesOf(step: ObservedStep, mirror: Mirror, nobody: readonly number[]): ObservedChange[] {
   const { node, term, vote, commit, log } = step;
   const changes: ObservedChange[] = [];
   const path = [node];
@@ -166,7 +173,7 @@ function changesOf(step: RaftStep, mirror: Mirror, nobody: readonly number[]): O
   if (role !== mirror.role) changes.push({ variable: "role", path, value: (mirror.role = role) });
   if (commit !== mirror.commit) changes.push({ variable: "commit", path, value: (mirror.commit = commit) });
   const match = matchOf(step, mirror.match, nobody);
-  if (match.some((index, i) => index !== mirror.match[i]))
+  if (match !== mirror.match && match.some((index, i) => index !== mirror.match[i]))
     changes.push({ variable: "match", path, value: (mirror.match = match) });
   if (log !== null) {
     const value = log.entries.map(entryOf);
@@ -187,8 +194,9 @@ export function groupOf({ voters, outgoing, learners }: RaftConfigurationRecord)
 }
 
 /** By node; a node knows its own log without being told. Of those that a leader follows no more, what it knew last. */
-function matchOf({ match }: RaftStep, before: readonly number[], nobody: readonly number[]): readonly number[] {
+function matchOf({ match }: ObservedStep, before: readonly number[], nobody: readonly number[]): readonly number[] {
   if (match === null) return nobody;
+  if (match.every(({ node, index }) => before[node - 1] === index)) return before;
   const known = [...before];
   for (const { node, index } of match) known[node - 1] = index;
   return known;

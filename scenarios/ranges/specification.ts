@@ -41,6 +41,7 @@ export function rangesSpecification(splitsOf: (context: ScenarioContext) => read
       invariantsEvery: 256,
       predicateEvery: 16,
     },
+    isBatched: true,
     observe: (control, context, tell) => {
       const reader = new StepReader(tell, [...new Set(["", DATA_START, ...splitsOf(context)])]);
       listenTo<Records>(control, {

@@ -31,6 +31,7 @@ export const COMMIT_SPECIFICATION: Specification = {
     invariantsEvery: 512,
     predicateEvery: 16,
   },
+  isBatched: true,
   observe: (control, _context, tell) => {
     const isolations = new Map<string, IsolationRecord>();
     const begun = new Set<string>();
