@@ -33,8 +33,9 @@ it("commits, splits and merges are steps that the specifications allow", async (
   expect(await validateUntil(ranges!, ["Split", "Merge", "Release"])).toMatchObject({ verdict: "valid" });
 });
 
-it("a later timestamp without a refresh, and a merge without a freeze, are mismatches", async () => {
+it("a later timestamp without a refresh, and a merge or thaw without a freeze, are mismatches", async () => {
   const unrefreshed = await validateUntil(without(txn.specification!, "Refresh"), ["Refresh"]);
   expect(["Advance", "CommitInOnePhase"]).toContain(unrefreshed.mismatch!.action);
-  expect((await validateUntil(without(ranges!, "Freeze"), ["Freeze"])).mismatch).toMatchObject({ action: "Merge" });
+  const unfrozen = await validateUntil(without(ranges!, "Freeze"), ["Freeze"]);
+  expect(["Merge", "Thaw"]).toContain(unfrozen.mismatch!.action);
 });
