@@ -1,64 +1,147 @@
 /**
- * Seeds a second of `seedbed campaign` over the default scenarios, by the wall clock and on all cores: processes,
- * validation, second executions and the store included.
+ * What the command line gets done in a given processor time, with start-up, workers, validation, second executions and
+ * the store. All parts but `start` run the built package.
  *
- * Cold is a short campaign from its start, while the engine still compiles; warm is what a longer one adds to it.
+ * SEEDBED_BENCH_PARTS selects parts, separated by commas. SEEDBED_BENCH_SECONDS is the length of a timed campaign
+ * (default 60), and SEEDBED_BENCH_SEEDS the number of seeds of `first` and of each scenario (default 5).
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { stage } from "../package/pack.ts";
 import { row } from "./measure.ts";
 
 export const OWN_CHECKOUT: string = path.resolve(import.meta.dirname, "../..");
 
-/** Of each scenario. */
-const COLD_SEEDS = 10;
-const WARM_SEEDS = 50;
+/** `main` is the command line of the checkout's built package. */
+type Side = { readonly checkout: string; readonly main: string };
+type Bench = {
+  readonly sides: readonly Side[];
+  readonly folder: string;
+  readonly seconds: number;
+  readonly seeds: number;
+};
 
-/** `against`: another checkout with its packages installed. It is measured in turns, on the scenarios that both have. */
+const PARTS: { readonly [name: string]: (bench: Bench) => void } = { first, timed, scenarios, start };
+
+/** `against`: another checkout, installed and built. It is measured in turns with this one. */
 export async function benchCampaign(against?: string): Promise<void> {
-  const checkouts = [OWN_CHECKOUT, ...(against === undefined ? [] : [against])];
-  const scenarios = checkouts.map(defaultScenarios).reduce((all, some) => all.filter((name) => some.includes(name)));
-  const secondsFor = (seeds: number): number[] => checkouts.map((each) => secondsOfCampaign(each, scenarios, seeds));
-  const print = (name: string, seeds: number, seconds: readonly number[]): void => {
-    const [ours, theirs] = seconds.map((each) => (seeds * scenarios.length) / each) as [number, number?];
-    const note =
-      theirs === undefined ? "" : `${(ours / theirs).toFixed(2)} times the ${theirs.toFixed(2)} of ${against}`;
-    row(`${name} ${seeds} seeds of ${scenarios.length} scenarios`, `${ours.toFixed(2)} seeds/s`, note);
-  };
-  // Fills the caches of the compilers.
-  secondsFor(1);
-  const cold = secondsFor(COLD_SEEDS);
-  print("cold: the first", COLD_SEEDS, cold);
-  const warm = secondsFor(COLD_SEEDS + WARM_SEEDS).map((seconds, i) => seconds - cold[i]!);
-  print("warm: the next", WARM_SEEDS, warm);
+  const parts = process.env["SEEDBED_BENCH_PARTS"]?.split(",") ?? Object.keys(PARTS);
+  const unknown = parts.find((name) => !Object.hasOwn(PARTS, name));
+  if (unknown !== undefined)
+    throw new UsageError(`SEEDBED_BENCH_PARTS: no part ${quoted(unknown)} (parts are ${Object.keys(PARTS).join(", ")})`);
+  const sizes = { seconds: countIn("SEEDBED_BENCH_SECONDS", 60), seeds: countIn("SEEDBED_BENCH_SEEDS", 5) };
+  const others = against === undefined ? [] : [sideOf(against, against)];
+  if (others.some(({ main }) => !fs.existsSync(main)))
+    throw new UsageError(`--against: ${against} has no dist/cli/main.js. Run npm run build there.`);
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
+  try {
+    const staged = path.join(folder, "staged");
+    stage(staged);
+    fs.symlinkSync(path.join(OWN_CHECKOUT, "node_modules"), path.join(staged, "node_modules"));
+    for (const name of parts) PARTS[name]!({ sides: [sideOf(OWN_CHECKOUT, staged), ...others], folder, ...sizes });
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
 }
 
-function seedbed(checkout: string, words: readonly string[]): string {
-  return execFileSync("npm", ["run", "-s", "seedbed", "--", ...words], {
-    cwd: checkout,
-    encoding: "utf8",
-    stdio: "pipe",
+function sideOf(checkout: string, built: string): Side {
+  return { checkout: path.resolve(checkout), main: path.resolve(built, "dist/cli/main.js") };
+}
+
+function countIn(variable: string, usual: number): number {
+  const text = process.env[variable] ?? String(usual);
+  if (!/^[1-9]\d{0,5}$/.test(text)) throw new UsageError(`${variable}: expected a positive integer, found ${quoted(text)}`);
+  return Number(text);
+}
+
+/** One run in a new process. */
+function first({ sides, folder, seeds }: Bench): void {
+  const sums = sides.map(() => 0);
+  for (let seed = 1; seed <= seeds; seed++)
+    sides.forEach(({ main }, i) => {
+      sums[i]! += timeOf([process.execPath, main, "run", "txn", "--seed", `${seed}`], folder).processor;
+    });
+  compare(`first run of txn, mean of ${seeds} seeds`, "processor s", sums, (sum) => sum / seeds);
+}
+
+function timed({ sides, folder, seconds }: Bench): void {
+  for (const glob of ["txn*", "ranges*", "sql*"]) {
+    const words = [glob, "--seeds", "1..100000", "--time-limit", `${seconds}s`];
+    const done = sides.map((side) => campaign(side, words, folder));
+    compare(`${glob} for ${seconds} s on one worker`, "runs", done, ({ runs }) => runs);
+    for (const what of ["operations", "faults"] as const) {
+      const name = what === "faults" ? "effective faults" : "completed operations";
+      compare(`  ${name}`, "in all", done, (each) => each[what]);
+      compare(`  ${name}`, "per processor s", done, (each) => each[what] / each.processor);
+    }
+  }
+}
+
+/** The default scenarios that all sides have. */
+function scenarios({ sides, folder, seeds }: Bench): void {
+  for (const name of sides.map(defaultScenarios).reduce((all, some) => all.filter((each) => some.includes(each)))) {
+    const done = sides.map((side) => campaign(side, [name, "--seeds", `1..${seeds}`], folder));
+    compare(`${name}, ${seeds} seeds`, "processor ms per operation", done, (each) => (1000 * each.processor) / each.operations);
+  }
+}
+
+function start({ sides, folder }: Bench): void {
+  const times = sides.map(({ checkout }) => {
+    // Bundles the sources, if they have changed.
+    timeOf(["npm", "run", "seedbed", "--", "--version"], checkout);
+    return timeOf(["npm", "start", "--", "--out", fs.mkdtempSync(path.join(folder, "store-"))], checkout);
   });
+  compare("npm start", "s", times, ({ wall }) => wall);
+  compare("npm start", "processor s", times, ({ processor }) => processor);
 }
 
-function defaultScenarios(checkout: string): readonly string[] {
-  const listed: { scenarios: { name: string; default: boolean }[] } = JSON.parse(seedbed(checkout, ["list", "--json"]));
+function compare<T>(name: string, unit: string, results: readonly T[], figureOf: (result: T) => number): void {
+  const [ours, theirs] = results.map(figureOf) as [number, number?];
+  const shown = (value: number): string => (Number.isInteger(value) ? `${value}` : value.toFixed(2));
+  row(name, shown(ours), theirs === undefined ? unit : `${unit}: ${(ours / theirs).toFixed(2)} times ${shown(theirs)}`);
+}
+
+function campaign({ main }: Side, words: readonly string[], folder: string) {
+  const store = fs.mkdtempSync(path.join(folder, "store-"));
+  const { processor } = timeOf([process.execPath, main, "campaign", ...words, "--workers", "1", "--out", store], folder);
+  const done = { processor, runs: 0, operations: 0, faults: 0 };
+  for (const { line } of new StoredCampaign(store).results()) {
+    done.runs++;
+    done.operations += line.operations.ok;
+    for (const { effective } of Object.values(line.faults)) done.faults += effective;
+  }
+  return done;
+}
+
+/** Seconds that a command takes, which must succeed. The shell's `times` includes all its descendants. */
+function timeOf(command: readonly string[], cwd: string): { wall: number; processor: number } {
+  const startMs = performance.now();
+  const { status, stdout, stderr } = spawnSync("sh", ["-c", '"$@" >&2 && times', "sh", ...command], {
+    cwd,
+    encoding: "utf8",
+    maxBuffer: 1 << 28,
+  });
+  if (status !== 0) throw new Error(`${command.join(" ")} ended with ${status}:\n${stderr.slice(-4000)}`);
+  const parts = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].map(([, minutes, rest]) => 60 * Number(minutes) + Number(rest));
+  return { wall: (performance.now() - startMs) / 1000, processor: parts.reduce((sum, each) => sum + each) };
+}
+
+function defaultScenarios({ main }: Side): readonly string[] {
+  const text = execFileSync(process.execPath, [main, "list", "--json"], { encoding: "utf8" });
+  const listed: { scenarios: { name: string; default: boolean }[] } = JSON.parse(text);
   return listed.scenarios.filter((scenario) => scenario.default).map(({ name }) => name);
 }
 
-function secondsOfCampaign(checkout: string, scenarios: readonly string[], seeds: number): number {
-  const startMs = performance.now();
-  return withCampaign(checkout, [...scenarios, "--seeds", `1..${seeds}`], () => (performance.now() - startMs) / 1000);
-}
-
-/** Runs a campaign that must hold, and shows its store before that is removed. */
+/** Runs a campaign from the sources that must hold, and shows its store before that is removed. */
 export function withCampaign<T>(checkout: string, words: readonly string[], read: (store: string) => T): T {
   const out = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
     const store = path.join(out, "store");
-    seedbed(checkout, ["campaign", ...words, "--out", store]);
+    timeOf(["npm", "run", "-s", "seedbed", "--", "campaign", ...words, "--out", store], checkout);
     return read(store);
   } finally {
     fs.rmSync(out, { recursive: true, force: true });

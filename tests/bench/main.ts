@@ -3,6 +3,7 @@
  * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit.
  */
 import { parseArgs } from "node:util";
+import { UsageError } from "../../runtime/errors.ts";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
@@ -62,7 +63,11 @@ if (unknown.length > 0) {
   for (const [name, part] of PARTS) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     process.stdout.write(`${name}\n`);
-    await part();
+    await part().catch((error) => {
+      if (!(error instanceof UsageError)) throw error;
+      process.stderr.write(`bench: ${error.message}\n`);
+      process.exitCode = 64;
+    });
   }
 }
 
