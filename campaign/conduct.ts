@@ -16,6 +16,7 @@ import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
+import { withSpareRunner } from "./runner-process.ts";
 import {
   FailureKinds,
   type FailureLimits,
@@ -83,7 +84,12 @@ export type CampaignResult = {
 const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk: [] };
 
 /** Throws UsageError for an invalid request, before anything is written. */
-export async function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
+export function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
+  const isOrdinary = request.queue === undefined && request.coverage === undefined;
+  return isOrdinary ? withSpareRunner(() => conduct(request)) : conduct(request);
+}
+
+async function conduct(request: CampaignRequest): Promise<CampaignResult> {
   const { choice, resume, onNotice } = request;
   const chosen = await (request.isLastFailed === true
     ? chooseLastFailed(choice, onNotice)

@@ -6,9 +6,10 @@
  */
 import { episodeNumber } from "../run/episodes.ts";
 import type { ChildProcess } from "node:child_process";
-import { residentBytes, spawnRunner } from "../runtime/spawn.ts";
+import { residentBytes } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
+import { startRunner } from "./runner-process.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
@@ -52,7 +53,6 @@ type Runner = {
   killing: KillReason | null;
 };
 
-const HEAP_MB_MAX = 512;
 const WATCH_MS = 100;
 const BOOT_MS_MAX = 60_000;
 /** Enough that a runner never waits for the coordinator, few enough that little is left when one is killed. */
@@ -122,14 +122,8 @@ export class Pool {
   }
 
   #spawn(): Runner {
-    const { execPath, entry, measurement, isLongLived = false } = this.#options;
-    const own = measurement === undefined ? "./runner" : "./coverage/runner";
-    const child = spawnRunner({
-      entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
-      heapMbMax: HEAP_MB_MAX,
-      isLongLived,
-      ...(execPath === undefined ? {} : { execPath }),
-    });
+    const { measurement } = this.#options;
+    const child = startRunner(this.#options);
     const runner: Runner = {
       process: child,
       sent: [],
@@ -253,6 +247,6 @@ export class Pool {
 /**
  * Scenarios of one system share the first word of their names (kv, kv-disk). A wrong guess costs time and nothing else.
  */
-function familyOf({ scenario }: Job): string {
+export function familyOf({ scenario }: Job): string {
   return scenario.file ?? scenario.name.replace(/-.*/, "");
 }

@@ -3,7 +3,7 @@ import { SYSTEM_PROPERTY } from "../run/trouble.ts";
 import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
 import type { Crew, Task } from "./crew.ts";
 import { firstDifference } from "./divergence.ts";
-import type { PoolResult } from "./pool.ts";
+import { familyOf, type PoolResult } from "./pool.ts";
 
 /** A run that was done, to be done again. */
 export type Repeated = Task & { readonly digest: string | null };
@@ -24,7 +24,9 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   const { crew, workers, onChecked, onError, onDiverged, onSharedState } = verification;
   const differing: Repeated[] = [];
   const shared = new Set<string>();
-  const few = Math.min(workers, Math.max(1, Math.floor(tasks.length / 8)));
+  // A new process compiles each system that it runs, so further processes pay off for other systems or for many runs.
+  const families = new Set(tasks.map(({ job }) => familyOf(job))).size;
+  const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
   await crew.run(few, tasks, (task, result) => {
     if (result.type === "error") onError(task, result);
     if (result.type !== "done") return;

@@ -16,6 +16,7 @@ import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { MIB } from "../runtime/text-file.ts";
 import { pairs, refuseAimedRun, strategyOf } from "./arguments.ts";
 import { interruptible } from "./interruptible.ts";
+import { optimizeLate } from "../runtime/spawn.ts";
 import { toolCommand } from "./tool-command.ts";
 
 /** The flags that say what is run. */
@@ -81,6 +82,7 @@ export async function timed(
   planFile?: string,
 ): Promise<{ outcome: RunOutcome; wallMs: number }> {
   const startMs = performance.now();
+  optimizeLate();
   try {
     const outcome = await interruptible(() => execute(scenario, input, options));
     return { outcome, wallMs: millisecondsSince(startMs) };

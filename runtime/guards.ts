@@ -47,8 +47,12 @@ function install(): () => void {
   // Node loads what is behind these when one is read first, and that takes globals of its own: it must find the real
   // ones.
   void [globalThis.Response, globalThis.Blob];
-  // Node 20 and 22 open another context at the first release of a reader.
+  // Node 20 and 22 open another context at the first release of a reader. They also read a stack trace, whose frames
+  // would load source maps.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   new ReadableStream().getReader().releaseLock();
+  Error.stackTraceLimit = stackTraceLimit;
   const { replace, undo } = makeReplace();
   guardOutside(replace);
   guardClocks(replace);

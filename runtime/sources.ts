@@ -15,6 +15,9 @@ export type Sources = { readonly [layerOrFile: string]: string };
 /** What an entry says of an import that nobody could follow, instead of a hash. */
 const NOT_HASHED = "not hashed";
 
+/** Where `npm run build` stores the hashes of the files that it has bundled, relative to dist/. */
+export const BUILT_HASHES = "bundle/hashes.json";
+
 let hashed: Sources | null = null;
 
 /**
@@ -22,12 +25,13 @@ let hashed: Sources | null = null;
  * began with.
  */
 export function hashSources(): Sources {
-  hashed ??= hashLayers();
+  const built = path.join(toolRoot(), BUILT_HASHES);
+  hashed ??= fs.existsSync(built) ? (JSON.parse(fs.readFileSync(built, "utf8")) as Sources) : hashLayers(toolRoot());
   return hashed;
 }
 
-function hashLayers(): Sources {
-  const root = toolRoot();
+/** Reads all code below `root`. */
+export function hashLayers(root: string): Sources {
   const sources: Record<string, string> = {};
   for (const layer of LAYERS.filter(({ changesRuns }) => changesRuns))
     sources[layer.name] = hashFiles(codeOf(layer, root, layer.path), path.join(root, layer.path));

@@ -5,6 +5,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
+import { setFlagsFromString } from "node:v8";
 
 export type SpawnOptions = {
   /** URL of the file to run. */
@@ -67,6 +68,14 @@ export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly stri
   ];
 }
 
+/** For a process that executes one run. On Node 20 the optimizer would take a quarter of its processor time. */
+export function optimizeLate(): void {
+  if (!process.versions.node.startsWith("20.")) return;
+  // After a change of flags, Node compiles its own modules without their cache. The guards need this large one.
+  void globalThis.Response;
+  setFlagsFromString("--interrupt-budget=600000");
+}
+
 /**
  * What Node is to be started with to run one of our files, from TypeScript or compiled: `name` has no extension and lies
  * next to the file `from` (its import.meta.url).
@@ -76,15 +85,21 @@ export function ownProgram(name: string, from: string): readonly string[] {
   return [fileURLToPath(new URL("./boot.mjs", import.meta.url)), new URL(`${name}.ts`, from).href];
 }
 
+const FEEDBACK_FLAGS: readonly string[] = [
+  // Learn from the first call, so that what happens once in a run does not throw optimized code away.
+  "--no-lazy-feedback-allocation",
+  // What survives a collection still dies with its run.
+  "--no-allocation-site-pretenuring",
+];
+
 /** A run spreads its time over hundreds of functions, and V8's defaults are made for a few hot ones. */
 const NODE_20_FLAGS: readonly string[] = [
   // Optimize later: half of the processor time of the first hundred runs went into compiling.
   "--interrupt-budget=150000",
   "--no-turbo-loop-peeling",
-  // Learn from the first call, so that what happens once in a run does not throw optimized code away.
-  "--no-lazy-feedback-allocation",
-  // What survives a collection still dies with its run.
-  "--no-allocation-site-pretenuring",
+  ...FEEDBACK_FLAGS,
+  // With these flags, functions would otherwise stay in the interpreter until their budget is spent.
+  "--always-sparkplug",
   // Postgres has thousands of functions in WebAssembly that each run briefly. To optimize them costs more than it saves.
   "--wasm-tiering-budget=200000000",
 ];
@@ -95,8 +110,12 @@ const INLINING = {
   much: ["--max-inlined-bytecode-size=800", "--max-inlined-bytecode-size-cumulative=2500"],
 } as const;
 
-/** Node 22 and later have a middle tier between interpreter and optimizer, and refuse to start with some of these. */
+/** Its middle tier, Maglev, is enough for all but the hottest functions. */
+const NODE_24_FLAGS: readonly string[] = [...FEEDBACK_FLAGS, "--invocation-count-for-turbofan=30000"];
+
+/** Node refuses to start with a flag of another V8, so a major gets only flags that were measured on it. */
 export function tierFlags(node: string, isLongLived: boolean = false): readonly string[] {
+  if (node.startsWith("24.")) return NODE_24_FLAGS;
   return node.startsWith("20.") ? [...NODE_20_FLAGS, ...INLINING[isLongLived ? "much" : "little"]] : [];
 }
 

@@ -7,6 +7,7 @@ import { transform } from "esbuild";
 import { shippedEntries } from "../../runtime/loader/build.mjs";
 import { bundle } from "../../runtime/loader/bundle.mjs";
 import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
+import { BUILT_HASHES, hashLayers } from "../../runtime/sources.ts";
 import { toolRoot } from "../../runtime/version.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
@@ -20,6 +21,7 @@ write("list-parts.json", collectParts());
 const scripts = fs.readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".js"));
 await Promise.all(scripts.map((name) => quicken(path.join(dist, name))));
 await bundleCommand();
+fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist)));
 
 /** As in a bundle: guests and programs that import the package load the unbundled files. */
 async function quicken(file: string): Promise<void> {

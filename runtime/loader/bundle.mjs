@@ -17,14 +17,16 @@ const FROM_SOURCES = { sourcemap: "linked", supported: SUPPORTED };
 const SHIPPED = { sourcemap: "external", minifyWhitespace: true, lineLimit: 200 };
 
 /**
- * Bundles the entries (files by the names of their outputs) of `root` into `outdir`, and returns the files that were read, relative to `root`. A
- * bundle that `isShipped` refers to the other files by relative URLs.
+ * Bundles the entries (files by the names of their outputs) of `root` into `outdir`, and returns the files that
+ * were read, relative to `root`. A bundle that `isShipped` refers to the other files by relative URLs.
  */
 export async function bundle({ root, entries, outdir, isShipped }) {
   const realRoot = fs.realpathSync(root);
   const isOwn = (file) => !/^\.\.|node_modules/.test(path.relative(realRoot, file));
   const loader = path.join(realRoot, "runtime", "loader");
-  const urlOf = (file) => (isShipped ? relativeUrl(loader, file) : pathToFileURL(file).href);
+  // Where an included package will be installed is not known. yargs only looks for the package.json above node_modules.
+  const placeOf = (file) => (isOwn(file) ? file : path.join(realRoot, "node_modules", "included", "index.js"));
+  const urlOf = (file) => (isShipped ? relativeUrl(loader, placeOf(file)) : pathToFileURL(placeOf(file)).href);
   // A patched copy of the sources is started by the loader of the original.
   const loaderUrl = isShipped ? `${relativeUrl(outdir, loader)}/build.mjs` : new URL("build.mjs", import.meta.url).href;
   const { metafile } = await esbuild.build({
@@ -44,7 +46,7 @@ export async function bundle({ root, entries, outdir, isShipped }) {
     logLevel: "silent",
     nodePaths: [fileURLToPath(new URL("../../node_modules", import.meta.url))],
     define: { "import.meta": "ownMeta" },
-    plugins: [packages(isOwn), placed(loaderUrl, urlOf, isOwn)],
+    plugins: [packages(isOwn), placed(loaderUrl, urlOf)],
   });
   await esbuild.stop();
   const scripts = Object.keys(metafile.outputs).filter((name) => name.endsWith(".js"));
@@ -68,7 +70,7 @@ function packages(isOwn) {
 }
 
 /** Gives each module the import.meta of its own file. The loader stays outside, as it knows what the process started from. */
-function placed(loaderUrl, urlOf, isOwn) {
+function placed(loaderUrl, urlOf) {
   const setup = ({ onLoad, onResolve }) => {
     onResolve({ filter: /\/build\.mjs$/ }, () => ({ path: loaderUrl, external: true }));
     onLoad({ filter: /\.m?[jt]s$/ }, ({ path: file }) => {
@@ -76,8 +78,7 @@ function placed(loaderUrl, urlOf, isOwn) {
         .replace(/^#!.*/, "")
         // esbuild drops the unused parts of a namespace, but not those of an exported object.
         .replace(/^import \{ z \} from "zod"/m, 'import * as z from "zod"');
-      // A package may be installed anywhere, and gets the place of the loader.
-      const url = JSON.stringify(isOwn(file) ? urlOf(file) : "");
+      const url = JSON.stringify(urlOf(file));
       const meta = `import { metaOf as ownMetaOf } from "./build.mjs"; const ownMeta = ownMetaOf(${url});`;
       return { contents: text.includes("import.meta") ? meta + text : text, loader: file.endsWith("ts") ? "ts" : "js" };
     });

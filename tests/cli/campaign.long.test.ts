@@ -125,7 +125,7 @@ test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR"
   expect(forced.stdout).toContain(control);
 });
 
-test.runIf(tierFlags(process.versions.node).length > 0).each([
+test.runIf(process.versions.node.startsWith("20.")).each([
   [99, false],
   [100, true],
 ])("with %i runs ahead, a runner is tuned for a long life: %s", async (seeds, isLongLived) => {

@@ -1,0 +1,25 @@
+import type { ChildProcess } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { startRunner, withSpareRunner } from "./runner-process.ts";
+
+const started: ChildProcess[] = [];
+const onStart = (message: unknown): void => void started.push((message as { process: ChildProcess }).process);
+
+beforeEach(() => subscribe("child_process", onStart));
+
+afterEach(() => {
+  unsubscribe("child_process", onStart);
+  for (const child of started.splice(0)) child.kill("SIGKILL");
+});
+
+test("the first runner is the one that was started ahead", async () => {
+  const runner = await withSpareRunner(async () => startRunner({}));
+  expect(started.map(({ pid, killed }) => [pid, killed])).toEqual([[runner.pid, false]]);
+});
+
+test("a runner that was started ahead is ended if it is not needed, or has the wrong flags", async () => {
+  await expect(withSpareRunner(() => Promise.reject(new Error("no plan")))).rejects.toThrow("no plan");
+  await withSpareRunner(async () => startRunner({ isLongLived: true }));
+  expect(started.map(({ killed }) => killed)).toEqual([true, true, false]);
+});
