@@ -32,7 +32,9 @@ export async function benchCampaign(against?: string): Promise<void> {
   const parts = process.env["SEEDBED_BENCH_PARTS"]?.split(",") ?? Object.keys(PARTS);
   const unknown = parts.find((name) => !Object.hasOwn(PARTS, name));
   if (unknown !== undefined)
-    throw new UsageError(`SEEDBED_BENCH_PARTS: no part ${quoted(unknown)} (parts are ${Object.keys(PARTS).join(", ")})`);
+    throw new UsageError(
+      `SEEDBED_BENCH_PARTS: no part ${quoted(unknown)} (parts are ${Object.keys(PARTS).join(", ")})`,
+    );
   const sizes = { seconds: countIn("SEEDBED_BENCH_SECONDS", 60), seeds: countIn("SEEDBED_BENCH_SEEDS", 5) };
   const others = against === undefined ? [] : [sideOf(against, against)];
   if (others.some(({ main }) => !fs.existsSync(main)))
@@ -54,7 +56,8 @@ function sideOf(checkout: string, built: string): Side {
 
 function countIn(variable: string, usual: number): number {
   const text = process.env[variable] ?? String(usual);
-  if (!/^[1-9]\d{0,5}$/.test(text)) throw new UsageError(`${variable}: expected a positive integer, found ${quoted(text)}`);
+  if (!/^[1-9]\d{0,5}$/.test(text))
+    throw new UsageError(`${variable}: expected a positive integer, found ${quoted(text)}`);
   return Number(text);
 }
 
@@ -70,7 +73,7 @@ function first({ sides, folder, seeds }: Bench): void {
 
 function timed({ sides, folder, seconds }: Bench): void {
   for (const glob of ["txn*", "ranges*", "sql*"]) {
-    const words = [glob, "--seeds", "1..100000", "--time-limit", `${seconds}s`];
+    const words = [glob, "--base", "bench", "--time-limit", `${seconds}s`];
     const done = sides.map((side) => campaign(side, words, folder));
     compare(`${glob} for ${seconds} s on one worker`, "runs", done, ({ runs }) => runs);
     for (const what of ["operations", "faults"] as const) {
@@ -85,7 +88,12 @@ function timed({ sides, folder, seconds }: Bench): void {
 function scenarios({ sides, folder, seeds }: Bench): void {
   for (const name of sides.map(defaultScenarios).reduce((all, some) => all.filter((each) => some.includes(each)))) {
     const done = sides.map((side) => campaign(side, [name, "--seeds", `1..${seeds}`], folder));
-    compare(`${name}, ${seeds} seeds`, "processor ms per operation", done, (each) => (1000 * each.processor) / each.operations);
+    compare(
+      `${name}, ${seeds} seeds`,
+      "processor ms per operation",
+      done,
+      (each) => (1000 * each.processor) / each.operations,
+    );
   }
 }
 
@@ -107,7 +115,10 @@ function compare<T>(name: string, unit: string, results: readonly T[], figureOf:
 
 function campaign({ main }: Side, words: readonly string[], folder: string) {
   const store = fs.mkdtempSync(path.join(folder, "store-"));
-  const { processor } = timeOf([process.execPath, main, "campaign", ...words, "--workers", "1", "--out", store], folder);
+  const { processor } = timeOf(
+    [process.execPath, main, "campaign", ...words, "--workers", "1", "--out", store],
+    folder,
+  );
   const done = { processor, runs: 0, operations: 0, faults: 0 };
   for (const { line } of new StoredCampaign(store).results()) {
     done.runs++;
@@ -126,7 +137,9 @@ function timeOf(command: readonly string[], cwd: string): { wall: number; proces
     maxBuffer: 1 << 28,
   });
   if (status !== 0) throw new Error(`${command.join(" ")} ended with ${status}:\n${stderr.slice(-4000)}`);
-  const parts = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].map(([, minutes, rest]) => 60 * Number(minutes) + Number(rest));
+  const parts = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].map(
+    ([, minutes, rest]) => 60 * Number(minutes) + Number(rest),
+  );
   return { wall: (performance.now() - startMs) / 1000, processor: parts.reduce((sum, each) => sum + each) };
 }
 
