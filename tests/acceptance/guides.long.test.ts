@@ -1,6 +1,6 @@
-/** The examples of the guides about guests, in a project that has their packages. */
+/** The examples of the guides about guests and those in examples/, in a project that has their packages. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { blocksOf, readPage } from "../docs/pages.ts";
+import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const { dependencies } = JSON.parse(readPage("scenarios/guests/programs/package.json"));
@@ -37,11 +37,11 @@ test.each([
   ["shop", /server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(\S*server\.js:6/],
   ["invoices", /worker\.js:5\) to redis: RPUSH issued (\w+) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
 ])(
-  "the bug of %s in services.md is found and explained, and its fix holds",
+  "the bug of examples/%s is found and explained, and its fix holds",
   async (name, cause) => {
-    const folder = filesOf("docs/services.md", "services").at(name);
-    folder.write({ "package.json": JSON.stringify({ name }) });
-    const section = readPage("docs/services.md")
+    const folder = filesOf("examples/README.md", "examples").at(name);
+    folder.write(exampleFiles(name));
+    const section = readPage("examples/README.md")
       .split("\n## ")
       .find((text) => text.includes(`js ${name}/invariant`))!;
     const [tryIt, campaign] = [...section.matchAll(/`npx (seedbed [^`]*)`/g)].map(([, command]) => command!);

@@ -1,6 +1,6 @@
 /** `try` on Seedbed's SQL engine, in a project that has no PGlite until the last test. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { blocksOf, readPage } from "../docs/pages.ts";
+import { exampleFiles } from "../docs/pages.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const TRY = "seedbed try --base bank --workers 1";
@@ -11,17 +11,12 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => project.remove(), 120_000);
 
-/** The bank of services.md, with one change to its server. */
+/** A copy of examples/bank, with one change to its server. */
 function bank(name: string, text = "", replacement = ""): Project {
-  const blocks = blocksOf(readPage("docs/services.md"));
-  const fileOf = (file: string): string => blocks.find(({ info }) => info.endsWith(` bank/${file}`))!.text;
-  expect(fileOf("server.js")).toContain(text);
+  const files = exampleFiles("bank");
+  expect(files["server.js"]).toContain(text);
   const folder = project.at(name);
-  folder.write({
-    "package.json": '{ "name": "bank" }',
-    "schema.sql": fileOf("schema.sql"),
-    "server.js": fileOf("server.js").replace(text, replacement),
-  });
+  folder.write({ ...files, "server.js": files["server.js"]!.replace(text, replacement) });
   return folder;
 }
 
@@ -37,14 +32,14 @@ test("try finds a lost update without an invariant, and shows the statements of 
   // The second wording is for a run that shrinking had no time for.
   expect(output).toMatch(/Fails without any injected fault|Needs no fault/);
   const steps = [
-    String.raw`B: api \(\S*server\.js:6[^)]*\) to db: select .*?<- B reads the old value`,
-    String.raw`A: api \(\S*server\.js:7[^)]*\) to db: update .*?<- this update is lost`,
+    String.raw`B: api \(\S*server\.js:8[^)]*\) to db: select .*?<- B reads the old value`,
+    String.raw`A: api \(\S*server\.js:10[^)]*\) to db: update .*?<- this update is lost`,
     String.raw`A: api (?:\([^)]*\) )?to db: COMMIT`,
     String.raw`B: api (?:\([^)]*\) )?to db: COMMIT`,
   ];
   // The read and the lost update both precede A's commit. Their own order depends on how far shrinking got.
   for (const first of steps.slice(0, 2)) expect(output).toMatch(new RegExp([first, ...steps.slice(2)].join(".*")));
-  expect(output).toMatch(/B: api \(\S*server\.js:7[^)]*\) to db: update .*?<- overwrites A's update/);
+  expect(output).toMatch(/B: api \(\S*server\.js:10[^)]*\) to db: update .*?<- overwrites A's update/);
 }, 600_000);
 
 test("with FOR UPDATE it holds", async () => {

@@ -22,9 +22,64 @@ test("every link of every page leads to a file", () => {
   expect(broken).toEqual([]);
 });
 
-test("README.md leads to every page", () => {
-  const readme = readPage("README.md");
-  expect(pageNames().filter((name) => name !== "README.md" && !readme.includes(`](${name})`))).toEqual([]);
+/** The anchors that GitHub gives to the headings of a page. */
+function anchorsOf(page: string): string[] {
+  return [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
+    heading!
+      .toLowerCase()
+      .replace(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+}
+
+test("every link to a section leads to a heading", () => {
+  const broken = pageNames().flatMap((name) =>
+    [...readPage(name).matchAll(/\]\((?!https?:)([^)#\s]*)#([^)]+)\)/g)]
+      .filter(([, file, anchor]) => {
+        const target = file === "" ? name : path.join(path.dirname(name), file!);
+        return !anchorsOf(readPage(target)).includes(anchor!);
+      })
+      .map(([link]) => `${name}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test("the index leads to every page of the manual", () => {
+  const index = readPage("docs/README.md");
+  const pages = pageNames().filter((name) => name.startsWith("docs/") && name !== "docs/README.md");
+  expect(pages.filter((name) => !index.includes(`](${path.basename(name)})`))).toEqual([]);
+});
+
+/** The code spans in the first column of a page's tables. */
+function firstColumnOf(name: string): string[] {
+  return [...readPage(name).matchAll(/^\| (`.*?) \|/gm)].flatMap(([, cell]) =>
+    [...cell!.matchAll(/`([^`]+)`/g)].map(([, text]) => text!),
+  );
+}
+
+test("entry-points.md lists every export of the package, and no other", () => {
+  const exported = Object.keys(JSON.parse(readPage("package.json")).exports)
+    .filter((name) => name !== "./package.json")
+    .map((name) => name.replace(".", "seedbed"));
+  expect(firstColumnOf("docs/entry-points.md").sort()).toEqual(exported.sort());
+});
+
+test("each message of troubleshooting.md has all its fixed parts in one source file", () => {
+  const sources = ["campaign", "checkers", "cli", "run", "runtime", "sim"]
+    .flatMap((folder) =>
+      fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
+    )
+    .filter((file) => file.endsWith(".ts") && !/\.(test|fixture)\.|node_modules|fixtures/.test(file))
+    .map((file) => readPage(file).replace(/^\s*(\/\/|\/?\*).*$/gm, ""));
+  const messages = firstColumnOf("docs/troubleshooting.md");
+  const occurs = (message: string): boolean =>
+    sources.some((source) => message.split("…").every((part) => source.includes(part.trim())));
+  expect(messages.length).toBeGreaterThan(30);
+  expect(messages.filter((message) => !occurs(message))).toEqual([]);
+});
+
+test("the tutorial lists the server of examples/bank", () => {
+  expect(readPage("docs/tutorial-service.md")).toContain(readPage("examples/bank/server.js"));
 });
 
 test("cli.md has a row for every exit code", () => {

@@ -12,14 +12,23 @@ export type Block = { readonly info: string; readonly text: string; readonly lin
 
 export type Command = { readonly words: readonly string[]; readonly exitCode: number; readonly line: number };
 
-/** The pages at the root (README.md, ARCHITECTURE.md, …) and docs/*.md, relative to the repository. */
+/** The pages at the root (README.md, ARCHITECTURE.md, …) and in the folders below, relative to the repository. */
 export function pageNames(): string[] {
   const pagesIn = (folder: string): string[] =>
     fs
       .readdirSync(path.join(repository, folder))
       .filter((name) => name.endsWith(".md"))
       .sort();
-  return [...pagesIn("."), ...pagesIn("docs").map((name) => `docs/${name}`)];
+  return [".", "docs", "examples", "scenarios"].flatMap((folder) =>
+    pagesIn(folder).map((name) => path.join(folder, name)),
+  );
+}
+
+/** The files of a project in examples/, by their path in it. */
+export function exampleFiles(name: string): { [file: string]: string } {
+  const folder = path.join(repository, "examples", name);
+  const files = (fs.readdirSync(folder, { recursive: true }) as string[]).filter((file) => path.extname(file) !== "");
+  return Object.fromEntries(files.map((file) => [file, fs.readFileSync(path.join(folder, file), "utf8")]));
 }
 
 export function readPage(name: string): string {
