@@ -70,7 +70,8 @@ export class Aiming {
 
   /** Called at every point of the run, and adds a fault to the plan at some of them. */
   offer(on: string, name: string, incarnation: Incarnation | null, sender?: string | null): void {
-    if (incarnation === null) return;
+    // A crash marks what it has damaged, on a host that can no longer be hit.
+    if (incarnation === null || !incarnation.isAlive) return;
     const { nodes, startUs, endUs } = this.#options;
     const host = incarnation.hostName;
     if (typeof sender === "string" && sender !== host && nodes.includes(sender)) this.#peers.set(host, sender);
@@ -124,25 +125,24 @@ export class Aiming {
     return candidate;
   }
 
-  /** Injects the kind with the fewest hits at this point. */
-  #hit(candidate: Candidate, target: string, when: When): void {
-    const { label, hits } = candidate;
-    const fewest = this.#fewestHits(candidate);
-    const kind = this.#random.pick(this.#kinds.filter((each) => (hits[each] ?? 0) === fewest));
+  /** Prefers the kinds with few hits. Always taking the rarest would give a whole generation of runs the same kind. */
+  #hit({ label, hits }: Candidate, target: string, when: When): void {
+    const draws = this.#kinds.map((each) => squared((hits[each] ?? 0) + 1) * this.#random.between(1, 1_000_000));
+    const kind = this.#kinds[draws.indexOf(Math.min(...draws))]!;
     const forUs = this.#random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
     this.#added.push({ index: this.#nemesis.add(interrupt(kind, target, { when, forUs })), label, kind });
-    hits[kind] = fewest + 1;
+    hits[kind] = (hits[kind] ?? 0) + 1;
   }
 
   #rearm(candidate: Candidate, share: number): void {
-    const rarity = (this.#medianHits + 1) / (this.#fewestHits(candidate) + 1);
-    const weight = Math.min(WEIGHT_MAX, rarity * rarity);
+    const fewest = Math.min(...this.#kinds.map((kind) => candidate.hits[kind] ?? 0));
+    const weight = Math.min(WEIGHT_MAX, squared((this.#medianHits + 1) / (fewest + 1)));
     candidate.threshold = share + this.#random.below(1_000_000) / 1_000_000 / weight;
   }
+}
 
-  #fewestHits({ hits }: Candidate): number {
-    return Math.min(...this.#kinds.map((kind) => hits[kind] ?? 0));
-  }
+function squared(value: number): number {
+  return value * value;
 }
 
 function isDue(candidate: Candidate | null, share: number): boolean {

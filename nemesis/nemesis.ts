@@ -81,7 +81,7 @@ export class Nemesis {
     if (this.#triggers.isEmpty && onPoint === undefined) return;
     stage.onPoint((on, name, incarnation, sender) => {
       if (this.#isOver) return;
-      onPoint?.(on, name, incarnation, sender);
+      if (!this.#triggers.isFiring) onPoint?.(on, name, incarnation, sender);
       this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
     });
   }

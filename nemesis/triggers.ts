@@ -30,6 +30,10 @@ export class Triggers {
   // A fault that strikes at a point makes points of its own (a power loss marks what it tore): they count for nobody.
   #isFiring = false;
 
+  get isFiring(): boolean {
+    return this.#isFiring;
+  }
+
   get isEmpty(): boolean {
     return this.#watched.size === 0;
   }

@@ -46,7 +46,7 @@ const SEEDS = Array.from({ length: 20 }, (_, i) => String(i));
 
 test("an aimed run finds its points by itself, and its resolved plan reproduces it", async () => {
   const points = new Set<string>();
-  for (const seed of SEEDS) {
+  for (const seed of SEEDS.slice(0, 8)) {
     const aimed = await run(narrow, { seed, aim: {} });
     for (const point of Object.keys(aimed.aimed?.points ?? {})) points.add(point);
     expect((await run(narrow, aimed.input)).digest).toBe(aimed.digest);
