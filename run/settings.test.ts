@@ -81,5 +81,5 @@ test("a stored input that lacks a setting gets its value for older repros, and a
   const after = scenario({ ...REST, settings: { isNew }, operations: () => [] });
   const stored = resolveInput(before, { seed: "1" });
   const inputs = [stored, { seed: "1", settings: stored.settings }, resolveInput(after, { seed: "1" })];
-  expect(inputs.map((input) => resolveInput(after, input).settings.isNew)).toEqual([false, true, true]);
+  expect(inputs.map((input) => resolveInput(after, input).settings["isNew"])).toEqual([false, true, true]);
 });

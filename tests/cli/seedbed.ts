@@ -33,7 +33,7 @@ export function main(): readonly string[] {
 }
 
 export function seedbed(args: readonly string[], options: Options = {}): Promise<ProcessResult> {
-  const { FORCE_COLOR: _color, GITHUB_ACTIONS: _actions, ...env } = process.env;
+  const { FORCE_COLOR: _color, NO_COLOR: _plain, GITHUB_ACTIONS: _actions, ...env } = process.env;
   const child = spawn(process.execPath, [...main(), ...args], {
     cwd: options.cwd ?? temporaryFolder(),
     env: { ...env, ...options.env },

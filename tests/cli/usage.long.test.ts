@@ -17,7 +17,11 @@ const EDN = "[{:process 0, :type :invoke, :f :read, :value nil}\n {:process 0, :
 const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["no command", [], /A command is missing/],
   ["an unknown command", ["campain"], /campain|command/i],
-  ["a far command", ["foo"], /There is no command "foo"\. Commands are: try, record, init, lesson, .* Run .* --help\.$/],
+  [
+    "a far command",
+    ["foo"],
+    /There is no command "foo"\. Commands are: try, record, init, lesson, .* Run .* --help\.$/,
+  ],
   ["a near command", ["cmapaign"], /There is no command "cmapaign"\. Did you mean campaign\?/],
   ["a near command below another", ["corpus", "ad", "x"], /no command "corpus ad"\. Did you mean corpus add\?/],
   [
