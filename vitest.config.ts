@@ -2,6 +2,7 @@ import { defineConfig, type ViteUserConfig } from "vitest/config";
 import { runsGuests } from "./runtime/guests/majors.ts";
 import { SOURCE_FOLDERS } from "./runtime/layers.ts";
 import { engineFlags } from "./runtime/spawn.ts";
+import { DECLARATIONS } from "./systems/declarations.ts";
 
 const HEAP_MB = 4_096;
 
@@ -16,7 +17,8 @@ const guests = runsGuests(process.versions.node)
   : [
       "runtime/guests/**",
       "runtime/emulators/**/server.test.ts",
-      "scenarios/{guests,gateway}/**",
+      "scenarios/guests/**",
+      ...DECLARATIONS.filter(({ scenarios }) => scenarios?.areAllGuests).map(({ name }) => `scenarios/${name}/**`),
       "tests/guests/*.long.test.ts",
     ];
 

@@ -1,13 +1,12 @@
 /** From scenario arguments (names, globs, files of users) to scenarios. */
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
-import { GUEST_PACKAGES } from "../scenarios/guests/packages.ts";
 import { loadListed } from "../scenarios/index.ts";
 import type { Listed } from "../scenarios/listed.ts";
 import { LISTED } from "../scenarios/index.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { isOptionalPackage, PROGRAMS_FOLDER } from "../runtime/package-table.ts";
+import { PROGRAMS_FOLDER } from "../runtime/package-table.ts";
 import { requirePackages } from "../runtime/packages.ts";
 import { toolRoot } from "../runtime/version.ts";
 import { loadUserFile } from "./load-file.ts";
@@ -59,9 +58,10 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
 
 /** Throws one UsageError for all packages that these built-in scenarios lack, so that no run fails for that reason. */
 export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
-  const packagesOf = ({ name }: ScenarioRef): readonly string[] => GUEST_PACKAGES[name] ?? [];
+  const packagesOf = ({ name }: ScenarioRef): readonly string[] =>
+    LISTED.find((each) => each.name === name)?.packages ?? [];
   const guests = refs.filter((ref) => ref.file === null && packagesOf(ref).length > 0);
-  const names = [...new Set(guests.flatMap(packagesOf))].filter(isOptionalPackage);
+  const names = [...new Set(guests.flatMap(packagesOf))];
   requirePackages(guests.length === 1 ? guests[0]!.name : "This campaign", names, [
     path.join(toolRoot(), PROGRAMS_FOLDER),
   ]);

@@ -1,7 +1,11 @@
 /**
  * The layers of the repository, from the bottom up. The linter's import rules, the source hashes in repros, patched
- * builds and the test projects follow this list. After a change, `npm run layers` rewrites tests/lint/layers.json.
+ * builds and the test projects follow this list. A system's layers and entry points come from its declaration. After a
+ * change, run `npm run layers`.
  */
+import { posix } from "node:path";
+import { DECLARATIONS } from "../systems/declarations.ts";
+
 export type Layer = {
   /** A key of the source hashes in stored repros: it never changes. */
   readonly name: string;
@@ -28,20 +32,23 @@ const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
-/** A serving process loads nothing of the simulator. */
-const SERVE_IMPORTS = [
-  ...["sim/host.ts", "systems", "runtime", "runtime/real"],
-  ...["kit", "etcd", "membership", "balancer", "crdt-store", "ranges", "gateway", "supervisor", "sql"].map(
-    (system) => `systems/${system}/node`,
-  ),
-];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
+/** What every system's node/ folder may import. A server therefore loads nothing of the simulator. */
+const NODE_IMPORTS = ["sim/host.ts", "systems", "runtime/real", "runtime/duration.ts", "runtime/packages.ts"];
+
 /** The part of a system that needs Node or a package. It runs the system on the production host. */
-function nodeLayerOf(system: string, ...imports: string[]): Layer {
-  const path = `systems/${system}/node`;
-  return { name: `${system}-node`, path, imports: ["sim/host.ts", "systems", "runtime/real", ...imports], ...SHIPPED };
+function nodeLayerOf(system: string, imports: readonly string[] = []): Layer {
+  return { name: `${system}-node`, path: `systems/${system}/node`, imports: [...NODE_IMPORTS, ...imports], ...SHIPPED };
 }
+
+const NODE_LAYERS: readonly Layer[] = [
+  nodeLayerOf("kit"),
+  ...DECLARATIONS.flatMap(({ name, node }) =>
+    node === undefined ? [] : nodeLayerOf(name, ["systems/kit/node", ...(node.imports ?? [])]),
+  ),
+];
+const SERVE_IMPORTS = ["sim/host.ts", "systems", "runtime", "runtime/real", ...NODE_LAYERS.map(({ path }) => path)];
 
 export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
@@ -50,30 +57,18 @@ export const LAYERS: readonly Layer[] = [
   { name: "systems", path: "systems", imports: ["sim/host.ts", "checkers/*/record.ts"], ...CONTENT },
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
-  { name: "runtime", path: "runtime", imports: ["sim"], ...DRIVER },
+  { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts"], ...DRIVER },
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
-  nodeLayerOf("kit"),
-  nodeLayerOf("etcd", "systems/kit/node", "runtime/histogram/*.ts"),
-  nodeLayerOf("membership", "systems/kit/node"),
-  nodeLayerOf("balancer", "systems/kit/node", "systems/membership/node"),
-  nodeLayerOf("crdt-store", "systems/kit/node", "systems/membership/node"),
-  nodeLayerOf("gateway", "systems/kit/node", "runtime/duration.ts", "runtime/packages.ts"),
-  nodeLayerOf("ranges", "systems/kit/node"),
-  nodeLayerOf("supervisor", "systems/kit/node", "systems/etcd/node"),
-  nodeLayerOf("mysql", "runtime/packages.ts"),
-  nodeLayerOf("sql", "systems/kit/node/upkeep.ts", "systems/ranges/node/defaults.ts"),
-  nodeLayerOf("storage"),
-  nodeLayerOf("lsm", "systems/storage/node"),
-  nodeLayerOf("blink", "systems/storage/node"),
+  ...NODE_LAYERS,
   {
     name: "level",
     path: "systems/storage/level",
     imports: ["systems", "systems/lsm/node", "systems/blink/node", "runtime/packages.ts"],
     ...TOOL,
   },
-  { name: "guests", path: "runtime/guests", imports: ["sim", "runtime"], ...DRIVER },
+  { name: "guests", path: "runtime/guests", imports: ["sim", "systems/declarations.ts", "runtime"], ...DRIVER },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
   { name: "services", path: "run/services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
   {
@@ -155,23 +150,6 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/nemesis": "nemesis",
   "seedbed/checkers": "checkers",
   "seedbed/host": "runtime/real",
-  "seedbed/raft": "systems/raft",
-  "seedbed/crdt": "systems/crdt",
-  "seedbed/lsm": "systems/lsm/node",
-  "seedbed/membership": "systems/membership",
-  "seedbed/balancer": "systems/balancer",
-  "seedbed/blink": "systems/blink/node",
-  "seedbed/etcd": "systems/etcd",
-  "seedbed/ranges": "systems/ranges",
-  "seedbed/ranges/client": "systems/ranges/node",
-  "seedbed/transactions": "systems/transactions",
-  "seedbed/sql": "systems/sql",
-  "seedbed/sql/node": "systems/sql/node",
-  "seedbed/supervisor": "systems/supervisor",
-  "seedbed/mysql": "systems/mysql",
-  "seedbed/mysql/node": "systems/mysql/node",
-  "seedbed/gateway": "systems/gateway/node",
-  "seedbed/level": "systems/storage/level",
   "seedbed/tla": "tla",
   "seedbed/guests": "runtime/guests",
   "seedbed/services": "run/services",
@@ -179,4 +157,9 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/histogram": "runtime/histogram",
   "seedbed/vitest": "cli/vitest",
   "seedbed/fast-check": "run/fast-check",
+  ...Object.fromEntries(
+    DECLARATIONS.flatMap(({ name, entryPoints = {} }) =>
+      Object.entries(entryPoints).map(([specifier, folder]) => [specifier, posix.join("systems", name, folder)]),
+    ),
+  ),
 };

@@ -2,20 +2,7 @@
  * The optional packages: what single features need and Seedbed does not install. None is a peer dependency, because npm
  * enforces the range of an optional peer, and of that peer's own peers, on projects that never use the feature.
  */
-export type OptionalPackage = {
-  /** The oldest supported version. */
-  readonly from: string;
-  /** The first version that is not supported. */
-  readonly below: string;
-  /** The version in the install command. It runs on every supported Node. */
-  readonly install: string;
-  /** Set if Seedbed must use the same copy as the application: how to proceed when that copy cannot be changed. */
-  readonly sharedAdvice?: string;
-  /** Another optional package imports this one by its name, so an alias cannot provide a second version. */
-  readonly isPeer?: true;
-  /** In a clone of Seedbed, the directory whose lock file has the package. Default: the root. */
-  readonly folder?: string;
-};
+import { DECLARATIONS, type OptionalPackage } from "../systems/declarations.ts";
 
 /** The programs of the built-in guest scenarios. */
 export const PROGRAMS_FOLDER = "scenarios/guests/programs";
@@ -25,57 +12,12 @@ function ofPrograms(version: string): OptionalPackage {
   return { from: version, below: `${Number.parseInt(version, 10) + 1}.0.0`, install: version, folder: PROGRAMS_FOLDER };
 }
 
-export type PackageName =
-  | "@electric-sql/pglite"
-  | "@grpc/grpc-js"
-  | "@stryker-mutator/instrumenter"
-  | "abstract-level"
-  | "bullmq"
-  | "cloudevents"
-  | "etcd3"
-  | "ioredis"
-  | "mysql2"
-  | "ink"
-  | "react"
-  | "vitest"
-  | "fast-check"
-  | "acorn"
-  | "ast-v8-to-istanbul"
-  | "istanbul-lib-coverage"
-  | "istanbul-lib-report"
-  | "istanbul-reports"
-  | "tinyglobby"
-  | "@automerge/automerge"
-  | "@automerge/automerge-repo"
-  | "@automerge/automerge-repo-network-websocket"
-  | "@automerge/automerge-repo-storage-nodefs"
-  | "@seald-io/nedb"
-  | "aedes"
-  | "express"
-  | "mqtt"
-  | "pg"
-  | "socket.io"
-  | "socket.io-client"
-  | "write-file-atomic"
-  | "ws"
-  | "y-websocket"
-  | "yjs";
-
-export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackage } = {
+const OPTIONAL_PACKAGES: { readonly [name: string]: OptionalPackage } = {
+  ...Object.fromEntries(DECLARATIONS.flatMap(({ packages = {} }) => Object.entries(packages))),
   "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "runtime/emulators/postgres" },
-  "@grpc/grpc-js": { from: "1.14.0", below: "2.0.0", install: "1" },
   "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
-  "abstract-level": {
-    from: "3.1.0",
-    below: "4.0.0",
-    install: "3",
-    sharedAdvice: 'use "seedbed/lsm" or "seedbed/blink" directly (docs/engines.md)',
-  },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
-  cloudevents: { from: "10.0.0", below: "11.0.0", install: "10" },
-  etcd3: { from: "1.1.2", below: "2.0.0", install: "1.1.2" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
-  mysql2: { from: "3.27.0", below: "4.0.0", install: "3" },
   ink: { from: "5.0.0", below: "9.0.0", install: "6" },
   react: { from: "18.0.0", below: "20.0.0", install: "19", isPeer: true },
   vitest: {
@@ -113,6 +55,12 @@ export const OPTIONAL_PACKAGES: { readonly [name in PackageName]: OptionalPackag
   yjs: ofPrograms("13.6.33"),
 };
 
-export function isOptionalPackage(name: string): name is PackageName {
+export function isOptionalPackage(name: string): boolean {
   return Object.hasOwn(OPTIONAL_PACKAGES, name);
+}
+
+/** Throws RangeError for a package that neither this table nor a system's declaration has. */
+export function optionalPackage(name: string): OptionalPackage {
+  if (!isOptionalPackage(name)) throw new RangeError(`${name} is not declared as an optional package`);
+  return OPTIONAL_PACKAGES[name]!;
 }

@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { findDashboardPackages } from "../cli/report/dashboard/packages.ts";
-import { GUEST_PACKAGES } from "../scenarios/guests/packages.ts";
+import { LISTED } from "../scenarios/index.ts";
 import { isOptionalPackage, PROGRAMS_FOLDER } from "./package-table.ts";
 import { findPackage, isSupported } from "./packages.ts";
 import { toolRoot } from "./version.ts";
@@ -64,7 +64,7 @@ test("no peer dependency constrains an application", () => {
 });
 
 test("the table supports the versions that a clone installs, and has the packages of every guest scenario", () => {
-  const needed = Object.values(GUEST_PACKAGES).flat();
+  const needed = LISTED.flatMap(({ packages = [] }) => packages);
   expect(needed.filter((name) => !isOptionalPackage(name))).toEqual([]);
   for (const folder of [PROGRAMS_FOLDER, "runtime/emulators/postgres"]) {
     for (const [name, version] of Object.entries(manifest(folder)["dependencies"]!)) {

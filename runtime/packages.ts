@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { UsageError } from "./errors.ts";
-import { OPTIONAL_PACKAGES, type PackageName } from "./package-table.ts";
+import { optionalPackage } from "./package-table.ts";
 import { toolRoot } from "./version.ts";
 
 /** An optional package is missing, or its version is not supported. */
@@ -32,14 +32,14 @@ const IMPORT_CONDITIONS: readonly string[] = [".", "node", "import", "default"];
 const PRIVATE_FOLDER = ".seedbed/packages";
 
 /** The directories from which a package is looked up, in order: those given, the project's, Seedbed's own. */
-export function searchPath(name: PackageName, first: readonly string[] = []): string[] {
-  const { folder = "", sharedAdvice } = OPTIONAL_PACKAGES[name];
+export function searchPath(name: string, first: readonly string[] = []): string[] {
+  const { folder = "", sharedAdvice } = optionalPackage(name);
   const separate = sharedAdvice === undefined && fs.existsSync(PRIVATE_FOLDER) ? [path.resolve(PRIVATE_FOLDER)] : [];
   return [...first, ...separate, process.cwd(), path.join(toolRoot(), folder)];
 }
 
 /** The name under which a project can install a second version for Seedbed alone. */
-export function aliasOf(name: PackageName): string {
+export function aliasOf(name: string): string {
   return `seedbed-${path.posix.basename(name)}`;
 }
 
@@ -76,8 +76,8 @@ function importTarget(exported: unknown): string | undefined {
 }
 
 /** A prerelease counts as its release. */
-export function isSupported(name: PackageName, version: string): boolean {
-  const { from, below } = OPTIONAL_PACKAGES[name];
+export function isSupported(name: string, version: string): boolean {
+  const { from, below } = optionalPackage(name);
   return compareVersions(version, from) >= 0 && compareVersions(version, below) < 0;
 }
 
@@ -86,15 +86,15 @@ function compareVersions(a: string, b: string): number {
   return x!.map((part, i) => part - y![i]!).find((difference) => difference !== 0) ?? 0;
 }
 
-function copiesOf(name: PackageName, bases: readonly string[]): InstalledPackage[] {
-  const isShared = OPTIONAL_PACKAGES[name].sharedAdvice !== undefined;
+function copiesOf(name: string, bases: readonly string[]): InstalledPackage[] {
+  const isShared = optionalPackage(name).sharedAdvice !== undefined;
   const specifiers = isShared ? [name] : [aliasOf(name), name];
   const copies = bases.flatMap((base) => specifiers.flatMap((specifier) => installedAt(specifier, base) ?? []));
   return isShared ? copies.slice(0, 1) : copies;
 }
 
 /** The first supported copy; null if there is none. */
-export function findPackage(name: PackageName, bases: readonly string[] = searchPath(name)): InstalledPackage | null {
+export function findPackage(name: string, bases: readonly string[] = searchPath(name)): InstalledPackage | null {
   return copiesOf(name, bases).find(({ version }) => isSupported(name, version)) ?? null;
 }
 
@@ -104,7 +104,7 @@ export function findPackage(name: PackageName, bases: readonly string[] = search
  */
 export function requirePackages(
   feature: string,
-  names: readonly PackageName[],
+  names: readonly string[],
   first: readonly string[] = [],
 ): InstalledPackage[] {
   const found = names.map((name) => findPackage(name, searchPath(name, first)));
@@ -120,18 +120,18 @@ export async function importPackage<Module>({ entry }: InstalledPackage): Promis
 }
 
 /** `version` is that of the unsupported copy, if there is one. */
-export type Problem = { readonly name: PackageName; readonly version: string | undefined };
+export type Problem = { readonly name: string; readonly version: string | undefined };
 
 export function describeProblem({ name, version }: Problem): string {
-  const { from, below } = OPTIONAL_PACKAGES[name];
+  const { from, below } = optionalPackage(name);
   return version === undefined ? `${name} (not installed)` : `${name} >=${from} <${below} (found ${version})`;
 }
 
-function adviceFor(problems: readonly Problem[], needed: readonly PackageName[]): string {
+function adviceFor(problems: readonly Problem[], needed: readonly string[]): string {
   const rows = problems.map(({ name, version }) => ({
     name,
     isPresent: version !== undefined,
-    ...OPTIONAL_PACKAGES[name],
+    ...optionalPackage(name),
   }));
   if (IS_CLONE && !path.relative(toolRoot(), process.cwd()).startsWith("..")) {
     const prefixOf = (folder: string): string => path.relative(process.cwd(), path.join(toolRoot(), folder)) || ".";
@@ -152,8 +152,8 @@ function adviceFor(problems: readonly Problem[], needed: readonly PackageName[])
   return `${notes.join("")}Run: ${installCommand(specs)}`;
 }
 
-export function separateInstallAdvice(names: readonly PackageName[]): string {
-  const specs = names.map((name) => `${name}@${OPTIONAL_PACKAGES[name].install}`).join(" ");
+export function separateInstallAdvice(names: readonly string[]): string {
+  const specs = names.map((name) => `${name}@${optionalPackage(name).install}`).join(" ");
   return `A separate directory leaves the project's own versions unchanged. Run: npm install --prefix ${PRIVATE_FOLDER} ${specs}`;
 }
 

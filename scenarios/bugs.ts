@@ -15,7 +15,7 @@ import { BUGS as sql } from "./sql/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
 
-/** By the name of the system's folder. */
+/** By the name of the system's folder. `npm run layers` adds a new one. */
 export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   kv,
   etcd,

@@ -17,6 +17,7 @@ import * as ranges from "./ranges/index.ts";
 import * as sql from "./sql/index.ts";
 import * as txn from "./txn/index.ts";
 
+/** `npm run layers` adds a new folder. */
 const SYSTEMS = [
   kv,
   etcd,

@@ -8,7 +8,11 @@ export type Listing = {
   readonly default: boolean;
 };
 
-export type Listed = Listing & { readonly load: () => Promise<Scenario> };
+export type Listed = Listing & {
+  /** The optional packages that its guests import. */
+  readonly packages?: readonly string[];
+  readonly load: () => Promise<Scenario>;
+};
 
 /**
  * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.

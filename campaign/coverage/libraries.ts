@@ -1,6 +1,5 @@
 /** The optional packages of coverage, with the types of the parts that are used. */
 import { createRequire } from "node:module";
-import type { PackageName } from "../../runtime/package-table.ts";
 import { type InstalledPackage, importPackage, requirePackages } from "../../runtime/packages.ts";
 import type { Range } from "./counts.ts";
 import type { Ignore, SyntaxNode } from "./ignored.ts";
@@ -42,7 +41,7 @@ const NAMES = [
   "istanbul-lib-coverage",
   "istanbul-lib-report",
   "istanbul-reports",
-] as const satisfies readonly PackageName[];
+] as const;
 
 /** Throws PackageError, with the install command. */
 export async function loadLibraries(): Promise<Libraries> {

@@ -7,6 +7,8 @@ test.each([
   ["systems/raft/core.ts", true, false],
   ["scenarios/guests/programs/server.js", true, false],
   ["scenarios/guests/programs/node_modules/ws/index.js", false, false],
+  ["systems/raft/declaration.ts", false, false],
+  ["systems/declarations.ts", false, false],
   ["scenarios/kv/index.ts", false, false],
   ["runtime/emulators/redis/server.ts", false, false],
   ["index.ts", false, false],

@@ -13,17 +13,24 @@ export type Selection =
 const CODE = /(?<!\.d)\.(?:[cm]?[jt]s|[jt]sx)$/;
 const BUILT_IN: readonly string[] = ["systems/", `${PROGRAMS_FOLDER}/`];
 
+/** Every process loads the declarations of the built-in systems, which are data for the tool. */
+const DECLARATION = /^systems\/(declarations|[^/]+\/declaration)\.[jt]s$/;
+
 export function isCode(file: string): boolean {
-  return CODE.test(file);
+  return CODE.test(file) && !DECLARATION.test(pathInTool(file));
 }
 
 export function isSelected(selection: Selection, file: string): boolean {
   if ("files" in selection) return selection.files.includes(file);
   if (!isCode(file)) return false;
-  const inTool = path.relative(toolRoot(), file).split(path.sep).join("/");
+  const inTool = pathInTool(file);
   if (inTool === "index.ts" || layerOf(inTool) !== undefined)
     return selection.hasBuiltIn && BUILT_IN.some((folder) => inTool.startsWith(folder)) && !isInPackage(inTool);
   return !isInPackage(file);
+}
+
+function pathInTool(file: string): string {
+  return path.relative(toolRoot(), file).split(path.sep).join("/");
 }
 
 function isInPackage(file: string): boolean {

@@ -1,4 +1,5 @@
 /** Programs for `guest` that emulate servers that are not written in JavaScript. */
+import { DECLARATIONS } from "../../systems/declarations.ts";
 
 /** Compiled files lie next to each other as the sources do. */
 const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
@@ -10,7 +11,14 @@ export const redisServer: URL = new URL(`../emulators/redis/server.${extension}`
 export const postgresServer: URL = new URL(`../emulators/postgres/server.${extension}`, import.meta.url);
 
 /** Run by `postgres` with `engine: "seedbed"`. */
-export const sqlServer: URL = new URL(`../../systems/sql/node/guest.${extension}`, import.meta.url);
+export const sqlServer: URL = guestOf("sql");
 
 /** Run by `etcd`, which derives a member's flags from its host. */
-export const etcdServer: URL = new URL(`../../systems/etcd/node/guest.${extension}`, import.meta.url);
+export const etcdServer: URL = guestOf("etcd");
+
+/** The package contains only the guest programs that systems declare. */
+function guestOf(system: string): URL {
+  if (!DECLARATIONS.some(({ name, node }) => name === system && node?.hasGuest))
+    throw new RangeError(`the system ${system} declares no guest program`);
+  return new URL(`../../systems/${system}/node/guest.${extension}`, import.meta.url);
+}

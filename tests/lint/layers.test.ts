@@ -2,9 +2,11 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { ENTRY_POINTS, LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { DECLARATIONS } from "../../systems/declarations.ts";
 import { repository } from "../docs/pages.ts";
-import { RULES_FILE, rulesText } from "./rules.ts";
+import { DERIVED } from "./derived.ts";
+import { LISTS } from "./lists.ts";
 
 const read = (name: string): string => fs.readFileSync(path.join(repository, name), "utf8");
 const planted: string[] = [];
@@ -34,8 +36,23 @@ function lint(name: string, text: string): string {
   }
 }
 
-test("the linter's rules are those of the list (npm run layers writes them)", () => {
-  expect(read(path.relative(repository, RULES_FILE))).toBe(rulesText());
+test.each(Object.entries({ ...LISTS, ...DERIVED }))("%s is as npm run layers writes it", (name, update) => {
+  expect(read(name)).toBe(update(read(name)));
+});
+
+test.each(Object.entries(LISTS))("npm run layers adds a missing system to %s", (name, update) => {
+  const lines = read(name).split("\n");
+  const without = lines.filter((line) => !/\/gateway\/|^ {2}gateway,$/.test(line));
+  expect(without.length).toBe(lines.length - 2);
+  expect(update(without.join("\n")).split("\n").sort()).toEqual(lines.sort());
+});
+
+test("a declaration imports no code, and says whether its system has a node folder and a guest", () => {
+  const has = (file: string): boolean => fs.existsSync(path.join(repository, "systems", file));
+  for (const { name, node } of DECLARATIONS) {
+    expect(read(`systems/${name}/declaration.ts`)).not.toMatch(/\bimport\b(?! type )/);
+    expect([name, has(`${name}/node`), has(`${name}/node/guest.ts`)]).toEqual([name, !!node, !!node?.hasGuest]);
+  }
 });
 
 test("no layer may import one above it", () => {
@@ -82,17 +99,4 @@ test("every top-level folder with source code is a layer, and ARCHITECTURE.md ha
   const page = read("ARCHITECTURE.md");
   for (const layer of LAYERS)
     expect(page).toContain(`| \`${layer.path.replace(/^systems\/[^/]+\/node$/, "systems/*/node")}/\` |`);
-});
-
-test("the package exports the entry points", () => {
-  const { exports } = JSON.parse(read("package.json")) as { exports: { [name: string]: { default?: string } } };
-  const entryPoints = Object.entries(ENTRY_POINTS).map(([specifier, folder]) => [
-    specifier.replace(/^seedbed/, "."),
-    `./${path.posix.join("dist", folder, "index.js")}`,
-  ]);
-  expect(
-    Object.entries(exports)
-      .filter(([name]) => name !== "./package.json")
-      .map(([name, { default: file }]) => [name, file]),
-  ).toEqual(entryPoints);
 });

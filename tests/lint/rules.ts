@@ -1,31 +1,25 @@
-/** The linter's import rules, derived from the list of layers. Run as a program, it writes them to layers.json. */
-import * as fs from "node:fs";
+/** The linter's import rules, derived from the layers and the declarations of the systems. */
 import * as path from "node:path";
-import { pathToFileURL } from "node:url";
 import { LAYERS, type Layer, layerOf } from "../../runtime/layers.ts";
-
-export const RULES_FILE: string = path.join(import.meta.dirname, "layers.json");
+import { DECLARATIONS } from "../../systems/declarations.ts";
 
 /** The linter sees imports as written, so each depth of folders below a layer needs patterns of its own. */
 const DEPTHS = [0, 1, 2, 3];
 
 type Zone = Pick<Layer, "path" | "imports" | "usesNode">;
 
-const scenarios = layerOf("scenarios")!;
+/** A folder that may import its own layer, what that layer imports, and `imports`. */
+function widened(folder: string, imports: readonly string[]): Zone {
+  const layer = layerOf(folder)!;
+  return { ...layer, path: folder, imports: [...layer.imports, layer.path, ...imports] };
+}
+
 const ZONES: readonly Zone[] = [
   ...LAYERS,
   // Every system builds on it, so it imports none of them.
   { path: "systems/kit", imports: ["sim/host.ts"], usesNode: false },
-  ...["scenarios/guests", "scenarios/gateway"].map((path) => ({
-    ...scenarios,
-    path,
-    imports: [...scenarios.imports, "scenarios", "runtime/guests"],
-  })),
-  {
-    ...scenarios,
-    path: "scenarios/sql",
-    imports: [...scenarios.imports, "scenarios", "runtime/guests", "systems/sql/node/parser.ts"],
-  },
+  ...DECLARATIONS.flatMap(({ name, scenarios }) => (scenarios ? widened(`scenarios/${name}`, scenarios.imports) : [])),
+  widened("scenarios/guests", ["runtime/guests"]),
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
 ];
@@ -65,6 +59,3 @@ export function rulesText(): string {
   const lines = ZONES.flatMap((zone) => DEPTHS.map((depth) => `  ${JSON.stringify(override(zone, depth))}`));
   return `{ "overrides": [\n${lines.join(",\n")}\n] }\n`;
 }
-
-if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href)
-  fs.writeFileSync(RULES_FILE, rulesText());

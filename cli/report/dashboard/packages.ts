@@ -1,5 +1,5 @@
 /** Finds ink, and the copy of React that ink itself imports: hooks fail with any other. */
-import { OPTIONAL_PACKAGES, type PackageName } from "../../../runtime/package-table.ts";
+import { optionalPackage } from "../../../runtime/package-table.ts";
 import {
   describeProblem,
   type InstalledPackage,
@@ -24,9 +24,9 @@ export function findDashboardPackages(bases: readonly string[] = searchPath("ink
     if (ink !== null && react !== null && isUsable(ink, react)) return { ink, react };
   }
   const [ink, react] = ["ink", "react"].map((name) => bases.flatMap((base) => installedAt(name, base) ?? [])[0]);
-  const described = (name: PackageName, copy?: InstalledPackage): string =>
+  const described = (name: string, copy?: InstalledPackage): string =>
     describeProblem({ name, version: copy?.version });
-  const both = [`ink@${OPTIONAL_PACKAGES.ink.install}`, `react@${OPTIONAL_PACKAGES.react.install}`];
+  const both = [`ink@${optionalPackage("ink").install}`, `react@${optionalPackage("react").install}`];
   if (ink === undefined && react === undefined)
     throw new PackageError(`dashboard needs ${described("ink")}, ${described("react")}. Run: ${installCommand(both)}`);
   if (ink === undefined && isSupported("react", react!.version)) {

@@ -1,5 +1,6 @@
 /** Seedbed's own guest programs import optional packages. These are looked up in the user's project. */
 import * as path from "node:path";
+import { DECLARATIONS } from "../../../systems/declarations.ts";
 import { callerIn } from "../../caller.ts";
 import { PROGRAMS_FOLDER } from "../../package-table.ts";
 import { toolRoot } from "../../version.ts";
@@ -7,9 +8,13 @@ import { toolRoot } from "../../version.ts";
 const TOOL = path.join(toolRoot(), path.sep);
 /** Holds the code between a scenario's call and this file. */
 const RUNTIME = path.join(TOOL, "runtime", path.sep);
-const POSTGRES = path.join(RUNTIME, "emulators", "postgres");
-const ETCD = path.join(TOOL, "systems", "etcd", "node");
-const GATEWAY = path.join(TOOL, "systems", "gateway", "node");
+/** The folders of the servers that import optional packages. */
+const SERVERS = [
+  path.join(RUNTIME, "emulators", "postgres"),
+  ...DECLARATIONS.filter(({ node, packages }) => node?.hasGuest && packages !== undefined).map(({ name }) =>
+    path.join(TOOL, "systems", name, "node"),
+  ),
+];
 const PROGRAMS = path.join(TOOL, PROGRAMS_FOLDER);
 
 /** The directories that come first in the search path of this program's optional packages. */
@@ -17,7 +22,7 @@ export function firstBasesOf(entry: string): readonly string[] {
   const folder = path.dirname(entry);
   // A clone has a lock file for them.
   if (folder === PROGRAMS && import.meta.url.endsWith(".ts")) return [PROGRAMS];
-  if (![POSTGRES, ETCD, GATEWAY].includes(folder)) return [];
+  if (!SERVERS.includes(folder)) return [];
   // In a workspace the scenario may belong to another package than the working directory.
   const caller = callerIn(new Error("where").stack ?? "", (file) => file.startsWith(RUNTIME));
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
@@ -25,7 +30,7 @@ export function firstBasesOf(entry: string): readonly string[] {
 
 /** Whether it is a file of Seedbed that may import optional packages. */
 export function isOwnProgram(file: string): boolean {
-  return [POSTGRES, ETCD, GATEWAY, PROGRAMS].includes(path.dirname(file));
+  return [...SERVERS, PROGRAMS].includes(path.dirname(file));
 }
 
 /** Whether it is one of Seedbed's servers or clients. Their data files must not mix with those of the user's project. */

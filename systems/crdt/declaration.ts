@@ -1,0 +1,6 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "crdt",
+  entryPoints: { "seedbed/crdt": "." },
+};

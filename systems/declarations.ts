@@ -1,0 +1,77 @@
+/**
+ * What each system adds to the package, as plain data in systems/<name>/declaration.ts. Layers, import rules, entry
+ * points and the build list follow from it. After a change, run `npm run layers`, which also lists a new system here.
+ */
+import { DECLARATION as etcd } from "./etcd/declaration.ts";
+import { DECLARATION as membership } from "./membership/declaration.ts";
+import { DECLARATION as balancer } from "./balancer/declaration.ts";
+import { DECLARATION as crdtStore } from "./crdt-store/declaration.ts";
+import { DECLARATION as gateway } from "./gateway/declaration.ts";
+import { DECLARATION as ranges } from "./ranges/declaration.ts";
+import { DECLARATION as supervisor } from "./supervisor/declaration.ts";
+import { DECLARATION as mysql } from "./mysql/declaration.ts";
+import { DECLARATION as sql } from "./sql/declaration.ts";
+import { DECLARATION as storage } from "./storage/declaration.ts";
+import { DECLARATION as lsm } from "./lsm/declaration.ts";
+import { DECLARATION as blink } from "./blink/declaration.ts";
+import { DECLARATION as raft } from "./raft/declaration.ts";
+import { DECLARATION as crdt } from "./crdt/declaration.ts";
+import { DECLARATION as transactions } from "./transactions/declaration.ts";
+
+export type Declaration = {
+  /** The name of the system's folder. */
+  readonly name: string;
+  /** Each specifier that users import, with the folder of its index.ts relative to the system's own. */
+  readonly entryPoints?: { readonly [specifier: string]: string };
+  /** Declares the folder node/, the part of the system that needs Node or a package. It is a layer of its own. */
+  readonly node?: {
+    /** The layers and files that it imports besides those of `NODE_IMPORTS` in runtime/layers.ts. */
+    readonly imports?: readonly string[];
+    /** node/guest.ts is a program that runs as a guest. */
+    readonly hasGuest?: true;
+  };
+  /** The optional packages that node/ loads with `requirePackages`, or that its guest imports. */
+  readonly packages?: { readonly [name: string]: OptionalPackage };
+  /** Describes scenarios/<name>/, if it runs guests. */
+  readonly scenarios?: {
+    /** The layers and files that it imports besides those of every scenario. */
+    readonly imports: readonly string[];
+    /** Its tests are left out on a version of Node that cannot run guests. */
+    readonly areAllGuests?: true;
+  };
+};
+
+/** A package that one feature needs, and that Seedbed does not install. */
+export type OptionalPackage = {
+  /** The oldest supported version. */
+  readonly from: string;
+  /** The first version that is not supported. */
+  readonly below: string;
+  /** The version in the install command. It runs on every supported Node. */
+  readonly install: string;
+  /** Set if Seedbed must use the same copy as the application: how to proceed when that copy cannot be changed. */
+  readonly sharedAdvice?: string;
+  /** Another optional package imports this one by its name, so an alias cannot provide a second version. */
+  readonly isPeer?: true;
+  /** In a clone of Seedbed, the directory whose lock file has the package. Default: the root. */
+  readonly folder?: string;
+};
+
+/** A system comes after those whose node/ folders it imports. */
+export const DECLARATIONS: readonly Declaration[] = [
+  etcd,
+  membership,
+  balancer,
+  crdtStore,
+  gateway,
+  ranges,
+  supervisor,
+  mysql,
+  sql,
+  storage,
+  lsm,
+  blink,
+  raft,
+  crdt,
+  transactions,
+];

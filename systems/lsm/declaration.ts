@@ -1,0 +1,7 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "lsm",
+  entryPoints: { "seedbed/lsm": "node" },
+  node: { imports: ["systems/storage/node"] },
+};

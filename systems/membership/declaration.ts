@@ -1,0 +1,7 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "membership",
+  entryPoints: { "seedbed/membership": "." },
+  node: {},
+};

@@ -1,0 +1,8 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "sql",
+  entryPoints: { "seedbed/sql": ".", "seedbed/sql/node": "node" },
+  node: { imports: ["systems/ranges/node/defaults.ts"], hasGuest: true },
+  scenarios: { imports: ["runtime/guests", "systems/sql/node/parser.ts"] },
+};

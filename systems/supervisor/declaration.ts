@@ -1,0 +1,7 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "supervisor",
+  entryPoints: { "seedbed/supervisor": "." },
+  node: { imports: ["systems/etcd/node"] },
+};

@@ -1,0 +1,34 @@
+/** What follows from the layers and the declarations of the systems. Run as a program, it updates these files. */
+import * as path from "node:path";
+import { ENTRY_POINTS } from "../../runtime/layers.ts";
+import { DECLARATIONS } from "../../systems/declarations.ts";
+import { type Updates, updateIfMain } from "./lists.ts";
+import { rulesText } from "./rules.ts";
+
+const entries = Object.entries(ENTRY_POINTS).map(([specifier, folder]) => ({
+  key: specifier.replace("seedbed", "."),
+  index: path.posix.join(folder, "index"),
+}));
+const exported = [
+  ...entries.map(({ key, index }) => `"${key}": { "types": "./dist/${index}.d.ts", "default": "./dist/${index}.js" }`),
+  '"./package.json": "./package.json"',
+];
+const built = [
+  ...entries.map(({ index }) => `"${index}.ts"`),
+  ...DECLARATIONS.filter(({ node }) => node?.hasGuest).map(({ name }) => `"systems/${name}/node/guest.ts"`),
+];
+
+export const DERIVED: Updates = {
+  "tests/lint/layers.json": rulesText,
+  "package.json": (text) => withField(text, "exports", exported),
+  "tsconfig.build.json": (text) => withField(text, "files", built),
+};
+
+/** Replaces the lines inside a top-level object or list of a JSON text. */
+function withField(text: string, field: string, lines: readonly string[]): string {
+  const inside = new RegExp(`(?<=^ {2}"${field}": [[{]\\n)( {4}.*\\n)*`, "m");
+  if (!inside.test(text)) throw new Error(`no field "${field}" with one entry a line`);
+  return text.replace(inside, `    ${lines.join(",\n    ")}\n`);
+}
+
+updateIfMain(import.meta.url, DERIVED);
