@@ -3,7 +3,8 @@ import * as os from "node:os";
 import * as path from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { demandUniqueKeys, parseJson, readTextFile } from "./document.ts";
+import { readTextFile } from "./document.ts";
+import { demandUniqueKeys, parseJson } from "../runtime/json-document.ts";
 import { findJsonProblem } from "../runtime/json-syntax.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-document-"));

@@ -1,7 +1,7 @@
 /** The versions of the stored formats (docs/store.md). A document or line states its version in the field `format`. */
 import type { z } from "zod";
 import { UsageError } from "../runtime/errors.ts";
-import { demandDocument } from "./document.ts";
+import { demandDocument } from "../runtime/json-document.ts";
 
 /** The version that is written, which is also the newest that can be read. */
 export const FORMAT_VERSIONS = {

@@ -7,7 +7,7 @@
  */
 import { crc32 } from "node:zlib";
 import { z } from "zod";
-import { demandDocument, parseJson } from "./document.ts";
+import { demandDocument, parseJson } from "../runtime/json-document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";

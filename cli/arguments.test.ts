@@ -1,7 +1,8 @@
 import * as os from "node:os";
 import { expect, test } from "vitest";
 import { UsageError } from "../runtime/errors.ts";
-import { duration, pairs, seedsOf, wholeNumber, workerCount } from "./arguments.ts";
+import { pairs, seedsOf, workerCount } from "./arguments.ts";
+import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 
 test("a range has both its ends, as numbers, however many lie between them", () => {
   const seeds = seedsOf([], "007..100000000", 1);
@@ -24,12 +25,12 @@ test.each<[string, () => unknown, RegExp]>([
   ["seeds that no number holds exactly", () => seedsOf([], "1..99999999999999999999", 1), /expected numbers up to/],
   ["an empty seed", () => seedsOf(["a", ""], undefined, 1), /cannot be empty/],
   ["a range beside seeds", () => seedsOf(["a"], "1..2", 1), /cannot be given together/],
-  ["a number with a fraction", () => wholeNumber("--x", "1.5", 0), /--x: expected an integer/],
+  ["a number with a fraction", () => integerOf("--x", "1.5", 0), /--x: expected an integer/],
   ["no worker", () => workerCount("0"), /--workers: expected/],
   ["no share of the cores", () => workerCount("0%"), /--workers: expected/],
-  ["a duration without a unit", () => duration("--x", "60"), /such as 60s, 500ms or 2m, found "60"/],
-  ["no time at all", () => duration("--x", "0s"), /found "0s"/],
-  ["a duration that a timer would take for none", () => duration("--x", "501h"), /at most 500h/],
+  ["a duration without a unit", () => millisecondsOf("--x", "60"), /such as 60s, 500ms or 2m, found "60"/],
+  ["no time at all", () => millisecondsOf("--x", "0s"), /found "0s"/],
+  ["a duration that a timer would take for none", () => millisecondsOf("--x", "501h"), /at most 500h/],
   ["a pair without a name", () => pairs("--set", ["=1"]), /expected name=value/],
   ["a name twice", () => pairs("--set", ["a=1", "a=2"]), /a is given twice/],
 ])("%s is an error of usage", (_what, read, message) => {
@@ -46,5 +47,5 @@ test("a value may hold the sign that ends its name; a small share of the cores i
   );
   expect(workerCount("1%")).toBe(1);
   expect(workerCount("100%")).toBe(os.availableParallelism());
-  expect(duration("--x", "2min")).toBe(120_000);
+  expect(millisecondsOf("--x", "2min")).toBe(120_000);
 });

@@ -2,18 +2,12 @@
 import * as os from "node:os";
 import { GUIDED_STRATEGIES, isAimedRun, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
-import { parseDuration } from "../runtime/duration.ts";
+import { integerOf } from "../runtime/command/values.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import type { ValidationMode } from "../run/validation.ts";
 import type { Seeds } from "../campaign/choose.ts";
 import { listedSeeds, numberedSeeds } from "../campaign/run-plan.ts";
 import { parseShard, type Shard } from "../campaign/shard.ts";
-
-/** An integer of at least `min`. */
-export function wholeNumber(flag: string, text: string, min: number): number {
-  if (/^\d+$/.test(text) && Number(text) >= min && Number.isSafeInteger(Number(text))) return Number(text);
-  throw new UsageError(`${flag}: expected an integer of at least ${min}, found ${quoted(text)}.`);
-}
 
 /** "4" or "50%" of the cores. */
 export function workerCount(text: string | undefined): number {
@@ -21,21 +15,10 @@ export function workerCount(text: string | undefined): number {
   if (text === undefined) return cores;
   const share = /^(\d+)%$/.exec(text);
   if (share !== null) {
-    const perCent = wholeNumber("--workers", share[1]!, 1);
+    const perCent = integerOf("--workers", share[1]!, 1);
     return Math.max(1, Math.floor((cores * perCent) / 100));
   }
-  return wholeNumber("--workers", text, 1);
-}
-
-/** 500 hours: a timer of Node's takes little more, and fires at once beyond. */
-const DURATION_MS_MAX = 1_800_000_000;
-
-/** "60s", "500ms", "2m", "1h" in milliseconds. */
-export function duration(flag: string, text: string): number {
-  const ms = parseDuration(text) ?? 0;
-  if (ms > DURATION_MS_MAX) throw new UsageError(`${flag}: ${text} is too long; at most 500h.`);
-  if (ms > 0) return ms;
-  throw new UsageError(`${flag}: expected a duration such as 60s, 500ms or 2m, found ${quoted(text)}.`);
+  return integerOf("--workers", text, 1);
 }
 
 /** `name=value` pairs of --set and --option. */
@@ -113,7 +96,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
   if (range === undefined) return { kind: "counted", count: countDefault };
   if (/^\d+$/.test(range)) {
     if (Number(range) > SEED_MAX) throw tooLarge(range);
-    return { kind: "counted", count: wholeNumber("--seeds", range, 1) };
+    return { kind: "counted", count: integerOf("--seeds", range, 1) };
   }
   const match = /^(\d+)\.\.(\d+)$/.exec(range);
   const [first, last] = match === null ? [1, 0] : [Number(match[1]), Number(match[2])];

@@ -11,17 +11,16 @@ import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import {
-  duration,
   newPerRunOf,
   pairs,
   seedsOf,
   shardOf,
   searchStrategyOf,
   validationMode,
-  wholeNumber,
   words,
   workerCount,
 } from "./arguments.ts";
+import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";
 import type { ShrinkFlags } from "./shrink-flags.ts";
@@ -220,11 +219,11 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
     ? 1
     : args.maxFailures === undefined
       ? undefined
-      : wholeNumber("--max-failures", args.maxFailures, 1);
+      : integerOf("--max-failures", args.maxFailures, 1);
   return {
     workers: workerCount(args.workers),
-    ...(args.timeLimit === undefined ? {} : { timeLimitMs: duration("--time-limit", args.timeLimit) }),
-    ...(args.runTimeout === undefined ? {} : { runMsMax: duration("--run-timeout", args.runTimeout) }),
+    ...(args.timeLimit === undefined ? {} : { timeLimitMs: millisecondsOf("--time-limit", args.timeLimit) }),
+    ...(args.runTimeout === undefined ? {} : { runMsMax: millisecondsOf("--run-timeout", args.runTimeout) }),
     ...(failuresMax === undefined ? {} : { failuresMax }),
     ...(args.until === undefined ? {} : { newPerRunMin: newPerRunOf(args.until) }),
     isVerifyingAll: args.verifyDeterminism,

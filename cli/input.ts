@@ -4,7 +4,8 @@
  */
 import * as fs from "node:fs";
 import { type Cataloged, selectScenarios } from "../campaign/catalog.ts";
-import { demandUniqueKeys, parseJson, readTextFile } from "../campaign/document.ts";
+import { readTextFile } from "../campaign/document.ts";
+import { demandUniqueKeys, parseJson } from "../runtime/json-document.ts";
 import { isGuidedRun } from "../campaign/search/strategy.ts";
 import { PlanError } from "../nemesis/index.ts";
 import { execute } from "../run/execute.ts";

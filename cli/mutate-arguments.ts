@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MutationChoice } from "../campaign/mutation/store.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { duration, pairs, validationMode, wholeNumber } from "./arguments.ts";
+import { pairs, validationMode } from "./arguments.ts";
+import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 
 type Text = string | undefined;
 
@@ -79,12 +80,12 @@ function givenOf(args: MutateArguments): Partial<MutationChoice> {
     ...(all ? { all } : {}),
     ...(grep === undefined ? {} : { grep }),
     ...(validate === undefined ? {} : { validate: validationMode(validate) }),
-    ...(sample === undefined ? {} : { sample: sample === "all" ? null : wholeNumber("--sample", sample, 1) }),
+    ...(sample === undefined ? {} : { sample: sample === "all" ? null : integerOf("--sample", sample, 1) }),
     ...(sampleSeed === undefined ? {} : { sampleSeed }),
     ...(base === undefined ? {} : { base }),
-    ...(seeds === undefined ? {} : { seeds: Math.min(SEEDS_MAX, wholeNumber("--seeds", seeds, 1)) }),
+    ...(seeds === undefined ? {} : { seeds: Math.min(SEEDS_MAX, integerOf("--seeds", seeds, 1)) }),
     ...(budget === undefined
       ? {}
-      : { budgetMs: duration("--budget", /^[1-9]\d*$/.test(budget) ? `${budget}s` : budget) }),
+      : { budgetMs: millisecondsOf("--budget", /^[1-9]\d*$/.test(budget) ? `${budget}s` : budget) }),
   };
 }

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { withSubcommands } from "./definitions/command.ts";
+import { withSubcommands } from "../runtime/command/definition.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
 import { main } from "./program.ts";
 

@@ -2,7 +2,7 @@
 import yargs, { type Argv } from "yargs";
 import { UsageError } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
-import type { Command } from "./definitions/command.ts";
+import type { Command } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
 import { COMPLETION } from "./definitions/setup.ts";

@@ -1,7 +1,7 @@
 /** The flags that limit shrinking, in `campaign` and in `shrink`. */
 import type { ShrinkBudget } from "../campaign/conduct.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { duration, wholeNumber } from "./arguments.ts";
+import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 
 export type ShrinkFlags = {
   /** --no-shrink: false. */
@@ -17,7 +17,7 @@ const BUDGET_MS = 30_000;
 export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkFlags): ShrinkBudget | undefined {
   const attempts = attemptsOf(shrinkAttempts);
   const usualMs = attempts.attemptsMax === undefined ? BUDGET_MS : TIMER_MS_MAX;
-  const budgetMs = shrinkBudget === undefined ? usualMs : duration("--shrink-budget", shrinkBudget);
+  const budgetMs = shrinkBudget === undefined ? usualMs : millisecondsOf("--shrink-budget", shrinkBudget);
   return shrink === true ? { budgetMs, ...attempts } : undefined;
 }
 
@@ -25,7 +25,7 @@ export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkF
 export const TIMER_MS_MAX: number = 2 ** 31 - 1;
 
 export function attemptsOf(text: string | undefined): { readonly attemptsMax?: number } {
-  return text === undefined ? {} : { attemptsMax: wholeNumber("--shrink-attempts", text, 1) };
+  return text === undefined ? {} : { attemptsMax: integerOf("--shrink-attempts", text, 1) };
 }
 
 type BudgetFlags = { readonly shrinkBudget?: string | undefined; readonly timeLimit?: string | undefined };
@@ -34,6 +34,6 @@ type BudgetFlags = { readonly shrinkBudget?: string | undefined; readonly timeLi
 export function budgetOf({ shrinkBudget, timeLimit }: BudgetFlags): number | undefined {
   if (shrinkBudget !== undefined && timeLimit !== undefined)
     throw new UsageError("--shrink-budget and --time-limit mean the same here. Give only one of them.");
-  if (shrinkBudget !== undefined) return duration("--shrink-budget", shrinkBudget);
-  return timeLimit === undefined ? undefined : duration("--time-limit", timeLimit);
+  if (shrinkBudget !== undefined) return millisecondsOf("--shrink-budget", shrinkBudget);
+  return timeLimit === undefined ? undefined : millisecondsOf("--time-limit", timeLimit);
 }

@@ -4,7 +4,7 @@ import type { ModelArguments, ModelFiles } from "../tla/runner/model-files.ts";
 import type { CheckMode, SimulateMode } from "../tla/runner/protocol.ts";
 import { progressLine } from "./report/tla/progress.ts";
 import { MIB } from "../runtime/text-file.ts";
-import { duration, wholeNumber } from "./arguments.ts";
+import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 import { makeTerminal } from "./terminal.ts";
 
 export type TlaModelArguments = ModelArguments & {
@@ -59,7 +59,7 @@ export function breadthFirst(args: TlaModelArguments): CheckMode {
 }
 
 export function timeLimitMsOf(args: TlaModelArguments): number | undefined {
-  return args.timeLimit === undefined ? undefined : duration("--time-limit", args.timeLimit);
+  return args.timeLimit === undefined ? undefined : millisecondsOf("--time-limit", args.timeLimit);
 }
 
 export function memoryBytesMax(args: TlaModelArguments): number {
@@ -67,5 +67,5 @@ export function memoryBytesMax(args: TlaModelArguments): number {
 }
 
 export function optional(flag: string, text: string | undefined, min: number): number | undefined {
-  return text === undefined ? undefined : wholeNumber(flag, text, min);
+  return text === undefined ? undefined : integerOf(flag, text, min);
 }

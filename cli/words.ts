@@ -4,7 +4,7 @@
  */
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { nearest } from "../nemesis/suggest.ts";
-import { type Command, withSubcommands } from "./definitions/command.ts";
+import { type Command, withSubcommands } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
 import { toolCommand } from "./tool-command.ts";

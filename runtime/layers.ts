@@ -35,7 +35,12 @@ const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
 /** What every system's node/ folder may import. A server therefore loads nothing of the simulator. */
-const NODE_IMPORTS = ["sim/host.ts", "systems", "runtime/real", "runtime/duration.ts", "runtime/packages.ts"];
+const NODE_IMPORTS = [
+  "sim/host.ts",
+  "systems",
+  "runtime/real",
+  ...["command/*", "duration", "errors", "packages", "printable", "text-file"].map((name) => `runtime/${name}.ts`),
+];
 
 /** The part of a system that needs Node or a package. It runs the system on the production host. */
 function nodeLayerOf(system: string, imports: readonly string[] = []): Layer {
@@ -48,7 +53,6 @@ const NODE_LAYERS: readonly Layer[] = [
     node === undefined ? [] : nodeLayerOf(name, ["systems/kit/node", ...(node.imports ?? [])]),
   ),
 ];
-const SERVE_IMPORTS = ["sim/host.ts", "systems", "runtime", "runtime/real", ...NODE_LAYERS.map(({ path }) => path)];
 
 export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
@@ -57,7 +61,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "systems", path: "systems", imports: ["sim/host.ts", "checkers/*/record.ts"], ...CONTENT },
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
-  { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts"], ...DRIVER },
+  { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
   { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
@@ -83,7 +87,6 @@ export const LAYERS: readonly Layer[] = [
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // The process in which `crash-check` runs its scripts.
   { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },
-  { name: "serve", path: "cli/serve", imports: SERVE_IMPORTS, ...TOOL },
   // Runs against real servers, and the built-in targets of `seedbed live`.
   { name: "live", path: "run/live", imports: [...RUN_IMPORTS, "run", "runtime/real"], ...TOOL },
   {
@@ -99,12 +102,9 @@ export const LAYERS: readonly Layer[] = [
     imports: [
       ...REPORT_IMPORTS,
       "cli/report",
-      "cli/serve",
       "cli/targets",
       "run/live",
-      "systems/etcd/node/flags.ts",
-      "systems/gateway/node/flags.ts",
-      "systems/mysql/node",
+      "systems/*/node/command.ts",
       "runtime/real/errors.ts",
       "run/services/look/looked.ts",
       "run/services/flows/flow.ts",

@@ -7,7 +7,8 @@ import { buildMutant, demandSources } from "../../campaign/bugs/mutant.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
 import { huntJson, huntLines } from "../report/bugs.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
-import { duration, searchStrategyOf, wholeNumber, workerCount } from "../arguments.ts";
+import { searchStrategyOf, workerCount } from "../arguments.ts";
+import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type BugsRunArguments = {
@@ -33,7 +34,7 @@ export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const bugs = args.ids.length === 0 ? BUGS : args.ids.map(chosen);
   const number = (flag: string, text: string | undefined, fallback: number): number =>
-    text === undefined ? fallback : wholeNumber(flag, text, 1);
+    text === undefined ? fallback : integerOf(flag, text, 1);
   const by = judgeOf(args.by);
   const interrupt = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
@@ -44,7 +45,7 @@ export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
     workers: workerCount(args.workers),
     by,
     ...searchStrategyOf(args),
-    ...(args.budget === undefined ? {} : { cpuMsMax: duration("--budget", args.budget) }),
+    ...(args.budget === undefined ? {} : { cpuMsMax: millisecondsOf("--budget", args.budget) }),
     signal: interrupt.signal,
     onProgress: (text: string) => {
       if (!args.quiet) terminal.err(`${text}\n`);

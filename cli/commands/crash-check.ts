@@ -2,7 +2,8 @@
 import * as fs from "node:fs";
 import { CHECKS_MAX, SECTOR_SIZES } from "../../run/crash/check-tasks.ts";
 import { exitOfVerdict, quoted, shownPath, UsageError } from "../../runtime/errors.ts";
-import { duration, pairs, wholeNumber } from "../arguments.ts";
+import { pairs } from "../arguments.ts";
+import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
 import { checkScripts } from "../crash-runner.ts";
 import { makeTerminal } from "../terminal.ts";
 
@@ -41,7 +42,7 @@ export async function crashCheckCommand(args: CrashCheckArguments): Promise<numb
       hasPowerLoss: args.powerLoss,
     },
   };
-  const timeoutMs = duration("--run-timeout", args.runTimeout ?? "30s");
+  const timeoutMs = millisecondsOf("--run-timeout", args.runTimeout ?? "30s");
   const terminal = makeTerminal(args);
   const status = terminal.isLive && !terminal.isQuiet ? terminal.status : (): void => {};
   const onProgress = (boots: number): void => status(`${boots} runs`);
@@ -52,7 +53,7 @@ export async function crashCheckCommand(args: CrashCheckArguments): Promise<numb
 }
 
 function checkCount(flag: string, text: string, min: number): number {
-  const count = wholeNumber(flag, text, min);
+  const count = integerOf(flag, text, min);
   if (count > CHECKS_MAX) throw new UsageError(`${flag}: expected at most ${CHECKS_MAX}, found ${count}.`);
   return count;
 }

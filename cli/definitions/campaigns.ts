@@ -1,26 +1,17 @@
 /** The commands that run scenarios and manage campaigns. */
-import { type CommandGroup, command } from "./command.ts";
+import { type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { BASE, OUTPUT, PLAN, queue, RESULTS_FOLDER, RUN_INPUT, SET, STRATEGY, VALIDATE, WORKERS } from "./flags.ts";
 import {
-  BASE,
   enabled,
   JSON_OUTPUT,
   list,
-  OUTPUT,
   oneOrMore,
-  PLAN,
-  queue,
-  RESULTS_FOLDER,
-  RUN_INPUT,
   required,
-  SET,
-  STRATEGY,
   text,
   toggle,
-  VALIDATE,
-  WORKERS,
   withDefault,
   zeroOrMore,
-} from "./flags.ts";
+} from "../../runtime/command/flags.ts";
 import { MUTATE } from "./mutation.ts";
 
 const campaign = command({

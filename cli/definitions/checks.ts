@@ -1,18 +1,7 @@
 /** The commands that check recorded histories, crash states and TLA+ specifications. */
-import { type CommandGroup, command } from "./command.ts";
-import {
-  enabled,
-  JSON_OUTPUT,
-  list,
-  OUTPUT,
-  oneOrMore,
-  QUIET,
-  RUN_INPUT,
-  required,
-  TARGET,
-  text,
-  toggle,
-} from "./flags.ts";
+import { type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { OUTPUT, QUIET, RUN_INPUT, TARGET } from "./flags.ts";
+import { enabled, JSON_OUTPUT, list, oneOrMore, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const SPEC = { spec: required("a .tla file") };
 

@@ -1,19 +1,7 @@
 /** The commands that examine one run. */
-import { type CommandGroup, command } from "./command.ts";
-import {
-  enabled,
-  JSON_OUTPUT,
-  list,
-  OUTPUT,
-  optional,
-  RUN_INPUT,
-  required,
-  TARGET,
-  text,
-  toggle,
-  VALIDATE,
-  WORKERS,
-} from "./flags.ts";
+import { type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { OUTPUT, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
+import { enabled, JSON_OUTPUT, list, optional, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const REPRO = required("a repro file: repro.json or shrunk.json");
 const SCENARIO_FILE = text("the file that exports the repro's scenario, if it has moved");

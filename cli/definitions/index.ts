@@ -1,7 +1,7 @@
 /** Every command, in the order of `--help`. To add one, define it in its group and document it in docs/cli.md. */
 import { MORE_CAMPAIGNS, RUNNING } from "./campaigns.ts";
 import { CHECKING } from "./checks.ts";
-import type { Command, CommandGroup } from "./command.ts";
+import type { Command, CommandGroup } from "../../runtime/command/definition.ts";
 import { DEBUGGING } from "./failures.ts";
 import { LIVE } from "./live.ts";
 import { SERVING } from "./serve.ts";

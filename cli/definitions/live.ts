@@ -1,6 +1,7 @@
 /** `seedbed live` */
-import { type CommandGroup, command } from "./command.ts";
-import { JSON_OUTPUT, list, PLAN, QUIET, RESULTS_FOLDER, required, text } from "./flags.ts";
+import { type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { PLAN, QUIET, RESULTS_FOLDER } from "./flags.ts";
+import { JSON_OUTPUT, list, required, text } from "../../runtime/command/flags.ts";
 
 export const LIVE: CommandGroup = {
   title: "Test real servers",

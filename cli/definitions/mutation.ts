@@ -1,6 +1,7 @@
 /** The command that tests scenarios with mutants of the code under test. */
-import { type Command, command } from "./command.ts";
-import { enabled, list, OUTPUT, RESULTS_FOLDER, SET, text, toggle, VALIDATE, WORKERS, zeroOrMore } from "./flags.ts";
+import { type Command, command } from "../../runtime/command/definition.ts";
+import { OUTPUT, RESULTS_FOLDER, SET, VALIDATE, WORKERS } from "./flags.ts";
+import { enabled, list, text, toggle, zeroOrMore } from "../../runtime/command/flags.ts";
 
 export const MUTATE: Command = command({
   name: "mutate",

@@ -1,50 +1,27 @@
-/** The commands that run a system as a real server. */
-import { type CommandGroup, command } from "./command.ts";
-import { list, text } from "./flags.ts";
-import { MYSQL } from "./mysql.ts";
-import { BACKUP, SERVE_ETCD } from "./serve-etcd.ts";
-import { ACCEPT_DATA_LOSS, nodeFlags, TLS_FLAGS } from "./serve-flags.ts";
-import { SERVE_SUPERVISOR } from "./serve-supervisor.ts";
-import { SERVE_GATEWAY } from "./serve-gateway.ts";
-import { SERVE_RANGES } from "./serve-ranges.ts";
-import { SERVE_SQL } from "./serve-sql.ts";
+/** The commands of the systems. Each is defined in systems/<name>/node/command.ts, and loads its code only to run. */
+import type { Command, CommandGroup } from "../../runtime/command/definition.ts";
+import * as etcd from "../../systems/etcd/node/command.ts";
+import * as supervisor from "../../systems/supervisor/node/command.ts";
+import * as ranges from "../../systems/ranges/node/command.ts";
+import * as sql from "../../systems/sql/node/command.ts";
+import * as membership from "../../systems/membership/node/command.ts";
+import * as balancer from "../../systems/balancer/node/command.ts";
+import * as crdtStore from "../../systems/crdt-store/node/command.ts";
+import * as gateway from "../../systems/gateway/node/command.ts";
+import * as mysql from "../../systems/mysql/node/command.ts";
 
-const JOIN = list("the advertised address of a node to join, or several with commas");
-
-const SERVE_MEMBERSHIP = command({
-  name: "membership",
-  summary: "run a node with a member list and a replicated map",
-  flags: { join: JOIN, ...nodeFlags("membership"), ...TLS_FLAGS },
-  run: async (args) => (await import("../serve/membership.ts")).serveMembership(args),
-});
-
-const SERVE_BALANCER = command({
-  name: "balancer",
-  summary: "run a node of the TCP load balancer",
-  flags: {
-    service: list("accept a service's connections: web=[host:]port"),
-    backend: list("publish a backend to all nodes: web=[host:]port[,weight=N]"),
-    join: JOIN,
-    "max-connections": text("connections for each service; further ones are reset (default 1024)"),
-    "connect-timeout": text("try another backend after this time (default 2s)"),
-    "idle-timeout": text("reset a connection after this time without traffic (default 120s)"),
-    ...nodeFlags("balancer"),
-    ...TLS_FLAGS,
-  },
-  run: async (args) => (await import("../serve/balancer.ts")).serveBalancer(args),
-});
-
-const SERVE_CRDT_STORE = command({
-  name: "crdt-store",
-  summary: "run a replica of a store of CRDT documents",
-  flags: {
-    peers: list("the advertised addresses of all replicas, with commas"),
-    ...nodeFlags("crdt-store"),
-    ...ACCEPT_DATA_LOSS,
-    ...TLS_FLAGS,
-  },
-  run: async (args) => (await import("../serve/crdt-store.ts")).serveCrdtStore(args),
-});
+/** `SERVER` becomes `seedbed serve <name>`, and `COMMAND` a command of its own. `npm run layers` adds a new system. */
+const SYSTEMS: readonly { readonly SERVER?: Command; readonly COMMAND?: Command }[] = [
+  etcd,
+  supervisor,
+  ranges,
+  sql,
+  membership,
+  balancer,
+  crdtStore,
+  gateway,
+  mysql,
+];
 
 export const SERVING: CommandGroup = {
   title: "Run in production",
@@ -52,18 +29,8 @@ export const SERVING: CommandGroup = {
     {
       name: "serve",
       summary: "run one of the simulated systems as a real server",
-      subcommands: [
-        SERVE_ETCD,
-        SERVE_SUPERVISOR,
-        SERVE_RANGES,
-        SERVE_SQL,
-        SERVE_MEMBERSHIP,
-        SERVE_BALANCER,
-        SERVE_CRDT_STORE,
-        SERVE_GATEWAY,
-      ],
+      subcommands: SYSTEMS.flatMap(({ SERVER }) => SERVER ?? []),
     },
-    BACKUP,
-    MYSQL,
+    ...SYSTEMS.flatMap(({ COMMAND }) => COMMAND ?? []),
   ],
 };

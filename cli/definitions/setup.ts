@@ -1,6 +1,7 @@
 /** The commands for a first start, and those about the tool itself. */
-import { type Command, type CommandGroup, command } from "./command.ts";
-import { BASE, JSON_OUTPUT, list, QUIET, STRATEGY, text, toggle, WORKERS, withDefault, zeroOrMore } from "./flags.ts";
+import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { BASE, QUIET, STRATEGY, WORKERS } from "./flags.ts";
+import { JSON_OUTPUT, list, text, toggle, withDefault, zeroOrMore } from "../../runtime/command/flags.ts";
 
 export const STARTING: CommandGroup = {
   title: "Get started",

@@ -1,7 +1,7 @@
 /** Finds the files of a project that hold requests, and reads them into flows. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseJson } from "../../campaign/document.ts";
+import { parseJson } from "../../runtime/json-document.ts";
 import { parseFlows } from "../../run/services/flows/file.ts";
 import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";

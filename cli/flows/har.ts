@@ -1,6 +1,6 @@
 /** Reads a HAR file, as browsers and proxies export it, into one flow. */
 import { z } from "zod";
-import { demandDocument } from "../../campaign/document.ts";
+import { demandDocument } from "../../runtime/json-document.ts";
 import { referencesOf, type Step } from "../../run/services/flows/flow.ts";
 import { isLogin, isSignUp } from "./fields.ts";
 import { type Exchange, linked } from "./links.ts";

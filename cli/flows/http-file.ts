@@ -1,6 +1,6 @@
 /** Reads .http and .rest files, in the syntax of REST Client for VS Code and of JetBrains' HTTP client. */
 import * as path from "node:path";
-import { parseJson } from "../../campaign/document.ts";
+import { parseJson } from "../../runtime/json-document.ts";
 import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
 import { isFile, textOf } from "../try/manifest.ts";
 import { type Declared, lenientJson } from "./declared.ts";

@@ -1,6 +1,6 @@
 /** Reads a Postman collection of format 2.0 or 2.1, and its environments. */
 import { z } from "zod";
-import { demandDocument } from "../../campaign/document.ts";
+import { demandDocument } from "../../runtime/json-document.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { type Declared, declaredFlows } from "./declared.ts";
 import type { Sourced } from "./recorded.ts";

@@ -1,7 +1,7 @@
 /** The options that the library functions share, and their validation. */
 import * as os from "node:os";
 import { z } from "zod";
-import { demandDocument } from "../../campaign/document.ts";
+import { demandDocument } from "../../runtime/json-document.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { isReproFile } from "../input.ts";
 import { type OpenedRepro, openRepro } from "../open-repro.ts";

@@ -11,7 +11,8 @@ import { RATE_MAX, target } from "../../run/live/target-schema.ts";
 import { SettingError } from "../../run/settings.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
-import { duration, pairs, wholeNumber } from "../arguments.ts";
+import { pairs } from "../arguments.ts";
+import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
 import { readJson } from "../input.ts";
 import { TARGETS } from "../targets/index.ts";
 import { toolCommand } from "../tool-command.ts";
@@ -34,8 +35,8 @@ export async function liveInputOf(args: LiveArguments): Promise<LiveInput> {
     seed: args.seed ?? randomBytes(4).toString("hex"),
     workload: args.workload,
     settings: pairs("--set", args.set),
-    durationUs: args.duration === undefined ? undefined : duration("--duration", args.duration) * 1000,
-    rate: args.rate === undefined ? undefined : wholeNumber("--rate", args.rate, 1),
+    durationUs: args.duration === undefined ? undefined : millisecondsOf("--duration", args.duration) * 1000,
+    rate: args.rate === undefined ? undefined : integerOf("--rate", args.rate, 1),
     kinds: args.faults === undefined ? undefined : parseKinds(args.faults),
     plan: args.plan === undefined ? undefined : { json: readJson(args.plan), source: args.plan },
   };

@@ -1,7 +1,7 @@
 /** Reads package.json files, and finds the packages of a workspace. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseJson } from "../../campaign/document.ts";
+import { parseJson } from "../../runtime/json-document.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 
 export type Manifest = { readonly [field: string]: unknown };

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { isNodeName } from "../../run/node-names.ts";
 import { type ProgramHost, REPLICAS_MAX } from "../../run/services/look/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import { wholeNumber } from "../arguments.ts";
+import { integerOf } from "../../runtime/command/values.ts";
 import type { Environment } from "./environment.ts";
 import type { Launch } from "./launches.ts";
 import { type Project, wordsOf } from "./project.ts";
@@ -66,7 +66,7 @@ function replicaCounts(flags: readonly string[], names: readonly string[]): numb
   for (const flag of flags) {
     const at = flag.indexOf("=");
     const name = at < 0 ? null : flag.slice(0, at);
-    const count = wholeNumber("--replicas", flag.slice(at + 1), 1);
+    const count = integerOf("--replicas", flag.slice(at + 1), 1);
     if (count > REPLICAS_MAX) throw new UsageError(`--replicas: at most ${REPLICAS_MAX}, found ${count}.`);
     if (name === null) counts.fill(count);
     else if (names.includes(name)) counts[names.indexOf(name)] = count;

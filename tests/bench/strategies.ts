@@ -15,7 +15,8 @@ import { BUGS_BY_SYSTEM } from "../../scenarios/bugs.ts";
 import { type HuntStart, hunt } from "../../campaign/bugs/hunt.ts";
 import { buildMutant } from "../../campaign/bugs/mutant.ts";
 import { GUIDED_STRATEGIES, type SearchStrategy } from "../../campaign/search/strategy.ts";
-import { searchStrategyOf, wholeNumber } from "../../cli/arguments.ts";
+import { searchStrategyOf } from "../../cli/arguments.ts";
+import { integerOf } from "../../runtime/command/values.ts";
 import { STRATEGIES } from "../../nemesis/index.ts";
 import { type Measurement, strategyTable } from "./strategy-table.ts";
 
@@ -26,8 +27,8 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { budget: { type: "string", default: "8" }, "per-family": { type: "string", default: "1" } },
 });
-const cpuMsMax = 1000 * wholeNumber("--budget", values.budget, 1);
-const perFamily = wholeNumber("--per-family", values["per-family"], 1);
+const cpuMsMax = 1000 * integerOf("--budget", values.budget, 1);
+const perFamily = integerOf("--per-family", values["per-family"], 1);
 const file = path.join(".seedbed", `strategies-${values.budget}s.jsonl`);
 
 function sample(half: number): readonly Bug[] {

@@ -12,6 +12,7 @@ export const LISTS: Updates = {
   "systems/declarations.ts": listing("systems/*/declaration.ts", "{ DECLARATION as % }", "."),
   "scenarios/index.ts": listing("scenarios/*/index.ts", "* as %", "."),
   "scenarios/bugs.ts": listing("scenarios/*/bugs/index.ts", "{ BUGS as % }", "."),
+  "cli/definitions/serve.ts": listing("systems/*/node/command.ts", "* as %", "../../systems"),
 };
 
 /**

@@ -1,4 +1,6 @@
 /** Checks the flags of a member, and fills in the defaults. */
+import { bounded, integerOf, readValue } from "../../../runtime/command/values.ts";
+import { quoted } from "../../../runtime/errors.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import type { LogLevel } from "../../../runtime/real/log.ts";
 import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";
@@ -37,9 +39,12 @@ const LOG_LEVELS: { readonly [level: string]: readonly LogLevel[] } = {
   ...{ debug: ["info", "warn", "error"], info: ["info", "warn", "error"], warn: ["warn", "error"] },
   ...{ error: ["error"], panic: ["error"], fatal: ["error"] },
 };
-const DURATION_MS_MAX = 2 ** 31 - 1;
+const DURATION_MS = bounded("a duration from 100ms to 596h, such as 20s or 1h30m", parseGoDuration, {
+  min: 100,
+  max: 2 ** 31 - 1,
+});
 
-/** Throws StartError with the code "options". */
+/** Throws UsageError, or StartError with the code "options". */
 export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdConfig {
   const { name = "default", "initial-cluster-state": state = "new", "restore-from": backupFile = null } = flags;
   if (!/^[^\s,=]{1,255}$/.test(name)) refuse("name", `${quoted(name)} must be one word without "," or "=".`);
@@ -78,7 +83,7 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
     logLevels: LOG_LEVELS[level]!,
     backupFile,
     retention: retentionOf(flags),
-    stallMsMax: durationMs("grpc-keepalive-timeout", flags["grpc-keepalive-timeout"] ?? "20s"),
+    stallMsMax: readValue("--grpc-keepalive-timeout", flags["grpc-keepalive-timeout"] ?? "20s", DURATION_MS),
   };
 }
 
@@ -150,7 +155,7 @@ function parsed(url: string): MemberUrl {
 
 function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   const count = (flag: Flag, otherwise: number, min: number, max: number): number =>
-    flags[flag] === undefined ? otherwise : integer(flag, flags[flag], min, max);
+    integerOf(`--${flag}`, flags[flag], min, max) ?? otherwise;
   // As in etcd.
   const orDefault: typeof count = (flag, otherwise, min, max) =>
     flags[flag] === "0" ? otherwise : count(flag, otherwise, min, max);
@@ -170,30 +175,20 @@ function settingsOf(flags: EtcdFlags): EtcdServerSettings {
 
 function retentionOf(flags: EtcdFlags): Retention | null {
   const { "auto-compaction-mode": mode, "auto-compaction-retention": kept } = flags;
-  const flag = "auto-compaction-retention";
+  const flag = "--auto-compaction-retention";
   if (mode !== undefined && mode !== "periodic" && mode !== "revision")
     refuse("auto-compaction-mode", `expected periodic or revision, found ${quoted(mode)}.`);
   if (kept === undefined || /^0(ms|s|m|h)?$/.test(kept)) return null;
-  if (mode === "revision") return { revisions: integer(flag, kept, 1, Number.MAX_SAFE_INTEGER) };
+  if (mode === "revision") return { revisions: integerOf(flag, kept, 1, Number.MAX_SAFE_INTEGER) };
   // As in etcd, a bare number counts hours.
-  return { durationUs: 1_000 * durationMs(flag, /^\d+$/.test(kept) ? `${kept}h` : kept) };
+  return { durationUs: 1_000 * readValue(flag, /^\d+$/.test(kept) ? `${kept}h` : kept, DURATION_MS) };
 }
 
-function integer(flag: Flag, text: string, min: number, max: number): number {
-  if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-  refuse(flag, `expected an integer from ${min} to ${max}, found ${quoted(text)}.`);
-}
-
-/** In Go's notation: 90s, 1h30m. */
-function durationMs(flag: Flag, text: string): number {
+/** Reads Go's notation, such as 90s or 1h30m, in milliseconds. */
+function parseGoDuration(text: string): number | null {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/gy)];
-  const ms = Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0));
-  if (parts.map(([part]) => part).join("") === text && ms >= 100 && ms <= DURATION_MS_MAX) return ms;
-  refuse(flag, `expected a duration from 100ms to 596h, such as 20s or 1h30m, found ${quoted(text)}.`);
-}
-
-function quoted(text: string): string {
-  return JSON.stringify(text);
+  if (parts.map(([part]) => part).join("") !== text) return null;
+  return Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0));
 }
 
 function refuse(flag: Flag, problem: string): never {

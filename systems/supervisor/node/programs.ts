@@ -44,7 +44,7 @@ function flagsOf(texts: readonly string[]): (readonly [string, string])[] {
   });
 }
 
-/** `serve` is the command line of `seedbed serve etcd`. Throws StartError for a bad flag. */
+/** `serve` is the command line of `seedbed serve etcd`. Throws UsageError or StartError for a bad flag. */
 export function seedbedProgram(serve: readonly string[], flags: readonly string[]): MemberProgram {
   const named = flagsOf(flags);
   for (const [i, [name]] of named.entries()) {

@@ -1,0 +1,101 @@
+/** The kinds of flags and positional arguments from which a command is defined. */
+import type { Options, PositionalOptions } from "yargs";
+import { UsageError } from "../errors.ts";
+
+/** A flag whose value reaches the command as a `T`. Its name is its key in a command's definition. */
+export type Flag<T> = {
+  readonly options: Options;
+  /** `--no-<name>` is a documented form. */
+  readonly isNegatable?: true;
+  /** Checks what yargs has read. Throws UsageError. */
+  readonly parse?: (value: unknown, name: string) => T;
+};
+
+/** A positional argument whose value reaches the command as a `T`. */
+export type Positional<T> = {
+  readonly options: PositionalOptions;
+  /** Never set: it only carries the type. */
+  readonly value?: T;
+};
+
+export type TextFlag = Flag<string | undefined>;
+
+/** A boolean that is off by default. */
+export function toggle(describe: string, alias?: string): Flag<boolean> {
+  return { options: { type: "boolean", default: false, describe, ...aliased(alias) } };
+}
+
+/** A boolean that is on by default, and turned off with `--no-<name>`. */
+export function enabled(describe: string): Flag<boolean> {
+  return { options: { type: "boolean", default: true, describe }, isNegatable: true };
+}
+
+/** A flag that takes one value. */
+export function text(describe: string, alias?: string): TextFlag {
+  return { options: { type: "string", requiresArg: true, describe, ...aliased(alias) }, parse: oneValue };
+}
+
+/** A flag that may be given several times. */
+export function list(describe: string): Flag<string[]> {
+  return {
+    options: { type: "string", array: true, default: [], requiresArg: true, describe: `${describe} (repeatable)` },
+    parse: (values, name) => (values as unknown[]).map((value) => nonEmpty(value, name)),
+  };
+}
+
+function aliased(alias: string | undefined): Pick<Options, "alias"> {
+  return alias === undefined ? {} : { alias };
+}
+
+/** yargs makes a list of a flag that is given twice. */
+export function oneValue(value: unknown, name: string): string | undefined {
+  if (Array.isArray(value)) throw new UsageError(`--${name} is given ${value.length} times; it takes one value.`);
+  return nonEmpty(value, name);
+}
+
+/** `--out "$UNSET"` must not mean the working directory. */
+function nonEmpty(value: unknown, name: string): string {
+  if (value === "") throw new UsageError(`--${name} is empty. Give it a value, or omit the flag.`);
+  return value as string;
+}
+
+export function required(describe: string): Positional<string> {
+  return { options: { type: "string", demandOption: true, describe } };
+}
+
+export function optional(describe: string): Positional<string | undefined> {
+  return { options: { type: "string", describe } };
+}
+
+export function withDefault(describe: string, value: string): Positional<string> {
+  return { options: { type: "string", default: value, describe } };
+}
+
+export function oneOrMore(describe: string): Positional<string[]> {
+  return { options: { type: "string", array: true, demandOption: true, describe } };
+}
+
+export function zeroOrMore(describe: string): Positional<string[]> {
+  return { options: { type: "string", array: true, default: [], describe } };
+}
+
+export const JSON_OUTPUT: Flag<boolean> = toggle("print one JSON document");
+
+/** Defines a flag with one value for each description in `table`. */
+export function textFlags<Name extends string>(table: Readonly<Record<Name, string>>): Record<Name, TextFlag> {
+  const flags = Object.entries<string>(table).map(([name, describe]) => [name, text(describe)]);
+  return Object.fromEntries(flags) as Record<Name, TextFlag>;
+}
+
+/** Returns the values of those flags under the names in `table`. */
+export function textValues<Name extends string>(
+  table: Readonly<Record<Name, string>>,
+  args: { readonly [name: string]: unknown },
+): Partial<Record<Name, string>> {
+  return Object.fromEntries(Object.keys(table).map((name) => [name, args[argumentName(name)]])) as never;
+}
+
+/** The name under which a command receives a flag: "dataDir" for "data-dir". */
+export function argumentName(flag: string): string {
+  return flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}

@@ -1,0 +1,65 @@
+/**
+ * Reads the values of flags. Every function throws UsageError for an invalid value. Its `name` begins the message, and
+ * is usually the flag with its dashes.
+ */
+import { parseDuration } from "../duration.ts";
+import { quoted, UsageError } from "../errors.ts";
+
+/** A notation for values. `expected` describes it in messages, and `parse` returns null for any other text. */
+export type Notation<T> = { readonly expected: string; readonly parse: (text: string) => T | null };
+
+/** The result is undefined only if the flag was not given. */
+type Read<Text, T> = Text extends string ? T : undefined;
+
+/** 500 hours. Node's timers take little more, and fire at once beyond their limit. */
+const DURATION_MS_MAX = 1_800_000_000;
+
+export const INTEGER: Notation<number> = {
+  expected: "an integer",
+  parse: (text) => (/^\d+$/.test(text) ? Number(text) : null),
+};
+
+export function readValue<T, Text extends string | undefined>(
+  name: string,
+  text: Text,
+  { expected, parse }: Notation<T>,
+): Read<Text, T> {
+  const value = text === undefined ? undefined : parse(text);
+  if (value === null) throw new UsageError(`${name}: expected ${expected}, found ${quoted(text)}.`);
+  return value as Read<Text, T>;
+}
+
+/** The notation of the numbers from `min` to `max` that `parse` reads. */
+export function bounded(
+  expected: string,
+  parse: Notation<number>["parse"],
+  { min, max }: { readonly min: number; readonly max: number },
+): Notation<number> {
+  const isInRange = (value: number | null): boolean => value !== null && value >= min && value <= max;
+  return { expected, parse: (text) => (isInRange(parse(text)) ? parse(text) : null) };
+}
+
+export function integerOf<Text extends string | undefined>(
+  name: string,
+  text: Text,
+  min: number,
+  max?: number,
+): Read<Text, number> {
+  const expected = `an integer ${max === undefined ? `of at least ${min}` : `from ${min} to ${max}`}`;
+  return readValue(name, text, bounded(expected, INTEGER.parse, { min, max: max ?? Number.MAX_SAFE_INTEGER }));
+}
+
+/** Reads a duration for one of Node's timers. */
+export function millisecondsOf(name: string, text: string): number {
+  const range = { min: 1, max: Number.POSITIVE_INFINITY };
+  const ms = readValue(name, text, bounded("a duration such as 60s, 500ms or 2m", parseDuration, range));
+  if (ms > DURATION_MS_MAX) throw new UsageError(`${name}: ${text} is too long; at most 500h.`);
+  return ms;
+}
+
+/** Reads a duration for a timer of a `Host`. */
+export function microsecondsOf(name: string, text: string | undefined): number | undefined {
+  const range = { min: 1, max: Number.MAX_SAFE_INTEGER / 1_000 };
+  const ms = readValue(name, text, bounded("a positive duration, such as 500ms or 30s", parseDuration, range));
+  return ms === undefined ? undefined : 1_000 * ms;
+}

@@ -1,0 +1,79 @@
+/** Reads the flags of `serve etcd` from `ETCD_*` variables, as etcd does. */
+import { argumentName } from "../../../runtime/command/flags.ts";
+import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { logLine } from "../../../runtime/real/log.ts";
+import { ETCD_FLAGS } from "./flags.ts";
+
+/** The keys are the flags' names in camel case. A switch that is not given is false, and any other flag undefined. */
+type Arguments = { readonly [name: string]: unknown };
+
+const SUPPORTED = [...Object.keys(ETCD_FLAGS), "cert-file", "key-file", "trusted-ca-file", "client-cert-auth"];
+
+/** The flags of etcd 3.4 and later that this server may lack. A final * stands for any rest. */
+const OF_ETCD = `auth-token* auto-tls backend-* bcrypt-cost bootstrap-defrag-* cipher-suites client-cert-* client-crl-file
+  client-key-file compact-hash-check-time compaction-* config-file corrupt-check-time cors debug discovery*
+  distributed-tracing-* downgrade-check-time enable-distributed-tracing enable-grpc-gateway enable-log-rotation
+  enable-pprof enable-v2 experimental-* feature-gates force-new-cluster grpc-keepalive-* initial-election-tick-advance
+  listen-client-http-urls log-format log-output* log-package-levels log-rotation-* logger max-concurrent-streams
+  max-learners max-snapshots max-wals memory-mlock metrics peer-auto-tls peer-cert-* peer-client-* peer-crl-file
+  peer-key-file peer-skip-* peer-trusted-ca-file pre-vote proxy* raft-read-timeout raft-write-timeout
+  self-signed-cert-validity snapshot-catchup-entries socket-reuse-* strict-reconfig-check tls-m* unsafe-no-fsync
+  v2-deprecation wal-dir warning-* watch-progress-notify-interval`;
+const UNSUPPORTED = new RegExp(`^(${OF_ETCD.replaceAll("*", ".*").split(/\s+/).join("|")})$`);
+/** Matches the variables that images set, and that Kubernetes sets for a service whose name begins with "etcd". */
+const NO_FLAG =
+  /^ETCD_(VERSION|VER|UNSUPPORTED_ARCH|(?!SOCKET_REUSE)(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\d+_.*)?))$/;
+
+/** Runs `serve` with the variables as flags. Throws UsageError. */
+export async function serveWithEnvironment<Given extends Arguments>(
+  given: Given,
+  serve: (args: Given) => Promise<number>,
+): Promise<number> {
+  const { args, read, ignored } = readEnvironment(given, process.env);
+  if (ignored.length > 0) {
+    const [time, host] = [new Date().toISOString(), String(args["name"] ?? "default")];
+    const message = "ignored variables that are no settings of etcd";
+    process.stderr.write(logLine({ time, level: "warn", host, message, details: { ignored } }));
+  }
+  return serve(args).catch((error: unknown) => {
+    // Messages name flags, which this user has not typed.
+    if (error instanceof Error && read.length > 0 && /(^| )--[a-z]/.test(error.message))
+      error.message += ` These variables are read as flags: ${read.join(", ")}.`;
+    throw error;
+  });
+}
+
+/** `ignored` names the variables that are no flag of etcd. Throws UsageError. */
+export function readEnvironment<Given extends Arguments>(
+  given: Given,
+  env: NodeJS.ProcessEnv,
+): { args: Given; read: string[]; ignored: string[] } {
+  const values: { [name: string]: unknown } = {};
+  const [read, ignored, refused]: [string[], string[], string[]] = [[], [], []];
+  for (const [variable, text = ""] of Object.entries(env)) {
+    if (!/^ETCD_[A-Z\d_]+$/.test(variable) || text === "" || NO_FLAG.test(variable)) continue;
+    const flag = variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");
+    if (!SUPPORTED.includes(flag)) {
+      (UNSUPPORTED.test(flag) ? refused : ignored).push(variable);
+      continue;
+    }
+    const name = argumentName(flag);
+    const value = flag === "client-cert-auth" ? booleanOf(variable, text) : text;
+    if (given[name] !== undefined && given[name] !== false && given[name] !== value)
+      throw new UsageError(`${variable} and --${flag} have different values. Unset the variable, or omit the flag.`);
+    values[name] = value;
+    read.push(variable);
+  }
+  if (refused.length > 0)
+    throw new UsageError(
+      `${refused.sort().join(", ")}: serve etcd does not support ${refused.length === 1 ? "this setting of etcd. Unset it" : "these settings of etcd. Unset them"}.`,
+    );
+  return { args: { ...given, ...values }, read: read.sort(), ignored: ignored.sort() };
+}
+
+/** Accepts the spellings of Go's `ParseBool`. */
+function booleanOf(variable: string, text: string): boolean {
+  if (/^(1|t|true)$/i.test(text)) return true;
+  if (/^(0|f|false)$/i.test(text)) return false;
+  throw new UsageError(`${variable}: expected true or false, found ${quoted(text)}.`);
+}

@@ -1,0 +1,29 @@
+/** Reads the addresses in a server's flags. Every function throws UsageError; `name` is the flag with its dashes. */
+import { type Notation, readValue } from "../../../runtime/command/values.ts";
+import { UsageError } from "../../../runtime/errors.ts";
+import type { Address } from "../../../sim/host.ts";
+import { readAddress } from "../single-port.ts";
+
+export const EVERY_ADDRESS = "0.0.0.0";
+
+/** A port alone means loopback. */
+export const ADDRESS: Notation<Address> = {
+  expected: "a port from 1 to 65535, or host:port with an IPv4 address or a DNS name",
+  parse: (text) => readAddress(text.toLowerCase().replace(/^(localhost:)?(?=\d+$)/, "127.0.0.1:")),
+};
+
+export function addressOf(name: string, text: string): Address {
+  return readValue(name, text, ADDRESS);
+}
+
+/** Reads an address that others connect to. */
+export function destinationOf(name: string, text: string): Address {
+  const address = addressOf(name, text);
+  if (address.host === EVERY_ADDRESS) throw new UsageError(`${name}: ${EVERY_ADDRESS} is not the address of a host.`);
+  return address;
+}
+
+/** Reads a repeatable flag whose values may list several destinations with commas. */
+export function destinationsOf(name: string, values: readonly string[]): Address[] {
+  return values.flatMap((value) => value.split(",")).map((text) => destinationOf(name, text.trim()));
+}

@@ -1,0 +1,46 @@
+/** Reads the flags of flags.ts, which several servers share. Every function throws UsageError or StartError. */
+import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { refuseWiped } from "../../../runtime/real/wipe.ts";
+import { addressText } from "../single-port.ts";
+import { addressOf, destinationOf, destinationsOf, EVERY_ADDRESS } from "./addresses.ts";
+import type { NodeDefaults } from "./flags.ts";
+import type { ServerOptions } from "./server.ts";
+import { readTls, type TlsArguments } from "./tls.ts";
+import { allowedHostsOf } from "./web-pages.ts";
+
+export type NodeArguments = TlsArguments & {
+  readonly [flag in "dataDir" | "listenHttp" | "listenPeer" | "advertisePeer" | "clusterName"]: string | undefined;
+} & { readonly allowHost?: readonly string[] };
+
+export type DataLossArguments = { readonly acceptDataLoss?: boolean };
+
+export function serverOptions({ system, httpPort, peerPort }: NodeDefaults, args: NodeArguments): ServerOptions {
+  const { dataDir: directory = `${system}-data`, advertisePeer } = args;
+  const http = addressOf("--listen-http", args.listenHttp ?? String(httpPort));
+  const peer = addressOf("--listen-peer", args.listenPeer ?? String(peerPort));
+  if (peer.host === EVERY_ADDRESS && advertisePeer === undefined)
+    throw new UsageError(`--listen-peer ${addressText(peer)} needs --advertise-peer, the address for the other nodes.`);
+  const cluster = clusterOf(args.clusterName);
+  const name = addressText(advertisePeer === undefined ? peer : destinationOf("--advertise-peer", advertisePeer));
+  const allowedHosts = allowedHostsOf("--allow-host", args.allowHost ?? []);
+  return { directory, http, tls: readTls(args), allowedHosts, peer, name, cluster };
+}
+
+export function clusterOf(name = "seedbed"): string {
+  if (/^[\w.-]{1,63}$/.test(name)) return name;
+  throw new UsageError(`--cluster-name: expected up to 63 letters, digits, ".", "_" or "-", found ${quoted(name)}.`);
+}
+
+/** The names of the nodes in a repeatable flag, without duplicates. */
+export function nodesOf(flag: string, values: readonly string[], { peer }: ServerOptions): string[] {
+  const nodes = destinationsOf(flag, values);
+  const remote = nodes.find(({ host }) => /^[\d.]+$/.test(host) && !host.startsWith("127."));
+  if (remote !== undefined && peer.host.startsWith("127."))
+    throw new UsageError(`${flag}: ${addressText(remote)} cannot reach this node on loopback. Set --listen-peer.`);
+  return [...new Set(nodes.map(addressText))];
+}
+
+/** A server that has the only copy of its data must not start empty by accident. */
+export function requireData(directory: string, { acceptDataLoss = false }: DataLossArguments): void {
+  if (!acceptDataLoss) refuseWiped(directory, "--accept-data-loss");
+}

@@ -1,0 +1,61 @@
+/** Checks the flags of `seedbed serve sql`, and starts the server. */
+import { integerOf, microsecondsOf } from "../../../runtime/command/values.ts";
+import { shownPath, UsageError } from "../../../runtime/errors.ts";
+import { MIB, readTextFile } from "../../../runtime/text-file.ts";
+import { addressOf, destinationsOf } from "../../kit/node/addresses.ts";
+import { type DataLossArguments, requireData, clusterOf } from "../../kit/node/arguments.ts";
+import { addressText } from "../../kit/single-port.ts";
+import { OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
+import { SQL_LIMITS } from "../limits.ts";
+import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
+
+type Text = "listen" | "passwordFile" | "maxConnections" | "dataDir" | "clusterName" | "maxOffset";
+type SqlArguments = { readonly [flag in Text]: string | undefined } & { readonly join: readonly string[] };
+
+const CONNECTIONS_MAX = 10_000;
+
+export async function start(args: SqlArguments & DataLossArguments): Promise<number> {
+  const options = frontEndOptions(args, process.env[PASSWORD_VARIABLE]);
+  if ("directory" in options.store) requireData(options.store.directory, args);
+  else if (args.acceptDataLoss === true)
+    throw new UsageError("With --join the cluster keeps the data, so omit --accept-data-loss.");
+  await runFrontEnd(options, { hasUpkeep: true });
+  return 0;
+}
+
+/** Throws UsageError. */
+export function frontEndOptions(args: SqlArguments, variable: string | undefined): FrontEndOptions {
+  const listen = addressOf("--listen", args.listen ?? "5432");
+  const password = passwordOf(args.passwordFile, variable);
+  if (password === null && !isLoopback(listen.host))
+    throw new UsageError(
+      `--listen ${addressText(listen)} needs a password. Give --password-file, or set ${PASSWORD_VARIABLE}.`,
+    );
+  const connectionsMax = integerOf("--max-connections", args.maxConnections, 1, CONNECTIONS_MAX);
+  const limits = { connectionsMax: connectionsMax ?? SQL_LIMITS.connectionsMax };
+  return { listen, password, limits, store: storeOf(args) };
+}
+
+function passwordOf(file: string | undefined, variable: string | undefined): string | null {
+  if (file === undefined) {
+    if (variable === "") throw new UsageError(`${PASSWORD_VARIABLE} is empty. Give it a value, or unset it.`);
+    return variable ?? null;
+  }
+  const lines = readTextFile(file, { bytesMax: MIB })
+    .split(/[\r\n]/)
+    .filter((line) => line.trim() !== "");
+  if (lines.length === 1) return lines[0]!;
+  throw new UsageError(`--password-file: ${shownPath(file)} must contain one line, the password.`);
+}
+
+function storeOf({ join, dataDir, clusterName, maxOffset }: SqlArguments): FrontEndOptions["store"] {
+  if (join.length === 0) {
+    if (clusterName !== undefined || maxOffset !== undefined)
+      throw new UsageError(`--${maxOffset === undefined ? "cluster-name" : "max-offset"} needs --join.`);
+    return { directory: dataDir ?? "sql-data" };
+  }
+  if (dataDir !== undefined) throw new UsageError("With --join the cluster keeps the data, so omit --data-dir.");
+  const nodes = destinationsOf("--join", join).map(addressText);
+  const offsetUsMax = microsecondsOf("--max-offset", maxOffset) ?? OFFSET_US_MAX;
+  return { nodes: [...new Set(nodes)], cluster: clusterOf(clusterName), offsetUsMax };
+}

@@ -1,0 +1,41 @@
+/** Checks the flags of `seedbed serve supervisor`, and starts the server. */
+import { bounded, integerOf, readValue } from "../../../runtime/command/values.ts";
+import { parseDuration } from "../../../runtime/duration.ts";
+import { requirePackages } from "../../../runtime/packages.ts";
+import { ownProgram } from "../../../runtime/spawn.ts";
+import { addressOf } from "../../kit/node/addresses.ts";
+import { allowedHostsOf } from "../../kit/node/web-pages.ts";
+import { etcdProgram, seedbedProgram } from "./programs.ts";
+import { serveSupervisor } from "./serve.ts";
+
+type Text = "dataDir" | "size" | "etcd" | "clientPort" | "listenHttp" | "reseedTimeout" | "replaceTimeout";
+type SupervisorArguments = { readonly [flag in Text]: string | undefined } & {
+  readonly memberFlag: readonly string[];
+  readonly allowHost: readonly string[];
+  readonly keepMembers: boolean;
+};
+
+const SIZE_MAX = 7;
+const PORT_MAX = 65_535;
+const TIMEOUT_MS = bounded("a duration from 1s to 24h, such as 30s or 5m", parseDuration, {
+  min: 1_000,
+  max: 86_400_000,
+});
+
+export async function start(args: SupervisorArguments): Promise<number> {
+  const { dataDir: directory = "supervisor-data", etcd, memberFlag, keepMembers: keepsMembers } = args;
+  const size = integerOf("--size", args.size ?? "3", 1, SIZE_MAX);
+  const port = integerOf("--client-port", args.clientPort ?? "2479", 1, PORT_MAX - size);
+  const http = addressOf("--listen-http", args.listenHttp ?? "7580");
+  const allowedHosts = allowedHostsOf("--allow-host", args.allowHost);
+  const timing = {
+    reseedTimeoutUs: 1_000 * readValue("--reseed-timeout", args.reseedTimeout ?? "10s", TIMEOUT_MS),
+    replaceTimeoutUs: 1_000 * readValue("--replace-timeout", args.replaceTimeout ?? "60s", TIMEOUT_MS),
+  };
+  if (etcd === undefined) requirePackages("serve supervisor", ["@grpc/grpc-js"]);
+  // Each member is a process of the command line.
+  const serve = [process.execPath, ...ownProgram("../../../cli/main", import.meta.url), "serve", "etcd"];
+  const program = etcd === undefined ? seedbedProgram(serve, memberFlag) : await etcdProgram(etcd, memberFlag);
+  await serveSupervisor({ directory, http, allowedHosts, program, size, port, timing, keepsMembers });
+  return 0;
+}
