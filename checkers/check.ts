@@ -10,7 +10,7 @@ import { guessModel, LINEARIZABLE_CHECKERS } from "./linearizability/checkers.ts
 import { plainSentence } from "./marked-values.ts";
 import { type NamedChecker, OptionError } from "./named-checker.ts";
 import { jepsenCheckers } from "./jepsen/registry.ts";
-import { transactionCheckers } from "./transactions/registry.ts";
+import { transactionCheckers } from "./isolation/registry.ts";
 import type { Unknown, Verdict } from "./verdict.ts";
 import { withoutWrites } from "./writes.ts";
 

@@ -42,7 +42,7 @@ export { type CheckerOptions, type NamedChecker, OptionError } from "./named-che
 export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./monitor.ts";
 export { RaftMonitor } from "./raft/monitor.ts";
 export type { RaftStateRecord } from "./raft/record.ts";
-export * from "./transactions/index.ts";
+export * from "./isolation/index.ts";
 export {
   type Evidence,
   type Invalid,

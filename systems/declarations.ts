@@ -32,6 +32,8 @@ export type Declaration = {
   };
   /** The optional packages that node/ loads with `requirePackages`, or that its guest imports. */
   readonly packages?: { readonly [name: string]: OptionalPackage };
+  /** What checkers/<name>/ imports besides other checkers: "systems", if its monitors decode the system's formats. */
+  readonly monitorImports?: readonly string[];
   /** Describes scenarios/<name>/, if it runs guests. */
   readonly scenarios?: {
     /** The layers and files that it imports besides those of every scenario. */

@@ -12,7 +12,7 @@ import { readJsonlOps } from "./jsonl-ops.ts";
 import { requireOperationCount } from "./limits.ts";
 import { normalizeText } from "./lines.ts";
 import { readPorcupineKv } from "./porcupine-kv.ts";
-import { readAwditEvents } from "../transactions/awdit-format.ts";
+import { readAwditEvents } from "../isolation/awdit-format.ts";
 
 export const FORMATS = [
   "history-jsonl",

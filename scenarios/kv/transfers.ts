@@ -4,9 +4,7 @@
  * but a retry.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { KvRecords, KvTransferRecord } from "../../checkers/kv/record.ts";
-import type { Monitor, Violation } from "../../checkers/monitor.ts";
-import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
+import { handOverMonitor } from "../../checkers/kv/transfer-monitor.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
@@ -47,59 +45,6 @@ function watchTransfers(control: Control, context: KvContext, options: WatchOpti
   const monitor = handOverMonitor(2 * context.settings.electionTimeoutUsMin);
   const { monitors } = watchMonitors(control, [], options, [monitor]);
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
-}
-
-/** The leader of `term` agreed to hand over to the member `to`. */
-type Transfer = KvTransferRecord & { readonly host: string; readonly atUs: number };
-
-function handOverMonitor(withinUs: number): Monitor<KvRecords & RaftRecords> {
-  const violations: Violation[] = [];
-  let pending: Transfer | null = null;
-  let leadingTerm = 0;
-  let completed = 0;
-  const follow = ({ role, term, node, host }: RaftStateRecord, nowUs: number): void => {
-    if (role !== "leader" || term <= leadingTerm) return;
-    const isFirst = leadingTerm === 0;
-    leadingTerm = term;
-    if (isFirst) return;
-    const message = handOverFault(pending, { host, node, term }, nowUs, withinUs);
-    if (message === null) completed += 1;
-    else violations.push({ message });
-    pending = null;
-  };
-  return {
-    name: "hands-over",
-    violations,
-    listens: {
-      "kv.transfer": (record, { host, timeUs }) => {
-        pending = { host, ...record, atUs: timeUs };
-      },
-      "raft.state": (record, { timeUs }) => follow(record, timeUs),
-    },
-    finish: (timeUs) => {
-      if (violations.length > 0 || pending === null || timeUs - pending.atUs <= withinUs) return;
-      const message = `${pending.host} agreed to hand over to n${pending.to}, which never came to lead.`;
-      violations.push({ message });
-    },
-    judged: () => completed,
-    idle: () => (completed === 0 ? "no transfer was completed" : null),
-  };
-}
-
-/** One sentence of why this new leader is not the one that was agreed on; null when it is. */
-function handOverFault(
-  transfer: Transfer | null,
-  { host, node, term }: Pick<RaftStateRecord, "host" | "node" | "term">,
-  nowUs: number,
-  withinUs: number,
-): string | null {
-  if (transfer === null) return `${host} leads in term ${term}, though the leader before was not asked to hand over.`;
-  if (node !== transfer.to || term !== transfer.term + 1)
-    return `${transfer.host} agreed in term ${transfer.term} to hand over to n${transfer.to}; ${host} leads in term ${term}.`;
-  const tookUs = nowUs - transfer.atUs;
-  return tookUs > withinUs
-    ? `${host} took ${tookUs / 1000} ms to lead after ${transfer.host} agreed to hand over.`
-    : null;
 }
 
 function operationsComplete(history: readonly HistoryEvent[]): Verdict {

@@ -1,4 +1,5 @@
 /** An open LSM tree behind the interface of scenarios/storage, with the checks that need to know the calls in flight. */
+import type { QuietRecord } from "../../checkers/lsm/files-monitor.ts";
 import type { Change } from "../../checkers/storage/record.ts";
 import type { Host, Timer } from "../../sim/host.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
@@ -8,7 +9,6 @@ import type { Calls } from "../storage/calls.ts";
 import type { Action, Driver, Reader } from "../storage/engine.ts";
 import { checkCheckpoint, type LsmAction, readSnapshot } from "./actions.ts";
 import { FAMILIES, readerOf, withModelledCommits, writeOf } from "./families.ts";
-import type { QuietRecord } from "./files-monitor.ts";
 import { AFTER_CLOSE, checkRefusal, REFUSALS } from "./refusals.ts";
 import { type LsmSettings, optionsOf } from "./settings.ts";
 import { DiskTap } from "./tap.ts";

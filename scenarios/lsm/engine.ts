@@ -1,11 +1,12 @@
 /** The LSM tree as an engine under test. */
+import { DurableMonitor } from "../../checkers/lsm/durable-monitor.ts";
+import { FilesMonitor } from "../../checkers/lsm/files-monitor.ts";
 import { MANIFEST } from "../../systems/lsm/files.ts";
+import { directoryOf } from "../storage/application.ts";
 import type { EngineUnderTest } from "../storage/engine.ts";
 import { drawAction } from "./actions.ts";
 import { openDriver } from "./driver.ts";
-import { DurableMonitor } from "./durable-monitor.ts";
 import { FAMILIES } from "./families.ts";
-import { FilesMonitor } from "./files-monitor.ts";
 import { type LsmSpec, SETTINGS } from "./settings.ts";
 import { LSM_SPECIFICATION } from "./specification.ts";
 
@@ -43,6 +44,6 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
 export function monitorsOf(canLie: boolean): NonNullable<EngineUnderTest<LsmSpec>["monitors"]> {
   return (control, { nodes, settings }) => {
     const { disk } = control.host(nodes[0]!);
-    return [new FilesMonitor(disk, settings) as never, new DurableMonitor(disk, canLie) as never];
+    return [new FilesMonitor(disk, settings) as never, new DurableMonitor(disk, directoryOf(1), canLie) as never];
   };
 }

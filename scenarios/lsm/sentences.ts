@@ -1,7 +1,7 @@
 /** The LSM tree's observations in explanations. */
+import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import type { Sentence, Sentences } from "../../run/sentences.ts";
 import { storageSentences } from "../storage/sentences.ts";
-import type { Step, StepRecord } from "./tap.ts";
 
 export function lsmSentences(): Sentences {
   return {

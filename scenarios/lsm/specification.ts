@@ -2,11 +2,11 @@
  * How a run is read as a behaviour of tla/specs/lsm/LsmDurability.tla: each step of tap.ts is the action of that name.
  * All variables are ghosts, so the actions' guards and the invariants do the checking.
  */
+import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Specification } from "../../run/scenario.ts";
 import { actionEvents } from "../action-events.ts";
 import type { LsmSpec } from "./settings.ts";
-import type { Step, StepRecord } from "./tap.ts";
 
 const ACTIONS = [
   "CreateLog",

@@ -2,21 +2,14 @@
  * Reads the disk operations of one open database as steps of tla/specs/lsm/LsmDurability.tla. It decodes what is
  * written, and takes nothing on the engine's word.
  */
+import { lastSequenceIn } from "../../checkers/lsm/frames.ts";
+import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import type { Channel, Disk, File, Host } from "../../sim/host.ts";
 import { concatenate } from "../../systems/kit/bytes.ts";
-import { crc32OfRange } from "../../systems/kit/checksum.ts";
 import { MANIFEST, type NumberedFile, numberedFiles } from "../../systems/lsm/files.ts";
-import { FRAME_HEADER, firstSequenceOf, frameAt, valueEndOf } from "../../systems/lsm/log/batch.ts";
+import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
 import { LOG_HEADER } from "../../systems/lsm/log/header.ts";
 import { decodeManifest } from "../../systems/lsm/manifest.ts";
-import type { PlainValue } from "../../tla/index.ts";
-
-export type Step = { readonly event: string; readonly args?: readonly PlainValue[] };
-
-/** `started` is an operation that a crash may leave done. `ended` follows it, with the step that did occur. */
-export type StepRecord =
-  | { readonly type: "started"; readonly step: Step }
-  | { readonly type: "ended"; readonly started: Step | null; readonly step: Step | null };
 
 type Summary = { readonly flushed: number; readonly log: number; readonly tables: ReadonlySet<number> };
 
@@ -151,18 +144,6 @@ export class DiskTap {
     const { flushedSequence, logNumber, levels } = decodeManifest(MANIFEST, bytes);
     this.flushedSequence = flushedSequence;
     return { flushed: flushedSequence, log: logNumber, tables: new Set(levels.flat().map(({ number }) => number)) };
-  }
-}
-
-/** In the intact frames from `start` on; 0 if there is none. */
-export function lastSequenceIn(bytes: Uint8Array, start: number, log: number): number {
-  let last = 0;
-  for (let at = start; ; ) {
-    const frame = frameAt(bytes, at, log, crc32OfRange);
-    if (frame === null) return last;
-    last = firstSequenceOf(frame) - 1;
-    for (let change = FRAME_HEADER; change < frame.length; change = valueEndOf(frame, change)) last += 1;
-    at += frame.length;
   }
 }
 

@@ -1,6 +1,7 @@
 /** The monitors, fault targets and final conditions of the MySQL scenarios. */
-import type { Monitor, Violation } from "../../checkers/monitor.ts";
+import type { Monitor } from "../../checkers/monitor.ts";
 import { DurableMonitor } from "../../checkers/mysql/durable-monitor.ts";
+import { failoverMonitor } from "../../checkers/mysql/failover-monitor.ts";
 import { contains, endOf, Fleet } from "../../checkers/mysql/fleet.ts";
 import type { MysqlRecords, PoolRecord } from "../../checkers/mysql/record.ts";
 import { ReplicaMonitor } from "../../checkers/mysql/replica-monitor.ts";
@@ -27,28 +28,6 @@ function unsettled({ servers }: Fleet, { name, primary, replicas, range, parent,
   return stray === undefined || parent !== null || loss !== null ? null : `${name} has row ${stray} of another shard`;
 }
 
-/** The first primary must be replaced while it is out of reach. */
-function replacement(fleet: Fleet, endUs: number): Monitor<MysqlRecords> {
-  const violations: Violation[] = [];
-  let isReplaced = false;
-  return {
-    name: "mysql.recovers",
-    violations,
-    judged: () => fleet.judged(),
-    listens: {
-      "mysql.server": ({ isReadOnly }, { host, timeUs }) => {
-        isReplaced ||= !isReadOnly && host !== "db1" && timeUs < endUs;
-      },
-    },
-    finish: (timeUs) =>
-      void (
-        isReplaced ||
-        timeUs < endUs ||
-        violations.push({ message: "db1 was not replaced during its outage.", timeUs })
-      ),
-  };
-}
-
 export function watchMysql(
   control: Control,
   { nodes, settings }: MysqlContext,
@@ -58,7 +37,7 @@ export function watchMysql(
   const fleet = new Fleet();
   const [durable, routing] = [new DurableMonitor(fleet), new RoutingMonitor()];
   const monitors: Monitor<MysqlRecords>[] = [fleet, durable, new ReplicaMonitor(fleet), routing, new ReportMonitor()];
-  if (mustFailOver && settings.hasFaults) monitors.push(replacement(fleet, chaosEndUs(settings)));
+  if (mustFailOver && settings.hasFaults) monitors.push(failoverMonitor(fleet, chaosEndUs(settings)));
   const pending = (): string | null => {
     const [operation] = fleet.topology.operations;
     if (operation !== undefined) return `${operation.request.kind} is unfinished`;

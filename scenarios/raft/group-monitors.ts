@@ -2,15 +2,15 @@
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
+import { RaftFilesMonitor } from "../../checkers/raft/files-monitor.ts";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
+import { RaftWireMonitor } from "../../checkers/raft/wire-monitor.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Nested, NestedLifeRecord } from "../../systems/kit/nested-host.ts";
 import { readDurableLog } from "../../systems/raft/durable-log.ts";
-import { RaftFilesMonitor } from "./files-monitor.ts";
-import { RaftWireMonitor } from "./wire-monitor.ts";
 
 export type GroupRecords = { readonly [Kind in keyof RaftRecords as `nested/${Kind}`]: Nested<RaftRecords[Kind]> } & {
   readonly "nested.life": NestedLifeRecord;

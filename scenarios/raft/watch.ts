@@ -2,18 +2,18 @@
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
+import { RaftFilesMonitor } from "../../checkers/raft/files-monitor.ts";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
+import { RaftWireMonitor } from "../../checkers/raft/wire-monitor.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { HostDisk } from "../../sim/disk/host-disk.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { readDurableLog } from "../../systems/raft/durable-log.ts";
-import { RaftFilesMonitor } from "./files-monitor.ts";
-import { type LiveNode, settling } from "./settled.ts";
-import { RaftWireMonitor } from "./wire-monitor.ts";
 import type { RAFT_SETTINGS } from "./settings.ts";
-import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
+import { type LiveNode, settling } from "./settled.ts";
 
 /** Beyond what the liveness phase may take: an election, and snapshots in small pieces. */
 export const APPLIED_US_MAX = 20_000_000;

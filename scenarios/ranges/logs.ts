@@ -1,4 +1,5 @@
 /** The log collection: appends, reads, trims, and subscribers that fall behind, while a log spreads over ranges. */
+import { LogsMonitor, untidy } from "../../checkers/ranges/logs-monitor.ts";
 import { asKafkaHistory, checkLogOffsets } from "../../checkers/ranges/logs.ts";
 import { satisfies } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -18,7 +19,6 @@ import type { Router } from "../../systems/ranges/service.ts";
 import { observed } from "./applied.ts";
 import { collectionClient, rangesScenario } from "./cluster.ts";
 import { listed } from "./index.ts";
-import { LogsMonitor, untidy } from "./logs-monitor.ts";
 import { inspectNodes, rowsOf } from "./nodes.ts";
 import type { RangesContext } from "./settings.ts";
 import { SETTLED_US_MAX } from "./settled.ts";

@@ -1,4 +1,5 @@
 /** The object collection, with clients that crash, stall and give up in the middle of their uploads. */
+import { ObjectsMonitor, uncollected } from "../../checkers/ranges/objects-monitor.ts";
 import { linearizable } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
@@ -13,7 +14,6 @@ import { observed } from "./applied.ts";
 import { collectionClient, rangesScenario } from "./cluster.ts";
 import { listed } from "./index.ts";
 import { inspectNodes, rowsOf } from "./nodes.ts";
-import { ObjectsMonitor, uncollected } from "./objects-monitor.ts";
 import type { RangesContext } from "./settings.ts";
 import { SETTLED_US_MAX } from "./settled.ts";
 import { namesOf, plannedOperations } from "./workload.ts";

@@ -1,11 +1,12 @@
 /** Transactions that append to lists and read them, by the primary key or through an index, for the checker `list-append`. */
 import type { PlainJson } from "../../checkers/history.ts";
+import type { ClientStep } from "../../checkers/sql/snapshot-monitor.ts";
 import { satisfies } from "../../run/checks.ts";
 import type { Check, Outcome } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
 import { seesCompletedAppends } from "../txn/isolation.ts";
 import type { Schema } from "./audit.ts";
 import type { Row } from "./driver.ts";
-import { observeStep } from "./snapshots.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Workload } from "./workload.ts";
 
@@ -120,3 +121,7 @@ export const APPEND_LISTS: Workload = {
   checks: [ISOLATED, seesCompletedAppends],
   paths: [RACED],
 };
+
+function observeStep(host: Host, step: ClientStep): void {
+  host.observe("sql.client", () => step);
+}

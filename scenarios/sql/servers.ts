@@ -1,4 +1,5 @@
 /** The SQL layer as it is deployed: one process with its own store, or front ends that join a cluster. */
+import { snapshotMonitor } from "../../checkers/sql/snapshot-monitor.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
@@ -12,7 +13,6 @@ import { PORT } from "./driver.ts";
 import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
 import { listed } from "./index.ts";
 import { PLAIN_DRIVER, SQL_SETTINGS } from "./settings.ts";
-import { snapshotMonitor } from "./snapshots.ts";
 import { declarePaths, drawOperations, finalOperations, livenessOperations, sqlClient } from "./workload.ts";
 
 const SETTINGS = {

@@ -1,5 +1,5 @@
 /** The workload of `txn-append`, with and without locks, on a cluster that has no faults and never changes. */
-import { PromptnessMonitor } from "../../checkers/txn/promptness-monitor.ts";
+import { PromptnessMonitor } from "../../checkers/transactions/promptness-monitor.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Check, Scenario } from "../../run/scenario.ts";

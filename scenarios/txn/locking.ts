@@ -2,7 +2,7 @@
  * Runs a workload's transactions in a session, as a SQL front end would: it locks what it writes, and gives up if the
  * key has changed after its snapshot. In between it takes locks that it does not need, in every way there is.
  */
-import type { WantedLock } from "../../checkers/txn/record.ts";
+import type { WantedLock } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
 import { Cancellation, LockError, TransactionRetryError } from "../../systems/transactions/index.ts";
 import type { Isolation, KeyValue, Locked, LockingTransaction, LockMode } from "../../systems/transactions/index.ts";

@@ -1,6 +1,6 @@
 /** The observations of transactions and their locks in explanations. */
-import type { CoordinatorRecord, LockRecords, ServedRecord, TxnRecords } from "../../checkers/txn/record.ts";
-import type { TxnStep, WriteRecord } from "../../checkers/txn/record.ts";
+import type { CoordinatorRecord, LockRecords, ServedRecord, TxnRecords } from "../../checkers/transactions/record.ts";
+import type { TxnStep, WriteRecord } from "../../checkers/transactions/record.ts";
 import type { Sentence, Sentences } from "../../run/sentences.ts";
 import { at, firstApplications, rangeSentences, spanText } from "../ranges/sentences.ts";
 

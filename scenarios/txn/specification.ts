@@ -9,7 +9,7 @@ import type {
   TxnRecords,
   TxnStep,
   WriteRecord,
-} from "../../checkers/txn/record.ts";
+} from "../../checkers/transactions/record.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Specification } from "../../run/scenario.ts";
 import type { Observation, PlainValue } from "../../tla/index.ts";

@@ -1,5 +1,5 @@
 /** Watches locks from inside: the monitor, that none remains after healing, and the paths that a campaign must reach. */
-import { LockMonitor } from "../../checkers/txn/lock-monitor.ts";
+import { LockMonitor } from "../../checkers/transactions/lock-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";

@@ -1,5 +1,5 @@
 /** Watches transactions from inside: the monitor, the clean-up after healing, and the paths that a campaign must reach. */
-import { TransactionMonitor } from "../../checkers/txn/monitor.ts";
+import { TransactionMonitor } from "../../checkers/transactions/monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";

@@ -4,4 +4,5 @@ export const DECLARATION: Declaration = {
   name: "lsm",
   entryPoints: { "seedbed/lsm": "node" },
   node: { imports: ["systems/storage/node"] },
+  monitorImports: ["systems", "tla"],
 };

@@ -3,4 +3,5 @@ import type { Declaration } from "../declarations.ts";
 export const DECLARATION: Declaration = {
   name: "raft",
   entryPoints: { "seedbed/raft": "." },
+  monitorImports: ["systems"],
 };

@@ -4,4 +4,5 @@ export const DECLARATION: Declaration = {
   name: "ranges",
   entryPoints: { "seedbed/ranges": ".", "seedbed/ranges/client": "node" },
   node: {},
+  monitorImports: ["systems"],
 };

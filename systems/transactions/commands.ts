@@ -1,5 +1,5 @@
 /** What the log of a range holds for transactions. The leaseholder decides; replicas only carry out the decision. */
-import type { AppliedRecord, RecordCause, TxnStep } from "../../checkers/txn/record.ts";
+import type { AppliedRecord, RecordCause, TxnStep } from "../../checkers/transactions/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { listOf, nullable, oneOf, type Shape, struct, UINT, union } from "../kit/shape.ts";

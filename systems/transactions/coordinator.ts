@@ -1,5 +1,5 @@
 /** What the parts of one transaction share in its client. */
-import type { CoordinatorRecord } from "../../checkers/txn/record.ts";
+import type { CoordinatorRecord } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";

@@ -1,5 +1,5 @@
 /** What the parts of the service share during one tenure of a range. */
-import type { ServedRecord } from "../../checkers/txn/record.ts";
+import type { ServedRecord } from "../../checkers/transactions/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../ranges/errors.ts";

@@ -2,7 +2,7 @@
  * The locks of all ranges that a node serves. They are only in its memory, and outlast a tenure as far as the next one
  * inherits its keys. A lock that is lost never comes back with the same `since`, so a commit detects the loss.
  */
-import type { LockLoss, LockTableRecord } from "../../checkers/txn/record.ts";
+import type { LockLoss, LockTableRecord } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";

@@ -1,5 +1,5 @@
 /** The locks that a session has been granted. It keeps them alive with heartbeats, and sends the nodes their releases. */
-import type { LockerStep } from "../../checkers/txn/record.ts";
+import type { LockerStep } from "../../checkers/transactions/record.ts";
 import type { Timer } from "../../sim/host.ts";
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";

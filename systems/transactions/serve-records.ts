@@ -5,7 +5,7 @@
  * before its owner's `expires`, and as aborted from then on. Records are kept until that time, so one that was removed is
  * never created again.
  */
-import type { RecordCause } from "../../checkers/txn/record.ts";
+import type { RecordCause } from "../../checkers/transactions/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, spanOf } from "../ranges/keys.ts";

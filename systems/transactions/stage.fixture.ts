@@ -2,8 +2,8 @@
  * A stage for scripts: the real service and clients on ranges that are plain maps, with virtual time and the monitor.
  * A script decides about clocks, leases and the fate of each request. Everything passes through its encoding.
  */
-import { LockMonitor } from "../../checkers/txn/lock-monitor.ts";
-import { TransactionMonitor } from "../../checkers/txn/monitor.ts";
+import { LockMonitor } from "../../checkers/transactions/lock-monitor.ts";
+import { TransactionMonitor } from "../../checkers/transactions/monitor.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { HybridClock } from "../kit/hybrid-clock.ts";

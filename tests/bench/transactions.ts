@@ -7,7 +7,7 @@
  */
 import { DEFAULT_BUDGET } from "../../checkers/budget.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import { generateEvents, type GeneratorOptions, generateTransactions } from "../../checkers/transactions/generate.ts";
+import { generateEvents, type GeneratorOptions, generateTransactions } from "../../checkers/isolation/generate.ts";
 import {
   type Analysis,
   analyseListRecords,
@@ -17,7 +17,7 @@ import {
   readRegisterOptions,
   type TransactionRecords,
   transactionCheckers,
-} from "../../checkers/transactions/index.ts";
+} from "../../checkers/isolation/index.ts";
 import { medianOf, row, secondsOf, short } from "./measure.ts";
 
 const TRANSACTIONS = 1_000_000;

@@ -63,6 +63,10 @@ test("no layer may import one above it", () => {
 test.each([
   ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts, checkers/*/record.ts"],
+  ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports no other layer"],
+  ["checkers/lsm", "../../sim/host.ts", "checkers/lsm/ imports only checkers, systems"],
+  ["systems/sql/node", "../../../runtime/engine.ts", "systems/sql/node/ imports only"],
+  ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
   ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
   ["run", "../runtime/guests/guest.ts", "run/ imports only"],

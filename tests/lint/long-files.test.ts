@@ -38,13 +38,13 @@ const LONG_FILES = [
   // Many rules or sums over one copy of the observed state.
   "checkers/raft/monitor.ts",
   "checkers/balancer/traffic-monitor.ts",
-  "checkers/transactions/records-builder.ts",
+  "checkers/isolation/records-builder.ts",
   "campaign/aggregate.ts",
   // One search with its bookkeeping.
   "tla/checker/explore.ts",
   "tla/checker/liveness.ts",
   "tla/trace/validate.ts",
-  "checkers/transactions/register-decision.ts",
+  "checkers/isolation/register-decision.ts",
   // Mutually recursive cases of a grammar or of its values.
   "tla/syntax/parse-expression.ts",
   "tla/eval/calls.ts",

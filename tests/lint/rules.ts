@@ -19,6 +19,9 @@ const ZONES: readonly Zone[] = [
   // Every system builds on it, so it imports none of them.
   { path: "systems/kit", imports: ["sim/host.ts"], usesNode: false },
   ...DECLARATIONS.flatMap(({ name, scenarios }) => (scenarios ? widened(`scenarios/${name}`, scenarios.imports) : [])),
+  ...DECLARATIONS.flatMap(({ name, monitorImports }) =>
+    monitorImports ? widened(`checkers/${name}`, monitorImports) : [],
+  ),
   widened("scenarios/guests", ["runtime/guests"]),
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },

@@ -1,7 +1,7 @@
 /** What the monitor knows of each transaction, from its coordinator and from the steps that replicas have applied. */
 import type { IsolationRecord, SpanRecord, WriteRecord } from "./record.ts";
 
-export type Known = {
+export type TransactionState = {
   readonly id: string;
   readonly isolation: IsolationRecord;
   readonly priority: number;
@@ -32,7 +32,12 @@ export type Known = {
 /** Notes that `rule` is broken unless the condition holds. */
 export type Demand = (condition: boolean, rule: string, message: () => string) => void;
 
-export function newTransaction(id: string, isolation: IsolationRecord, priority: number, isLocking = false): Known {
+export function newTransaction(
+  id: string,
+  isolation: IsolationRecord,
+  priority: number,
+  isLocking = false,
+): TransactionState {
   return {
     id,
     isolation,

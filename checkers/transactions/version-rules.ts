@@ -2,7 +2,7 @@
  * The rules about timestamps. They compare every read with a model of all committed versions, in which a transaction
  * appears at once when its commit is applied, and from which nothing is collected.
  */
-import { type Demand, holds, type Known, quoted } from "./ledger.ts";
+import { type Demand, holds, type TransactionState, quoted } from "./transaction-state.ts";
 import type { ServedRecord, SpanRecord } from "./record.ts";
 
 /** `order` counts the commits before this one. */
@@ -68,11 +68,11 @@ export class VersionRules {
   }
 
   /** All reads of the transaction count as reads at `timestamp`. */
-  advance({ id, reads }: Known, timestamp: number): void {
+  advance({ id, reads }: TransactionState, timestamp: number): void {
     for (const read of reads) this.refresh(id, read.span, read.timestamp, timestamp);
   }
 
-  commit(known: Known, timestamp: number): void {
+  commit(known: TransactionState, timestamp: number): void {
     const { id: txn, isolation } = known;
     if (isolation === "serializable") this.advance(known, timestamp);
     const recent = this.#reads.slice(this.#reads.findLastIndex(({ highest }) => highest < timestamp) + 1);

@@ -1,7 +1,7 @@
 /** The rule that every lost lock has a cause: a silent session, a lease on another node, or a write without a lock. */
 import type { Moment } from "../monitor.ts";
 import type { RangeStepRecord, RangeTenureRecord } from "../ranges/record.ts";
-import { type Demand, holds, quoted } from "./ledger.ts";
+import { type Demand, holds, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
 

@@ -1,12 +1,12 @@
 /** Compares the disk with what the database reports: no file is leaked, the levels are in shape, a checkpoint is durable. */
-import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
-import type { FileSize } from "../../sim/disk/file-sizes.ts";
 import { compareKeys } from "../../systems/lsm/bytes.ts";
 import { MANIFEST } from "../../systems/lsm/files.ts";
 import { decodeManifest, type Manifest } from "../../systems/lsm/manifest.ts";
 import type { Tuning } from "../../systems/lsm/options.ts";
 import type { LsmStatistics } from "../../systems/lsm/types.ts";
 import { StorageError } from "../../systems/storage/store.ts";
+import type { DiskView, FileSize } from "../disk-view.ts";
+import type { Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 
 /** The state of a database in which no call and no background work is in progress. */
 export type QuietRecord = {
@@ -20,17 +20,10 @@ type Rule = [what: string, actual: number, min: number, max: number];
 
 type Records = { readonly "lsm-quiet": QuietRecord; readonly "lsm-checkpoint": string };
 
-export type FilesDisk = {
-  fileSizes(): readonly FileSize[];
-  durableFile(path: string): Uint8Array | null;
-  readonly hasFalseClaims: boolean;
-  readonly lastingHarm: readonly { readonly kind: string }[];
-};
-
 export class FilesMonitor implements Monitor<Records> {
   readonly name = "lsm-files";
   readonly violations: Violation[] = [];
-  readonly #disk: FilesDisk;
+  readonly #disk: DiskView;
   readonly #tuning: Tuning;
   #judged = 0;
 
@@ -44,7 +37,7 @@ export class FilesMonitor implements Monitor<Records> {
       }),
   };
 
-  constructor(disk: FilesDisk, tuning: Tuning) {
+  constructor(disk: DiskView, tuning: Tuning) {
     this.#disk = disk;
     this.#tuning = tuning;
   }

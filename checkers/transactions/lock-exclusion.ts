@@ -2,7 +2,7 @@
  * What locks promise to the transactions that commit. A lock may be lost at any time, so two sessions may believe that
  * they hold conflicting ones; then at most one of them may commit.
  */
-import { type Demand, quoted } from "./ledger.ts";
+import { type Demand, quoted } from "./transaction-state.ts";
 import type { LockRecords, ModeRecord, WriteRecord } from "./record.ts";
 
 type Grant = Extract<LockRecords["txn.locker"], { kind: "granted" }>;

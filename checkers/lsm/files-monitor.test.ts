@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { FileSize } from "../../sim/disk/file-sizes.ts";
 import { encodeManifest } from "../../systems/lsm/manifest.ts";
 import { settingsOf } from "../../systems/lsm/options.ts";
+import type { FileSize } from "../disk-view.ts";
 import { FilesMonitor, type QuietRecord } from "./files-monitor.ts";
 
 const MOMENT = { timeUs: 0, host: "n1", incarnation: 1, isQuarantined: false };

@@ -3,7 +3,6 @@ import { segmentName } from "../../systems/raft/recovery.ts";
 import { snapshotName } from "../../systems/raft/snapshot-file.ts";
 import { encodeBatch } from "../../systems/raft/wal-format.ts";
 import { RaftFilesMonitor } from "./files-monitor.ts";
-import { settling } from "./settled.ts";
 import { RaftWireMonitor } from "./wire-monitor.ts";
 
 const messagesOf = ({ violations }) => violations.map(({ message }) => message);
@@ -44,19 +43,4 @@ test.each([
   const input = { kind: "boot", options: { segmentBytes: 1_024 } };
   monitor.listens["raft.turn"]({ input, after: { snapshotIndex: 5 } }, { host: "n1" });
   expect(messagesOf(monitor)).toEqual(flaw === null ? [] : [expect.stringContaining(flaw)]);
-});
-
-test.each([
-  [null, {}, {}],
-  ["no node leads", { role: "follower" }, {}],
-  ["n1 leads, but has committed only 9 of 10 entries", { durableIndex: 10 }, {}],
-  ["n2 has applied up to 8, 9 is committed", {}, { applied: 8 }],
-  ["n2 has applied up to 9, but its snapshot ends at 4", {}, { snapshotIndex: 4 }],
-])("a group in silence: %s", (missing, leader, follower) => {
-  const state = { term: 1, commit: 9, applied: 9, durableIndex: 9, snapshotIndex: 5 };
-  const nodes = [
-    { node: "n1", isSound: false, record: { ...state, host: "n1", node: 1, role: "leader", ...leader } },
-    { node: "n2", isSound: true, record: { ...state, host: "n2", node: 2, role: "follower", ...follower } },
-  ];
-  expect(settling(5)(nodes)).toBe(missing);
 });

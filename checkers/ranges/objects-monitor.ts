@@ -1,6 +1,4 @@
 /** Only complete objects become visible, and only the chunks of a replaced or expired version are collected. */
-import type { Monitor } from "../../checkers/monitor.ts";
-import { Findings } from "../../checkers/ranges/records.ts";
 import type { Bytes } from "../../systems/kit/byte-string.ts";
 import {
   chunkKey,
@@ -10,7 +8,9 @@ import {
   type Version,
 } from "../../systems/ranges/collections/object-rows.ts";
 import type { ObjectServiceOptions } from "../../systems/ranges/collections/object-service.ts";
-import { type Applied, type AppliedRecords, onceApplied } from "./applied.ts";
+import type { Monitor } from "../monitor.ts";
+import { type Applied, type AppliedRecords, onceApplied } from "./applied-rows.ts";
+import { Findings } from "./records.ts";
 
 type Record = Applied<ObjectRow, ObjectResponse, ObjectCommand>;
 type Life = { state: "open" | "visible" | "released"; due: number };
@@ -22,7 +22,7 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
   readonly listens: Monitor<AppliedRecords<Record>>["listens"] = onceApplied((record: Record) => this.#apply(record));
   readonly #options: Required<ObjectServiceOptions>;
   readonly #lives: Map<Bytes, Life> = new Map();
-  /** By the head's key. */
+  /** The visible version of each object, by the key of its head. */
   readonly #visible: Map<Bytes, Version> = new Map();
   readonly #chunks: Set<Bytes> = new Set();
 
@@ -75,7 +75,7 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
   }
 }
 
-/** What is wrong with the rows of a store that should have collected everything, or null. */
+/** Returns what is wrong with the rows of a store that should have collected everything, or null. */
 export function uncollected(rows: ReadonlyMap<Bytes, ObjectRow>): string | null {
   const needed = new Set<Bytes>();
   for (const [key, row] of rows) {

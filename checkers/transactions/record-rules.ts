@@ -1,11 +1,17 @@
 /** The rules about a transaction's record: how its status may move, and what justifies a push, an abort and a removal. */
-import type { Demand, Known } from "./ledger.ts";
+import type { Demand, TransactionState } from "./transaction-state.ts";
 import type { TxnStep } from "./record.ts";
 
 type RecordStep = Extract<TxnStep, { kind: "record" }>;
 
 /** `by` is the transaction that asked for the step, and `at` the leaseholder's time. */
-export function checkRecord(demand: Demand, known: Known, step: RecordStep, by: Known | undefined, at: number): void {
+export function checkRecord(
+  demand: Demand,
+  known: TransactionState,
+  step: RecordStep,
+  by: TransactionState | undefined,
+  at: number,
+): void {
   const { id } = known;
   const before = known.record ?? { status: "pending", timestamp: 0, expires: known.deadline };
   demand(!known.isClosed && (known.record !== null || at < known.deadline), "record-status", () => {
@@ -37,14 +43,14 @@ export function checkRecord(demand: Demand, known: Known, step: RecordStep, by: 
 }
 
 /** A leaseholder has answered "aborted" because it found no record. */
-export function checkMissing(demand: Demand, known: Known, at: number): void {
+export function checkMissing(demand: Demand, known: TransactionState, at: number): void {
   demand(known.record === null && at >= known.deadline, "justified-abort", () => {
     return `${known.id} counted as aborted at ${at}, but it has a record or may create one until ${known.deadline}.`;
   });
   known.isClosed = true;
 }
 
-export function checkRemoval(demand: Demand, known: Known, at: number): void {
+export function checkRemoval(demand: Demand, known: TransactionState, at: number): void {
   const { id, record, deadline } = known;
   demand(record !== null && record.status !== "pending" && at >= deadline, "justified-removal", () => {
     return `the record of ${id} was removed at ${at} while ${record?.status ?? "missing"}; it can be created until ${deadline}.`;
@@ -56,6 +62,6 @@ export function checkRemoval(demand: Demand, known: Known, at: number): void {
   known.isClosed = true;
 }
 
-function isOlder(a: Known, b: Known): boolean {
+function isOlder(a: TransactionState, b: TransactionState): boolean {
   return a.priority === b.priority ? a.id < b.id : a.priority < b.priority;
 }

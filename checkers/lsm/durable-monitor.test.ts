@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import { openLsm } from "../../systems/lsm/lsm.ts";
 import { MemoryDisk } from "../../systems/lsm/memory-disk.fixture.ts";
-import { directoryOf } from "../storage/application.ts";
 import { DurableMonitor } from "./durable-monitor.ts";
-import type { Step } from "./tap.ts";
+import type { Step } from "./record.ts";
 
 const MOMENT = { timeUs: 0, host: "n1", incarnation: 1, isQuarantined: false };
 const rename = (table: number): Step[] => [
@@ -17,13 +16,17 @@ test.each([
   [rename(9), [expect.stringContaining("table 9")]],
 ])("with a change in a table, a synced one and an unsynced one: %j", async (steps, messages) => {
   const disk = new MemoryDisk();
-  const lsm = await openLsm(disk.host, directoryOf(1));
+  const lsm = await openLsm(disk.host, "/store");
   await lsm.put("a", "1");
   await lsm.checkpoint("/copy");
   await lsm.put("b", "2", { sync: true });
   await lsm.put("c", "3");
   const files = [...disk.afterPowerLoss().files].map(([path, { bytes }]) => ({ path, bytes }));
-  const monitor = new DurableMonitor({ durableFiles: () => files, hasFalseClaims: true, lastingHarm: [] }, false);
+  const monitor = new DurableMonitor(
+    { durableFiles: () => files, hasFalseClaims: true, lastingHarm: [] },
+    "/store",
+    false,
+  );
   for (const step of steps) monitor.listens["lsm-step"]!({ type: "ended", started: null, step }, MOMENT);
   expect(monitor.violations.map(({ message }) => message)).toEqual(messages);
 });

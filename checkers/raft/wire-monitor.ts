@@ -1,13 +1,13 @@
 /**
- * Watches the messages between the members of a group. A node may hear only what a member has sent, and every message
+ * Watches the messages between the members of a group. A node may receive only what a member has sent, and every message
  * must survive its codec: the simulator passes datagrams by reference, so most would never be encoded.
  */
-import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
-import type { RaftMessageRecord, RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
-import { describe } from "../../checkers/raft/turns/turn.ts";
 import { DecodeError } from "../../systems/kit/decode-error.ts";
 import { raftCodec } from "../../systems/raft/codec.ts";
 import type { Message } from "../../systems/raft/message.ts";
+import type { Listeners, Monitor, Violation } from "../monitor.ts";
+import type { RaftMessageRecord, RaftRecords, RaftTurnRecord } from "./record.ts";
+import { describe } from "./turns/turn.ts";
 
 /** Of each kind, the first this many messages are encoded, and after them one in this many. */
 const SAMPLE = 16;

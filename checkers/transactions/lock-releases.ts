@@ -1,5 +1,5 @@
 /** The rule that a session holds a lock for exactly as long as its application wants it. */
-import { type Demand, quoted } from "./ledger.ts";
+import { type Demand, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockRecords, ModeRecord } from "./record.ts";
 

@@ -1,15 +1,15 @@
 /**
- * Inspects a node's files whenever it reports a new snapshot. The snapshot must be durable, since the node forgets
- * entries on the strength of it. Nothing obsolete may remain, and the segments of the log must keep to their size.
+ * Inspects a node's files whenever it reports a new snapshot. The snapshot must be durable, since the node discards
+ * the entries that it covers. Nothing obsolete may remain, and the segments of the log must keep to their size.
  */
-import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
-import type { RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
-import type { HostDisk } from "../../sim/disk/host-disk.ts";
 import { segmentOf } from "../../systems/raft/recovery.ts";
 import { snapshotIndexOf } from "../../systems/raft/snapshot-file.ts";
 import { decodeBatch, endOfBatch } from "../../systems/raft/wal-format.ts";
+import type { DiskView } from "../disk-view.ts";
+import type { Listeners, Monitor, Violation } from "../monitor.ts";
+import type { RaftRecords, RaftTurnRecord } from "./record.ts";
 
-type InspectedDisk = Pick<HostDisk, "hasLastingHarm" | "fileSizes" | "durableFiles">;
+type InspectedDisk = Pick<DiskView, "hasLastingHarm" | "fileSizes" | "durableFiles">;
 
 export class RaftFilesMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.files";

@@ -1,15 +1,12 @@
 /** On one node, a snapshot holds no transaction whose COMMIT was sent after the snapshot's first statement had returned. */
-import type { Monitor, Violation } from "../../checkers/monitor.ts";
-import type { Host } from "../../sim/host.ts";
+import type { Monitor, Violation } from "../monitor.ts";
 
 /** A step of a client's current transaction. A history has only its start and end. `items` are unique in the run. */
-type Step = { readonly kind: "snapshot" } | { readonly kind: "read" | "committing"; readonly items: readonly number[] };
+export type ClientStep =
+  | { readonly kind: "snapshot" }
+  | { readonly kind: "read" | "committing"; readonly items: readonly number[] };
 
-export function observeStep(host: Host, step: Step): void {
-  host.observe("sql.client", () => step);
-}
-
-export function snapshotMonitor(): Monitor<{ readonly "sql.client": Step }> {
+export function snapshotMonitor(): Monitor<{ readonly "sql.client": ClientStep }> {
   const violations: Violation[] = [];
   /** When each client's snapshot was known to exist, and when each item's COMMIT was not yet sent. */
   const [snapshots, commits] = [new Map<string, number>(), new Map<number, number>()];

@@ -2,30 +2,25 @@
  * Checks what the disk guarantees at the moments when the engine relies on it, so that a missing sync is found without
  * a power loss at just that time.
  */
-import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
-import type { CallRecord } from "../../checkers/storage/record.ts";
 import { MANIFEST, numberedFiles, numberedPath } from "../../systems/lsm/files.ts";
 import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
 import { LOG_HEADER } from "../../systems/lsm/log/header.ts";
 import { decodeManifest } from "../../systems/lsm/manifest.ts";
 import { StorageError } from "../../systems/storage/store.ts";
-import { directoryOf } from "../storage/application.ts";
-import { lastSequenceIn, type Step, type StepRecord } from "./tap.ts";
+import type { DiskView } from "../disk-view.ts";
+import type { Listeners, Monitor, Violation } from "../monitor.ts";
+import type { CallRecord } from "../storage/record.ts";
+import { lastSequenceIn } from "./frames.ts";
+import type { Step, StepRecord } from "./record.ts";
 
 type Records = { readonly "lsm-step": StepRecord; readonly "storage-call": CallRecord };
-
-export type DurableDisk = {
-  durableFiles(): readonly { readonly path: string; readonly bytes: Uint8Array }[];
-  readonly hasFalseClaims: boolean;
-  readonly lastingHarm: readonly { readonly kind: string }[];
-};
 
 export class DurableMonitor implements Monitor<Records> {
   readonly name = "lsm-durable";
   readonly violations: Violation[] = [];
-  readonly #disk: DurableDisk;
+  readonly #disk: DiskView;
   readonly #canLie: boolean;
-  #directory = directoryOf(1);
+  #directory: string;
   #acknowledged = 0;
   /** The tables of the latest manifest that was written. */
   #drafted: ReadonlySet<number> = new Set();
@@ -51,8 +46,9 @@ export class DurableMonitor implements Monitor<Records> {
   };
 
   /** Unless the disk can lie, a false claim comes from a sync that was repeated after a failure, and excuses nothing. */
-  constructor(disk: DurableDisk, canLie: boolean) {
+  constructor(disk: DiskView, directory: string, canLie: boolean) {
     this.#disk = disk;
+    this.#directory = directory;
     this.#canLie = canLie;
   }
 

@@ -1,6 +1,4 @@
-/**
- * The public face of checkers/transactions.
- */
+/** The checkers of transactional histories: anomalies, and the isolation levels that they violate. */
 export { type Analysis, type AnalysisOptions, readAnalysisOptions } from "./analysis.ts";
 export { readAwdit, readAwditEvents } from "./awdit-format.ts";
 export { checkIsolation, ISOLATION_LEVELS, type IsolationLevel } from "./isolation.ts";

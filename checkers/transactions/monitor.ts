@@ -1,7 +1,7 @@
 /** The monitor of transactions. It follows each one from its coordinator to its rows; a violation names its rule. */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
-import { type Demand, type Known, newTransaction, quoted } from "./ledger.ts";
+import { type Demand, type TransactionState, newTransaction, quoted } from "./transaction-state.ts";
 import { checkMissing, checkRecord, checkRemoval } from "./record-rules.ts";
 import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnStep } from "./record.ts";
 import { RowRules } from "./row-rules.ts";
@@ -23,7 +23,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   readonly #demand: Demand = (condition, property, message) => {
     if (!condition) this.violations.push({ property, message: message() });
   };
-  readonly #transactions = new Map<string, Known>();
+  readonly #transactions = new Map<string, TransactionState>();
   readonly #commands = new AppliedCommands();
   readonly #versions = new VersionRules(this.#demand);
   readonly #rows: RowRules;
@@ -67,7 +67,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     if (record.kind === "outcome") this.#outcome(known, record.outcome, record.timestamp);
   }
 
-  #outcome(known: Known, outcome: string, timestamp: number): void {
+  #outcome(known: TransactionState, outcome: string, timestamp: number): void {
     known.outcome = outcome;
     const isReadOnly = known.writes?.length === 0;
     const truth = isReadOnly && (outcome === "committed" || !known.isLocking) ? timestamp : known.committedAt;
@@ -98,7 +98,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     }
   }
 
-  #step(known: Known, step: Exclude<TxnStep, { kind: "collected" }>, at: number): void {
+  #step(known: TransactionState, step: Exclude<TxnStep, { kind: "collected" }>, at: number): void {
     if (step.kind === "intents") this.#rows.writeIntents(known.id, step.timestamp, step.writes);
     if (step.kind === "intents" && known.committedAt !== null) this.#take("late-intent");
     if (step.kind === "resolved") this.#rows.resolve(known, step.key, step.timestamp);
@@ -115,7 +115,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     if (at >= known.deadline) this.#take("kept-alive");
   }
 
-  #commit(known: Known, timestamp: number): void {
+  #commit(known: TransactionState, timestamp: number): void {
     const { id, committedAt, outcome } = known;
     this.#demand(
       committedAt === null,
@@ -133,7 +133,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     this.#versions.commit(known, timestamp);
   }
 
-  #known(txn: string): Known {
+  #known(txn: string): TransactionState {
     const known = this.#transactions.get(txn);
     this.#demand(known !== undefined, "atomicity", () => `${txn} took a step, but no coordinator has begun it.`);
     return known ?? newTransaction(txn, "read-committed", 0);

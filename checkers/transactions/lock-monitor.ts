@@ -5,7 +5,7 @@
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
 import type { RangeRecords } from "../ranges/records.ts";
-import { type Demand, holds, quoted } from "./ledger.ts";
+import { type Demand, holds, quoted } from "./transaction-state.ts";
 import { conflict, ExclusionRules, type Lock } from "./lock-exclusion.ts";
 import { LossRules } from "./lock-losses.ts";
 import { checkWanted } from "./lock-releases.ts";

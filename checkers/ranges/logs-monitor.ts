@@ -1,6 +1,4 @@
 /** An entry of a log stays in its tail or in its archive until a client has trimmed it. */
-import type { Monitor } from "../../checkers/monitor.ts";
-import { Findings } from "../../checkers/ranges/records.ts";
 import type { Bytes } from "../../systems/kit/byte-string.ts";
 import { ordinalOf, ROW_OVERHEAD_BYTES } from "../../systems/ranges/collections/data.ts";
 import {
@@ -13,7 +11,9 @@ import {
   TAIL,
   tailOf,
 } from "../../systems/ranges/collections/log-rows.ts";
-import { type Applied, type AppliedRecords, onceApplied } from "./applied.ts";
+import type { Monitor } from "../monitor.ts";
+import { type Applied, type AppliedRecords, onceApplied } from "./applied-rows.ts";
+import { Findings } from "./records.ts";
 
 type Record = Applied<LogRow, LogResponse, LogCommand>;
 
@@ -45,7 +45,7 @@ export class LogsMonitor extends Findings implements Monitor<AppliedRecords<Reco
   }
 }
 
-/** What is wrong with the rows of logs whose background work should be over, or null. */
+/** Returns what is wrong with the rows of logs whose background work should be over, or null. */
 export function untidy(rows: ReadonlyMap<Bytes, LogRow>, tailBytes: number): string | null {
   for (const [key, row] of rows) {
     const stem = stemOf(key);

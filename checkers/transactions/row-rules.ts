@@ -1,5 +1,5 @@
 /** The rules about what the rows hold: intents exclude each other and follow their record, and only garbage is collected. */
-import { type Demand, type Known, quoted } from "./ledger.ts";
+import { type Demand, type TransactionState, quoted } from "./transaction-state.ts";
 import type { TxnStep, WriteRecord } from "./record.ts";
 
 type Intent = { readonly txn: string; readonly timestamp: number; readonly value: string | null };
@@ -29,7 +29,7 @@ export class RowRules {
     }
   }
 
-  commitInOnePhase(known: Known, timestamp: number, writes: readonly WriteRecord[]): void {
+  commitInOnePhase(known: TransactionState, timestamp: number, writes: readonly WriteRecord[]): void {
     const textOf = (list: readonly WriteRecord[]): string => JSON.stringify(list.map(({ key, value }) => [key, value]));
     this.#demand(textOf(writes) === textOf(known.writes ?? []), "atomicity", () => {
       return `${known.id} committed other writes than the application made.`;
@@ -41,7 +41,7 @@ export class RowRules {
   }
 
   /** Every write has its intent, at or below the commit. */
-  commitRecord({ id, writes }: Known, timestamp: number): void {
+  commitRecord({ id, writes }: TransactionState, timestamp: number): void {
     for (const { key, value } of writes ?? []) {
       const intent = this.intents.get(key);
       this.#demand(intent?.txn === id && intent.value === value && intent.timestamp <= timestamp, "atomicity", () => {
@@ -50,7 +50,7 @@ export class RowRules {
     }
   }
 
-  resolve(known: Known, key: string, timestamp: number | null): void {
+  resolve(known: TransactionState, key: string, timestamp: number | null): void {
     const { id, committedAt } = known;
     const intent = this.intents.get(key);
     const hasEnded = committedAt !== null || known.isClosed || known.record?.status === "aborted";

@@ -1,0 +1,28 @@
+/** What a service's commands did to its rows, as scenarios/ranges/applied.ts reports it. */
+import type { Bytes } from "../../systems/kit/byte-string.ts";
+import type { Monitor } from "../monitor.ts";
+import { AppliedCommands } from "./applied-commands.ts";
+
+/** A row of null was deleted. */
+export type Applied<Row, Response, Command> = {
+  readonly range: number;
+  readonly index: number;
+  readonly timestamp: number;
+  readonly command: Command;
+  readonly response: Response;
+  readonly changes: readonly (readonly [Bytes, Row | null])[];
+};
+
+export type AppliedRecords<Record> = { readonly "ranges.applied": Record };
+
+/** Listens to each command once, when the first replica applies it. */
+export function onceApplied<Record extends { readonly range: number; readonly index: number }>(
+  listener: (applied: Record) => void,
+): Monitor<AppliedRecords<Record>>["listens"] {
+  const commands = new AppliedCommands();
+  return {
+    "ranges.applied": (applied) => {
+      if (commands.isNew(applied.range, applied.index)) listener(applied);
+    },
+  };
+}
