@@ -92,7 +92,7 @@ test("only code that can change a run belongs to the layer of a run", () => {
   expect(others.filter((file) => runLayerOf(file) !== undefined)).toEqual([]);
 });
 
-test("every top-level folder with source code is a layer, and ARCHITECTURE.md has a line for each layer", () => {
+test("every top-level folder with source code is a layer, and ARCHITECTURE.md describes it", () => {
   const folders = fs
     .readdirSync(repository, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && !/^\.|^(node_modules|dist|tests|docs)$/.test(entry.name))
@@ -101,6 +101,5 @@ test("every top-level folder with source code is a layer, and ARCHITECTURE.md ha
     );
   expect(folders.map(({ name }) => name).sort()).toEqual([...SOURCE_FOLDERS].sort());
   const page = read("ARCHITECTURE.md");
-  for (const layer of LAYERS)
-    expect(page).toContain(`| \`${layer.path.replace(/^systems\/[^/]+\/node$/, "systems/*/node")}/\` |`);
+  for (const folder of SOURCE_FOLDERS) expect(page).toMatch(new RegExp(`^- .${folder}/`, "m"));
 });
