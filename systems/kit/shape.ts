@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter } from "./bytes.ts";
 import { sizeOfText, sizeOfUint } from "./sizes.ts";
 
 export type Shape<T> = {
-  /** The number of bytes that `write` writes. Throws RangeError for a value that does not have this shape. */
+  /** The number of bytes that `write` writes. The shapes of this file throw RangeError for a value of another shape. */
   size(value: T): number;
   write(writer: ByteWriter, value: T): void;
   /** Throws DecodeError. */
@@ -101,25 +101,55 @@ export function trailing<T>(shape: Shape<T>): Shape<T | undefined> {
   };
 }
 
-/** Each item must take at least one byte. */
-export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
+const COUNT: Shape<number> = { ...UINT, size: sizeOfUint, read: (reader) => reader.count("the length of a list", 1) };
+
+/** A list after its length, which has the shape `count`. Each item must take at least one byte. */
+export function listOf<T>(shape: Shape<T>, count: Shape<number> = COUNT): Shape<readonly T[]> {
   return {
     size: (items) => {
       if (!Array.isArray(items)) refuse("an array");
-      let size = sizeOfUint(items.length);
+      let size = count.size(items.length);
       for (const item of items) size += shape.size(item);
       return size;
     },
     write: (writer, items) => {
-      writer.uint(items.length);
+      count.write(writer, items.length);
       for (const item of items) shape.write(writer, item);
     },
     read: (reader) => {
       const items: T[] = [];
-      for (let left = reader.count("the length of a list", 1); left > 0; left--) items.push(shape.read(reader));
+      for (let left = count.read(reader); left > 0; left--) items.push(shape.read(reader));
       return items;
     },
   };
+}
+
+/** A value that is always the same, and so takes no bytes. */
+export function constant<const T>(value: T): Shape<T> {
+  return { size: () => 0, write: () => {}, read: () => value };
+}
+
+/** A value that is written as another one. */
+export function converted<T, Stored>(
+  shape: Shape<Stored>,
+  toStored: (value: T) => Stored,
+  fromStored: (stored: Stored) => T,
+): Shape<T> {
+  return {
+    size: (value) => shape.size(toStored(value)),
+    write: (writer, value) => shape.write(writer, toStored(value)),
+    read: (reader) => fromStored(shape.read(reader)),
+  };
+}
+
+/** Passes each value that is read to `check`, which refuses an invalid one with `reader.fail`. */
+export function checked<T>(shape: Shape<T>, check: (value: T, reader: ByteReader) => void): Shape<T> {
+  const read = (reader: ByteReader): T => {
+    const value = shape.read(reader);
+    check(value, reader);
+    return value;
+  };
+  return { ...shape, read };
 }
 
 /** One of at most 256 strings. */
@@ -179,26 +209,40 @@ function compileStruct(entries: readonly [string, Shape<unknown>][], fixed: Reco
   return create(refuse, ...entries.map(([, shape]) => shape));
 }
 
-type Variant<T, Kind> = T extends { readonly kind: infer Own } ? (Kind extends Own ? Omit<T, "kind"> : never) : never;
+type Variant<T, Tag extends keyof T, Name> = T extends unknown ? (Name extends T[Tag] ? Omit<T, Tag> : never) : never;
+type Variants<T, Tag extends keyof T> = { readonly [Name in T[Tag] & string]: Fields<Variant<T, Tag, Name>> };
 
 /** Objects that differ by their field `kind`: for each kind, its other fields. */
-export function union<T extends { readonly kind: string }>(
-  variants: { readonly [Kind in T["kind"]]: Fields<Variant<T, Kind>> },
-): Shape<T> {
-  const names = Object.keys(variants);
-  const shapes = Object.entries(variants).map(([kind, fields]) => structOf(fields as Fields<Loose>, { kind }));
-  const codes = new Map(names.map((kind, code) => [kind, code]));
-  const codeOf = (value: T): number => codes.get(value?.kind) ?? refuse(`one of ${names.join(", ")}`);
+export function union<T extends { readonly kind: string }>(variants: Variants<T, "kind">): Shape<T> {
+  return choice((value) => value?.kind, structsOf<T>("kind", variants));
+}
+
+/** The same as `union`, for objects that differ by their field `type`. */
+export function unionByType<T extends { readonly type: string }>(variants: Variants<T, "type">): Shape<T> {
+  return choice((value) => value?.type, structsOf<T>("type", variants));
+}
+
+function structsOf<T>(tag: string, variants: object): Record<string, Shape<T>> {
+  const structs = Object.entries(variants).map(([name, fields]) => [name, structOf(fields, { [tag]: name })]);
+  return Object.fromEntries(structs);
+}
+
+/** One of several shapes, selected by `nameOf`. A byte before it holds its position. */
+export function choice<T>(nameOf: (value: T) => string, named: Record<string, Shape<T>>): Shape<T> {
+  const names = Object.keys(named);
+  const shapes = Object.values(named);
+  const positions = new Map(names.map((name, position) => [name, position]));
+  const positionOf = (value: T): number => positions.get(nameOf(value)) ?? refuse(`one of ${names.join(", ")}`);
   return {
-    size: (value) => 1 + shapes[codeOf(value)]!.size(value),
+    size: (value) => 1 + shapes[positionOf(value)]!.size(value),
     write: (writer, value) => {
-      const code = codeOf(value);
-      writer.byte(code);
-      shapes[code]!.write(writer, value);
+      const position = positionOf(value);
+      writer.byte(position);
+      shapes[position]!.write(writer, value);
     },
     read: (reader) => {
       const shape = shapes[reader.byte()] ?? reader.failBefore(`expected one of ${names.join(", ")}.`);
-      return shape.read(reader) as T;
+      return shape.read(reader);
     },
   };
 }

@@ -8,10 +8,11 @@ import type { Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { orExit, readFile, replaceFile } from "../kit/files.ts";
 import { makeFolders } from "../kit/folders.ts";
+import { seal, unseal, VersionError } from "../kit/sealed.ts";
 import { FLAG, listOf, type Shape, struct, UINT } from "../kit/shape.ts";
 import { DESCRIPTOR, type Descriptor, memberOf, NODE_NAME } from "./descriptor.ts";
 import { breakInvariant } from "./invariants.ts";
-import { seal, unseal, VersionError, versioned } from "./version.ts";
+import { versioned } from "./version.ts";
 
 /** A replica on this node. `joined` is a descriptor that lists the member. */
 export type Holding = { readonly member: number; readonly joined: Descriptor };

@@ -4,6 +4,7 @@ import { arrayOfBytes, type Bytes, bytesOfText } from "../kit/byte-string.ts";
 import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { openLarge } from "../kit/large-datagrams.ts";
+import { seal, unseal } from "../kit/sealed.ts";
 import { BLOB, bytesUpTo, nullable, oneOf, type Shape, struct, TEXT, UINT, union } from "../kit/shape.ts";
 import { readAddress } from "../kit/single-port.ts";
 import { sizeOfUint } from "../kit/sizes.ts";
@@ -13,7 +14,7 @@ import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { PORT_DEFAULT, type RouterOptions } from "./options.ts";
 import type { Body } from "./parcel.ts";
-import { seal, unseal, versioned } from "./version.ts";
+import { versioned } from "./version.ts";
 
 /** `to` is the name under which the client asked the node. Replies repeat both fields. */
 type Exchange = { readonly id: string; readonly to: string };
