@@ -2,25 +2,20 @@
  * Which configuration counts at a node: that of the latest configuration entry in its log, committed or not (thesis,
  * section 4.1). When the entry is cut off, the one before it counts again; when it is compacted away, it still counts.
  */
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { crc32 } from "../kit/checksum.ts";
-import { type Configuration, readConfiguration, sizeOfConfiguration, writeConfiguration } from "./configuration.ts";
+import { decode, encode } from "../kit/shape.ts";
+import { CONFIGURATION, type Configuration } from "./configuration.ts";
 import type { Entry } from "./message.ts";
 
 /** The entry that puts a configuration into the log. */
 export function configurationEntry(index: number, term: number, configuration: Configuration): Entry {
-  const writer = new ByteWriter(sizeOfConfiguration(configuration));
-  writeConfiguration(writer, configuration);
-  const data = writer.finish();
+  const data = encode(CONFIGURATION, configuration);
   return { index, term, data, checksum: crc32(data), isConfiguration: true };
 }
 
 /** Throws DecodeError for an entry that configurationEntry did not make. */
 export function configurationIn(entry: Entry): Configuration {
-  const reader = new ByteReader(entry.data);
-  const configuration = readConfiguration(reader);
-  reader.end();
-  return configuration;
+  return decode(CONFIGURATION, entry.data);
 }
 
 type Known = { readonly index: number; readonly configuration: Configuration };

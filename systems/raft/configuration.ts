@@ -2,7 +2,8 @@
  * Who belongs to a Raft group, and whose word counts: the one place where a quorum is counted. Elections, pre-votes,
  * commits, confirmed reads and the check for a quorum all ask `reachedByQuorum`; configuration.test.ts keeps it so.
  */
-import type { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { U16 } from "../kit/fixed-shapes.ts";
+import { listOf, type Shape, struct } from "../kit/shape.ts";
 import type { NodeId } from "./message.ts";
 
 export type Configuration = {
@@ -89,21 +90,6 @@ export function finalConfiguration({ voters, learners }: Configuration): Configu
   return { voters, outgoing: [], learners };
 }
 
-/** Each list as its length (2) and ids (2). */
-export function sizeOfConfiguration({ voters, outgoing, learners }: Configuration): number {
-  return 6 + 2 * (voters.length + outgoing.length + learners.length);
-}
+export const NODE_IDS: Shape<readonly NodeId[]> = listOf(U16, U16);
 
-export function writeConfiguration(writer: ByteWriter, { voters, outgoing, learners }: Configuration): void {
-  for (const ids of [voters, outgoing, learners]) {
-    writer.u16(ids.length);
-    for (const id of ids) writer.u16(id);
-  }
-}
-
-/** Throws DecodeError when there are too few bytes. */
-export function readConfiguration(reader: ByteReader): Configuration {
-  const ids = (): NodeId[] => Array.from({ length: reader.u16() }, () => reader.u16());
-  // Fields are evaluated in the order in which they are written here, which is that of the bytes.
-  return { voters: ids(), outgoing: ids(), learners: ids() };
-}
+export const CONFIGURATION: Shape<Configuration> = struct({ voters: NODE_IDS, outgoing: NODE_IDS, learners: NODE_IDS });

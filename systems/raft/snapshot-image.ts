@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { Chunks } from "./chunks.ts";
-import { type Configuration, readConfiguration, sizeOfConfiguration, writeConfiguration } from "./configuration.ts";
+import { CONFIGURATION, type Configuration } from "./configuration.ts";
 
 /** Room for the hash and a group of 500 members. */
 const HEAD_BYTES_MAX = 2_048;
@@ -16,9 +16,9 @@ export type Image = {
 };
 
 export function encodeImage({ appliedHash, configuration, state }: Image): Chunks {
-  const writer = new ByteWriter(4 + sizeOfConfiguration(configuration));
+  const writer = new ByteWriter(4 + CONFIGURATION.size(configuration));
   writer.u32(appliedHash);
-  writeConfiguration(writer, configuration);
+  CONFIGURATION.write(writer, configuration);
   return new Chunks([writer.finish(), ...state]);
 }
 
@@ -26,6 +26,6 @@ export function encodeImage({ appliedHash, configuration, state }: Image): Chunk
 export function decodeImage(data: Chunks): Image {
   const reader = new ByteReader(data.read(0, HEAD_BYTES_MAX));
   const appliedHash = reader.u32();
-  const configuration = readConfiguration(reader);
-  return { appliedHash, configuration, state: data.slice(4 + sizeOfConfiguration(configuration)).parts };
+  const configuration = CONFIGURATION.read(reader);
+  return { appliedHash, configuration, state: data.slice(4 + CONFIGURATION.size(configuration)).parts };
 }

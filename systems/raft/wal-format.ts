@@ -16,7 +16,7 @@
 import { ByteReader, ByteWriter, getU32, setU32 } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32OfRange, openChecksum, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { readEntry, sizeOfEntries, writeEntry } from "./codec.ts";
+import { ENTRY } from "./codec.ts";
 import type { Entry } from "./message.ts";
 
 export const BLOCK_BYTES: number = 512;
@@ -48,7 +48,8 @@ export type Batch = {
 
 /** The batch, padded with zeros to a multiple of BLOCK_BYTES. It is written into `spare` if that has the length. */
 export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
-  const bytes = HEADER_BYTES + sizeOfEntries(batch.entries);
+  let bytes = HEADER_BYTES;
+  for (const entry of batch.entries) bytes += ENTRY.size(entry);
   const paddedBytes = Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
   const writer = new ByteWriter(spare?.length === paddedBytes ? spare.fill(0) : paddedBytes);
   writer.skip(4);
@@ -65,7 +66,7 @@ export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
   writer.u48(batch.baseTerm);
   writer.u48(batch.lastIndexBefore);
   writer.u32(batch.entries.length);
-  for (const entry of batch.entries) writeEntry(writer, entry);
+  for (const entry of batch.entries) ENTRY.write(writer, entry);
   writer.skip(paddedBytes - bytes);
   // The padding is outside of the checksum: damage to it harms nobody.
   return sealChecksum(writer.finish(), bytes);
@@ -113,7 +114,7 @@ function readBatch(reader: ByteReader): Batch {
   const lastIndexBefore = reader.u48();
   const count = reader.u32();
   const entries: Entry[] = [];
-  for (let i = 0; i < count; i += 1) entries.push(readEntry(reader));
+  for (let i = 0; i < count; i += 1) entries.push(ENTRY.read(reader));
   return {
     segment,
     number,
