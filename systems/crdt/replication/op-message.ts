@@ -1,20 +1,21 @@
-/** What replicas in operations mode say to each other, and its bytes: see message.ts for the frame. */
+/** The messages between replicas in operations mode, and their encoding. */
 import type { Codec } from "../../../sim/host.ts";
-import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
-import { frame } from "../../kit/frame.ts";
-import { Clock } from "../causal/clock.ts";
+import { FLAG, unionByType } from "../../kit/shape.ts";
+import type { Clock } from "../causal/clock.ts";
+import { CLOCK } from "../causal/clock-shape.ts";
 import {
+  BOOTS,
   type Boots,
+  checkPart,
+  framedCodec,
+  PART,
   type Part,
+  REPORT,
   type Report,
-  readPart,
-  readWant,
-  readWhole,
+  WANT,
   type Want,
-  writePart,
-  writeWant,
 } from "./message.ts";
-import { type OperationRecord, readRecord, writeRecord } from "./record.ts";
+import { type OperationRecord, recordsOf } from "./record.ts";
 
 export type OpMessage = Boots &
   (
@@ -29,61 +30,14 @@ export type OpMessage = Boots &
 /** Operations in an order in which they can be delivered, of the sender and of others. */
 export type Operations = { readonly type: "operations"; readonly entries: readonly OperationRecord[] };
 
-const TYPES = ["operations", "have", "want", "part", "report"] as const;
+const MESSAGE = unionByType<OpMessage>({
+  operations: { ...BOOTS, entries: recordsOf<OperationRecord>("operation") },
+  have: { ...BOOTS, durable: CLOCK, isGap: FLAG },
+  want: { ...BOOTS, ...WANT },
+  part: { ...BOOTS, ...PART },
+  report: { ...BOOTS, ...REPORT },
+});
 
-export const opCodec: Codec<OpMessage> = {
-  typeOf: (message) => message.type,
-  encode: (message) => {
-    const writer = new ByteWriter();
-    writer.byte(TYPES.indexOf(message.type));
-    writer.uint(message.boot);
-    writer.uint(message.of);
-    writeBody(writer, message);
-    return frame(writer.finish());
-  },
-  decode: (bytes) => readWhole(bytes, readMessage),
-};
-
-function writeBody(writer: ByteWriter, message: OpMessage): void {
-  if (message.type === "operations") {
-    writer.uint(message.entries.length);
-    for (const entry of message.entries) writeRecord(writer, entry);
-  } else if (message.type === "have") {
-    message.durable.write(writer);
-    writer.byte(message.isGap ? 1 : 0);
-  } else if (message.type === "want") writeWant(writer, message);
-  else if (message.type === "part") writePart(writer, message);
-  else {
-    message.seen.write(writer);
-    message.boots.write(writer);
-    writer.uint(message.time);
-  }
-}
-
-function readMessage(reader: ByteReader): OpMessage {
-  const type = TYPES[reader.byte("the type of a message")];
-  if (type === undefined) reader.fail("the type of a message is unknown.");
-  const header = { boot: reader.uint("the boot of the sender"), of: reader.uint("the boot of the receiver") };
-  if (type === "want") return { ...header, ...readWant(reader) };
-  if (type === "part") return { ...header, ...readPart(reader) };
-  if (type === "operations") return { ...header, type, entries: readEntries(reader) };
-  if (type === "have") {
-    const durable = Clock.read(reader);
-    const flag = reader.byte("a flag");
-    if (flag > 1) reader.fail(`a flag is ${flag}, expected 0 or 1.`);
-    return { ...header, type, durable, isGap: flag === 1 };
-  }
-  const seen = Clock.read(reader);
-  return { ...header, type, seen, boots: Clock.read(reader), time: reader.uint("a time") };
-}
-
-function readEntries(reader: ByteReader): OperationRecord[] {
-  const entries: OperationRecord[] = [];
-  const count = reader.count("the number of operations", 5);
-  for (let i = 0; i < count; i++) {
-    const record = readRecord(reader);
-    if (record.kind !== "operation") reader.fail("a record in a list of operations is not an operation.");
-    entries.push(record);
-  }
-  return entries;
-}
+export const opCodec: Codec<OpMessage> = framedCodec(MESSAGE, (message, reader) => {
+  if (message.type === "part") checkPart(message, reader);
+});

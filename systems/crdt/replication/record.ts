@@ -4,8 +4,10 @@
  * A record says which updates it brings, so that containing an update and having its effect are one thing, on disk as
  * in memory.
  */
-import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { checked, decode, listOf, type Shape } from "../../kit/shape.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
+import { noSize } from "../causal/clock-shape.ts";
 
 /** `key` is "" where a replica keeps one object. `bytes` is an encoded state, delta or operation. */
 export type StoreRecord =
@@ -39,6 +41,16 @@ export const JOURNAL = { folder: "/crdt", name: "crdt" } as const;
 
 const KINDS = ["delta", "state", "operation"] as const;
 
+const RECORD: Shape<StoreRecord> = { size: noSize, write: writeRecord, read: readRecord };
+
+/** A list in which all records must be of one kind. */
+export function recordsOf<R extends StoreRecord>(kind: R["kind"]): Shape<readonly R[]> {
+  const record = checked(RECORD, (found, reader) => {
+    if (found.kind !== kind) reader.fail(`a list of ${kind} records holds a ${found.kind} record.`);
+  });
+  return listOf(record as Shape<R>);
+}
+
 export function encodeRecord(record: StoreRecord): Uint8Array {
   const writer = new ByteWriter();
   writeRecord(writer, record);
@@ -47,13 +59,10 @@ export function encodeRecord(record: StoreRecord): Uint8Array {
 
 /** Throws DecodeError. */
 export function decodeRecord(bytes: Uint8Array): StoreRecord {
-  const reader = new ByteReader(bytes);
-  const record = readRecord(reader);
-  reader.end();
-  return record;
+  return decode(RECORD, bytes);
 }
 
-export function writeRecord(writer: ByteWriter, record: StoreRecord): void {
+function writeRecord(writer: ByteWriter, record: StoreRecord): void {
   writer.byte(KINDS.indexOf(record.kind));
   if (record.kind !== "operation") writer.text(record.key);
   if (record.kind === "state") record.seen.write(writer);
@@ -68,7 +77,7 @@ export function writeRecord(writer: ByteWriter, record: StoreRecord): void {
   writer.blob(record.bytes);
 }
 
-export function readRecord(reader: ByteReader): StoreRecord {
+function readRecord(reader: ByteReader): StoreRecord {
   const kind = KINDS[reader.byte("the kind of a record")];
   if (kind === undefined) reader.fail("the kind of a record is not 0, 1 or 2.");
   if (kind === "operation") {
