@@ -12,8 +12,8 @@
  * belongs to another.
  */
 import type { Codec } from "../../sim/host.ts";
-import { sizeOfText, sizeOfUint } from "../kit/sizes.ts";
-import { HEADER_BYTES, openMessage, sealMessage } from "../membership/wire.ts";
+import { sealedCodec } from "../kit/sealed.ts";
+import { type Shape, TEXT, UINT, unionByType } from "../kit/shape.ts";
 import type { Protocol } from "./vip.ts";
 
 /**
@@ -71,73 +71,28 @@ export type Packet =
       readonly result: string;
     };
 
-type Field = readonly [name: string, kind: "uint" | "text"];
+const PROTOCOL = TEXT as Shape<Protocol>;
+const CLIENT_SIDE = { source: UINT, protocol: PROTOCOL, address: TEXT, port: UINT };
+const BALANCER_SIDE = { boot: UINT, connection: UINT };
+const BACKEND_SIDE = { ...BALANCER_SIDE, protocol: PROTOCOL, port: UINT };
 
-const CLIENT_SIDE: readonly Field[] = [
-  ["source", "uint"],
-  ["protocol", "text"],
-  ["address", "text"],
-  ["port", "uint"],
-];
-const BALANCER_SIDE: readonly Field[] = [
-  ["boot", "uint"],
-  ["connection", "uint"],
-];
-const BACKEND_SIDE: readonly Field[] = [...BALANCER_SIDE, ["protocol", "text"], ["port", "uint"]];
-const REQUEST: Field = ["request", "uint"];
-const SOURCE: Field = ["source", "uint"];
-const SERVER: Field = ["server", "text"];
-const PAYLOAD: Field = ["payload", "text"];
-const VIA: Field = ["via", "text"];
-
-const LAYOUT: { readonly [type in Packet["type"]]: readonly Field[] } = {
-  resolve: [SOURCE, ["name", "text"]],
-  resolved: [SOURCE, ["name", "text"], ["address", "text"]],
+const PACKET = unionByType<Packet>({
+  resolve: { source: UINT, name: TEXT },
+  resolved: { source: UINT, name: TEXT, address: TEXT },
   open: CLIENT_SIDE,
   end: CLIENT_SIDE,
-  send: [...CLIENT_SIDE, REQUEST, PAYLOAD],
-  accept: [SOURCE, VIA],
-  reply: [SOURCE, REQUEST, SERVER, PAYLOAD, VIA],
-  refuse: [SOURCE, ["reason", "text"]],
+  send: { ...CLIENT_SIDE, request: UINT, payload: TEXT },
+  accept: { source: UINT, via: TEXT },
+  reply: { source: UINT, request: UINT, server: TEXT, payload: TEXT, via: TEXT },
+  refuse: { source: UINT, reason: TEXT },
   syn: BACKEND_SIDE,
   fin: BACKEND_SIDE,
-  ask: [...BACKEND_SIDE, REQUEST, PAYLOAD],
+  ask: { ...BACKEND_SIDE, request: UINT, payload: TEXT },
   "syn-ack": BALANCER_SIDE,
   reset: BALANCER_SIDE,
-  answer: [...BALANCER_SIDE, REQUEST, SERVER, PAYLOAD],
-  command: [SOURCE, ["task", "text"], ["action", "text"], ["argument", "text"]],
-  done: [SOURCE, ["task", "text"], ["action", "text"], ["result", "text"]],
-};
+  answer: { ...BALANCER_SIDE, request: UINT, server: TEXT, payload: TEXT },
+  command: { source: UINT, task: TEXT, action: TEXT, argument: TEXT },
+  done: { source: UINT, task: TEXT, action: TEXT, result: TEXT },
+});
 
-const TYPES: readonly Packet["type"][] = Object.keys(LAYOUT) as Packet["type"][];
-
-type Fields = { readonly [name: string]: string | number };
-
-/** A checksum makes damaged packets get lost. */
-export const PACKET_CODEC: Codec<Packet> = {
-  typeOf: ({ type }) => type,
-  sizeOf: (packet) => {
-    let size = HEADER_BYTES;
-    for (const [name, kind] of LAYOUT[packet.type]) {
-      const value = (packet as Fields)[name]!;
-      size += kind === "uint" ? sizeOfUint(value as number) : sizeOfText(value as string);
-    }
-    return size;
-  },
-  encode: (packet) =>
-    sealMessage(TYPES.indexOf(packet.type), (writer) => {
-      for (const [name, kind] of LAYOUT[packet.type]) {
-        const value = (packet as Fields)[name]!;
-        if (kind === "uint") writer.uint(value as number);
-        else writer.text(value as string);
-      }
-    }),
-  decode: (bytes) =>
-    openMessage(bytes, (kind, reader) => {
-      const type = TYPES[kind];
-      if (type === undefined) throw new RangeError(`there is no packet of kind ${kind}`);
-      const packet: { [name: string]: string | number } = { type };
-      for (const [name, form] of LAYOUT[type]) packet[name] = form === "uint" ? reader.uint(name) : reader.text(name);
-      return packet as Packet;
-    }),
-};
+export const PACKET_CODEC: Codec<Packet> = sealedCodec(PACKET, ({ type }) => type);

@@ -1,7 +1,9 @@
 /** The adaptive ping on a host: datagrams and one timer around the pure core. */
 import type { Codec, Host } from "../../../sim/host.ts";
+import { FLOAT } from "../../kit/fixed-shapes.ts";
+import { sealedCodec } from "../../kit/sealed.ts";
+import { union } from "../../kit/shape.ts";
 import { Alarm } from "../alarm.ts";
-import { HEADER_BYTES, openMessage, sealMessage } from "../wire.ts";
 import { type Detector, type DetectorCallbacks, observeFact } from "./detector.ts";
 import type { PingOptions } from "./options.ts";
 import { PingCore } from "./ping-core.ts";
@@ -15,27 +17,12 @@ export type PingMessage = {
   readonly sentUs: number;
 };
 
-const NUMBER_BYTES = 8;
-const SIZE_BYTES = HEADER_BYTES + 3 * NUMBER_BYTES;
+const FIELDS = { boot: FLOAT, sequence: FLOAT, sentUs: FLOAT };
+const CODEC = sealedCodec(union<PingMessage>({ ping: FIELDS, pong: FIELDS }), (message) => message.kind);
+const SIZE_BYTES = CODEC.encode({ kind: "ping", boot: 0, sequence: 0, sentUs: 0 }).length;
 
-/** Of one length, because it is the most frequent message. decode throws for anything that was not encoded as it is. */
-export const pingCodec: Codec<PingMessage> = {
-  typeOf: (message) => message.kind,
-  sizeOf: () => SIZE_BYTES,
-  encode: ({ kind, boot, sequence, sentUs }) =>
-    sealMessage(kind === "ping" ? 0 : 1, (writer) => {
-      writer.float(boot);
-      writer.float(sequence);
-      writer.float(sentUs);
-    }),
-  decode: (bytes) =>
-    openMessage(bytes, (number, reader) => {
-      if (number > 1) reader.failBefore(`${number} is not a kind of message.`);
-      const boot = reader.float("the boot");
-      const sequence = reader.float("the sequence");
-      return { kind: number === 0 ? "ping" : "pong", boot, sequence, sentUs: reader.float("the time") };
-    }),
-};
+/** Pings are the most frequent messages, so they have a fixed size that need not be computed. */
+export const pingCodec: Codec<PingMessage> = { ...CODEC, sizeOf: () => SIZE_BYTES };
 
 /** Opens the port and pings whoever is watched. */
 export function startPing(host: Host, options: PingOptions, callbacks: DetectorCallbacks): Detector {

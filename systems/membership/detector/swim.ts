@@ -8,14 +8,15 @@
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { makeFolder, readFile, replaceFile } from "../../kit/files.ts";
+import { seal, unseal, withVersion } from "../../kit/sealed.ts";
+import { UINT } from "../../kit/shape.ts";
 import { Alarm } from "../alarm.ts";
-import { openMessage, sealMessage } from "../wire.ts";
 import { type Detector, type DetectorCallbacks, observeFact } from "./detector.ts";
 import type { SwimOptions } from "./options.ts";
 import { SwimCore, type SwimOutput } from "./swim-core.ts";
 import { type SwimMessage, swimCodec } from "./swim-message.ts";
 
-const VERSION = 1;
+const FILE = withVersion(1, UINT);
 const NAME = "incarnation";
 const RETRY_US = 200_000;
 
@@ -115,7 +116,7 @@ class IncarnationKeeper {
 
 /** False when the disk refused it. */
 async function store(host: Host, folder: string, incarnation: number): Promise<boolean> {
-  const bytes = sealMessage(VERSION, (writer) => writer.uint(incarnation));
+  const bytes = seal(FILE, incarnation);
   try {
     await makeFolder(host, folder);
     await replaceFile(host, { folder, name: NAME }, bytes);
@@ -136,10 +137,7 @@ async function load(host: Host, folder: string): Promise<number> {
   const bytes = await readFile(host, `${folder}/${NAME}`);
   if (bytes === null) return 0;
   try {
-    return openMessage(bytes, (version, reader) => {
-      if (version !== VERSION) reader.failBefore(`version ${version} is unknown.`);
-      return reader.uint("the incarnation");
-    });
+    return unseal(FILE, bytes);
   } catch {
     host.mark("swim.incarnation-damaged");
     return 0;

@@ -1,12 +1,12 @@
-/** What the global membership of nodes says to each other, and its bytes. */
+/** The messages of the global membership, and their encoding. */
 import type { Codec } from "../../../sim/host.ts";
-import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
-import { sizeOfText, sizeOfUint } from "../../kit/sizes.ts";
+import { U32 } from "../../kit/fixed-shapes.ts";
+import { sealedCodec } from "../../kit/sealed.ts";
+import { choice, constant, FLAG, listOf, nullable, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
-import { HEADER_BYTES, openMessage, readTexts, sealMessage, sizeOfTexts, writeTexts } from "../wire.ts";
-import { readRecord, readVersion, versionSize, writeRecord, writeVersion } from "./record.ts";
+import { NODES, RECORD, VERSION } from "./record.ts";
 
-/** What all records of a node come to: equal summaries mean equal versions of all records. */
+/** A hash of all records that a node holds. Equal summaries mean equal versions of all records. */
 export type Summary = { readonly count: number; readonly high: number; readonly low: number };
 
 export type GmMessage =
@@ -25,95 +25,36 @@ export type GmMessage =
     }
   | { readonly type: "want"; readonly nodes: readonly string[] };
 
-const TYPES = ["records", "summary", "digest", "want"] as const;
+const RECORD_LIST = listOf(RECORD);
 
-export const gmCodec: Codec<GmMessage> = {
-  typeOf: (message) => `gm-${message.type}`,
-  sizeOf: (message) => HEADER_BYTES + fieldsSize(message),
-  encode: (message) => sealMessage(TYPES.indexOf(message.type), (writer) => writeFields(writer, message)),
-  decode: (bytes) => openMessage(bytes, readFields),
-};
-
-function fieldsSize(message: GmMessage): number {
-  if (message.type === "summary") return 1 + sizeOfUint(message.summary.count) + 8;
-  let size = 0;
-  if (message.type === "records") {
-    size += sizeOfUint(message.records.length);
-    for (const record of message.records) size += record.sizeBytes + 1;
-  } else if (message.type === "digest") {
-    size += sizeOfText(message.after) + 1 + (message.through === null ? 0 : sizeOfText(message.through));
-    size += sizeOfUint(message.versions.length);
-    for (const version of message.versions) size += versionSize(version);
-  } else {
-    size += sizeOfTexts(message.nodes);
-  }
-  return size;
-}
-
-function writeFields(writer: ByteWriter, message: GmMessage): void {
-  if (message.type === "records") {
-    writer.uint(message.records.length);
-    message.records.forEach((record, i) => {
-      writer.byte(message.ttls[i]!); // as many as records
-      writeRecord(writer, record);
+/** On the wire, each record follows its time to live, which takes one byte. */
+const RECORDS: Shape<Extract<GmMessage, { type: "records" }>> = {
+  size: ({ records }) => records.length + RECORD_LIST.size(records),
+  write: (writer, { records, ttls }) => {
+    writer.uint(records.length);
+    records.forEach((record, i) => {
+      writer.byte(ttls[i]!); // as many as records
+      RECORD.write(writer, record);
     });
-  } else if (message.type === "summary") {
-    writer.byte(message.isAnswer ? 1 : 0);
-    writer.uint(message.summary.count);
-    writeLane(writer, message.summary.high);
-    writeLane(writer, message.summary.low);
-  } else if (message.type === "digest") {
-    writer.text(message.after);
-    writer.byte(message.through === null ? 0 : 1);
-    if (message.through !== null) writer.text(message.through);
-    writer.uint(message.versions.length);
-    for (const version of message.versions) writeVersion(writer, version);
-  } else {
-    writeTexts(writer, message.nodes);
-  }
-}
-
-function readFields(kind: number, reader: ByteReader): GmMessage {
-  const type = TYPES[kind];
-  if (type === undefined) reader.failBefore(`the kind of a message is ${kind}, expected 0 to ${TYPES.length - 1}.`);
-  if (type === "records") {
+  },
+  read: (reader) => {
     const records: MemberRecord[] = [];
     const ttls: number[] = [];
-    const count = reader.count("the number of records", 5);
-    for (let i = 0; i < count; i++) {
+    for (let left = reader.count("the number of records", 5); left > 0; left--) {
       ttls.push(reader.byte("a time to live"));
-      records.push(readRecord(reader));
+      records.push(RECORD.read(reader));
     }
-    return { type, records, ttls };
-  }
-  if (type === "summary") {
-    const isAnswer = readFlag(reader);
-    const count = reader.uint("a number of records");
-    return { type, isAnswer, summary: { count, high: readLane(reader), low: readLane(reader) } };
-  }
-  if (type === "digest") {
-    const after = reader.text("where the page begins");
-    const through = readFlag(reader) ? reader.text("where the page ends") : null;
-    const versions: RecordVersion[] = [];
-    const count = reader.count("the number of versions", 3);
-    for (let i = 0; i < count; i++) versions.push(readVersion(reader));
-    return { type, after, through, versions };
-  }
-  return { type, nodes: readTexts(reader, "nodes") };
-}
+    return { type: "records", records, ttls };
+  },
+};
 
-function readFlag(reader: ByteReader): boolean {
-  const flag = reader.byte("a flag");
-  if (flag > 1) reader.fail(`a flag is ${flag}, expected 0 or 1.`);
-  return flag === 1;
-}
+const SUMMARY = struct<Summary>({ count: UINT, high: U32, low: U32 });
 
-function writeLane(writer: ByteWriter, lane: number): void {
-  for (const shift of [24, 16, 8, 0]) writer.byte((lane >>> shift) & 255);
-}
+const MESSAGE = choice<GmMessage>((message) => message.type, {
+  records: RECORDS,
+  summary: struct({ type: constant("summary"), isAnswer: FLAG, summary: SUMMARY }),
+  digest: struct({ type: constant("digest"), after: TEXT, through: nullable(TEXT), versions: listOf(VERSION) }),
+  want: struct({ type: constant("want"), nodes: NODES }),
+});
 
-function readLane(reader: ByteReader): number {
-  let lane = 0;
-  for (let i = 0; i < 4; i++) lane = (lane << 8) | reader.byte("a summary");
-  return lane >>> 0;
-}
+export const gmCodec: Codec<GmMessage> = sealedCodec(MESSAGE, (message) => `gm-${message.type}`);

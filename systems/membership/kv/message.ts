@@ -1,16 +1,17 @@
 /**
- * What anti-entropy says, and its bytes. Every message carries the boot of its sender: a peer that has booted may have
- * lost its disk.
+ * The messages of anti-entropy, and their encoding. Each carries the boot of its sender, because a peer that has
+ * restarted may have lost its disk.
  */
 import type { Codec } from "../../../sim/host.ts";
-import { Clock } from "../../crdt/causal/clock.ts";
-import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
-import { openMessage, readTexts, sealMessage, writeTexts } from "../wire.ts";
+import type { Clock } from "../../crdt/causal/clock.ts";
+import { CLOCK } from "../../crdt/causal/clock-shape.ts";
+import { seal, unseal } from "../../kit/sealed.ts";
+import { BLOB, listOf, struct, TEXT, UINT, unionByType } from "../../kit/shape.ts";
 
 export type KeyClock = { readonly key: string; readonly clock: Clock };
 
 export type EntropyMessage =
-  /** I have these. `walk` and `page` come back with the answer. */
+  /** The sender has these keys. The response repeats `walk` and `page`. */
   | {
       readonly type: "page";
       readonly boot: number;
@@ -18,7 +19,7 @@ export type EntropyMessage =
       readonly page: number;
       readonly keys: readonly KeyClock[];
     }
-  /** Of that page I lack these. */
+  /** The sender lacks these keys of the page. */
   | {
       readonly type: "answer";
       readonly boot: number;
@@ -28,43 +29,17 @@ export type EntropyMessage =
     }
   | { readonly type: "entry"; readonly boot: number; readonly bytes: Uint8Array };
 
-const TYPES = ["page", "answer", "entry"] as const;
+const PAGE = { boot: UINT, walk: UINT, page: UINT };
+const SIZE_ESTIMATE = 60;
+
+const MESSAGE = unionByType<EntropyMessage>({
+  page: { ...PAGE, keys: listOf(struct<KeyClock>({ key: TEXT, clock: CLOCK })) },
+  answer: { ...PAGE, wanted: listOf(TEXT) },
+  entry: { boot: UINT, bytes: BLOB },
+});
 
 export const entropyCodec: Codec<EntropyMessage> = {
   typeOf: (message) => `kv-${message.type}`,
-  encode: (message) => sealMessage(TYPES.indexOf(message.type), (writer) => writeFields(writer, message)),
-  decode: (bytes) => openMessage(bytes, readFields),
+  encode: (message) => seal(MESSAGE, message, SIZE_ESTIMATE),
+  decode: (bytes) => unseal(MESSAGE, bytes),
 };
-
-function writeFields(writer: ByteWriter, message: EntropyMessage): void {
-  writer.uint(message.boot);
-  if (message.type === "entry") {
-    writer.blob(message.bytes);
-    return;
-  }
-  writer.uint(message.walk);
-  writer.uint(message.page);
-  if (message.type === "answer") {
-    writeTexts(writer, message.wanted);
-    return;
-  }
-  writer.uint(message.keys.length);
-  for (const { key, clock } of message.keys) {
-    writer.text(key);
-    clock.write(writer);
-  }
-}
-
-function readFields(kind: number, reader: ByteReader): EntropyMessage {
-  const type = TYPES[kind];
-  if (type === undefined) reader.failBefore(`the kind of a message is ${kind}, expected 0 to ${TYPES.length - 1}.`);
-  const boot = reader.uint("a boot");
-  if (type === "entry") return { type, boot, bytes: reader.blob("an entry") };
-  const walk = reader.uint("a walk");
-  const page = reader.uint("a page");
-  if (type === "answer") return { type, boot, walk, page, wanted: readTexts(reader, "wanted keys") };
-  const keys: KeyClock[] = [];
-  const count = reader.count("the number of keys", 2);
-  for (let i = 0; i < count; i++) keys.push({ key: reader.text("a key"), clock: Clock.read(reader) });
-  return { type, boot, walk, page, keys };
-}

@@ -6,9 +6,10 @@
 import type { ViewFileRecord } from "../../../checkers/membership/record.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { makeFolder, readFile, replaceFile } from "../../kit/files.ts";
-import { openMessage, readTexts, sealMessage, writeTexts } from "../wire.ts";
+import { seal, unseal, withVersion } from "../../kit/sealed.ts";
+import { listOf, TEXT } from "../../kit/shape.ts";
 
-const VERSION = 1;
+const FILE = withVersion(1, listOf(TEXT));
 const NAME = "views";
 
 export type ViewFileOptions = { readonly folder: string; readonly saveUs: number };
@@ -42,7 +43,7 @@ export class ViewFile {
   async #save(): Promise<void> {
     this.#isDirty = false;
     const names = this.#names();
-    const bytes = sealMessage(VERSION, (writer) => writeTexts(writer, names));
+    const bytes = seal(FILE, names);
     observe(this.#host, "saving", names);
     try {
       const { folder } = this.#options;
@@ -64,18 +65,11 @@ export class ViewFile {
 export async function loadViews(host: Host, folder: string): Promise<readonly string[]> {
   try {
     const bytes = await readFile(host, `${folder}/${NAME}`);
-    return observe(host, "loaded", bytes === null ? [] : decode(bytes));
+    return observe(host, "loaded", bytes === null ? [] : unseal(FILE, bytes));
   } catch (error) {
     host.mark("overlay.views-unreadable");
     return observe(host, error instanceof DiskError ? "unreadable" : "loaded", []);
   }
-}
-
-function decode(bytes: Uint8Array): readonly string[] {
-  return openMessage(bytes, (version, reader) => {
-    if (version !== VERSION) reader.failBefore(`version ${version} is unknown.`);
-    return readTexts(reader, "names");
-  });
 }
 
 function observe(host: Host, step: ViewFileRecord["step"], names: readonly string[]): readonly string[] {
