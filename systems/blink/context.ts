@@ -2,8 +2,8 @@
 import type { Host } from "../../sim/host.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
 import type { InvariantHost } from "../storage/invariant.ts";
+import { Slab } from "../storage/slab.ts";
 import type { Settings } from "./options.ts";
-import { Slab } from "./slab.ts";
 
 /** The parts of a `Host` that the database uses. */
 export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes"> & InvariantHost;

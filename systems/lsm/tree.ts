@@ -1,6 +1,7 @@
 /** The state of an open database, and the one way in which its tables change: `install`. */
 import { assertInvariant } from "../storage/invariant.ts";
-import { compareKeys, Pool } from "./bytes.ts";
+import { Slab } from "../storage/slab.ts";
+import { compareKeys, POOL_BYTES } from "./bytes.ts";
 import { Families } from "./families.ts";
 import { type Context, closedError, numberedPath, publicError } from "./files.ts";
 import { type Manifest, writeManifest } from "./manifest.ts";
@@ -30,7 +31,7 @@ export class Tree {
   /** Notified when the view changes, a task ends, a snapshot is released or the tree fails. */
   readonly changes: Signal = new Signal();
   /** For results, and for searches that do not wait. */
-  readonly pool: Pool = new Pool();
+  readonly pool: Slab = new Slab(POOL_BYTES);
   readonly blockReader: BlockReader = new BlockReader();
   /** Invariant: each memtable continues the sequence numbers of the next older one, and the oldest those of `manifest`. */
   view: View;

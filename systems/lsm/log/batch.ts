@@ -13,7 +13,8 @@ import { checkFields, invalid } from "../../storage/arguments.ts";
 import type { Change } from "../../../checkers/storage/record.ts";
 import { bytesOfArray } from "../../kit/byte-string.ts";
 import { getU32, setU32 } from "../../kit/bytes.ts";
-import { Growing, Pool } from "../bytes.ts";
+import { Slab } from "../../storage/slab.ts";
+import { Growing, POOL_BYTES } from "../bytes.ts";
 import { DELETE, DELETE_RANGE, MERGE, PUT } from "../entry.ts";
 import type { Families } from "../families.ts";
 import type { Checksum } from "../files.ts";
@@ -44,7 +45,7 @@ export function valueEndOf(bytes: Uint8Array, at: number): number {
 
 export class BatchEncoder {
   readonly #families: Families;
-  readonly #pool = new Pool();
+  readonly #pool = new Slab(POOL_BYTES);
   #buffer = new Growing();
 
   constructor(families: Families) {

@@ -6,7 +6,8 @@
  *
  * Blocks are short, so they have no restart points. They are decoded only after their checksum has been verified.
  */
-import { copyRange, type Growing, NO_BYTES } from "../bytes.ts";
+import { copyRange } from "../../storage/slab.ts";
+import { type Growing, NO_BYTES } from "../bytes.ts";
 
 const ENTRY_HEADER_MAX = 20;
 
