@@ -1,5 +1,6 @@
 /** A minimal Redis client (RESP2) that sends each command once, on a connection of its own. */
 import * as net from "node:net";
+import { commandOf, plainLeaves, respAt } from "../../../run/traffic/resp.ts";
 
 export type Reply = string | number | null | readonly Reply[];
 
@@ -10,20 +11,20 @@ export class Refused extends Error {}
 export function command(host: string, port: number, words: readonly string[], timeoutUs: number): Promise<Reply> {
   return new Promise((resolve, reject) => {
     let isSent = false;
-    let received = "";
-    const socket = net.connect({ host, port }).setEncoding("latin1");
+    let received = Buffer.alloc(0);
+    const socket = net.connect({ host, port });
     const fail = (reason: string): void => reject(isSent ? new Error(reason) : new Refused(reason));
     const timer = setTimeout(() => socket.destroy(new Error("no answer in time")), timeoutUs / 1000);
     socket.on("connect", () => {
       isSent = true;
-      socket.write(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`, "latin1");
+      socket.write(commandOf(words, "latin1"), "latin1");
     });
-    socket.on("data", (text: string) => {
-      received += text;
-      const parsed = parseReply(received, 0);
-      if (parsed === null) return;
-      if (received.startsWith("-")) reject(new Refused(String(parsed.reply)));
-      else resolve(parsed.reply);
+    socket.on("data", (bytes: Buffer) => {
+      received = Buffer.concat([received, bytes]);
+      const parsed = respAt(received, 0, plainLeaves("latin1"));
+      if (parsed === undefined) return;
+      if (received.toString("latin1", 0, 1) === "-") reject(new Refused(String(parsed.value)));
+      else resolve(parsed.value);
       socket.resetAndDestroy();
     });
     socket.on("error", ({ message }) => fail(message));
@@ -32,25 +33,4 @@ export function command(host: string, port: number, words: readonly string[], ti
       fail("the connection was closed");
     });
   });
-}
-
-/** Null if the reply is incomplete. */
-function parseReply(text: string, start: number): { readonly reply: Reply; readonly end: number } | null {
-  const lineEnd = text.indexOf("\r\n", start);
-  if (lineEnd === -1) return null;
-  const [type, line] = [text[start], text.slice(start + 1, lineEnd)];
-  let end = lineEnd + 2;
-  if (type !== "$" && type !== "*") return { reply: type === ":" ? Number(line) : line, end };
-  const length = Number(line);
-  if (length < 0) return { reply: null, end };
-  if (type === "$")
-    return text.length < end + length + 2 ? null : { reply: text.slice(end, end + length), end: end + length + 2 };
-  const items: Reply[] = [];
-  while (items.length < length) {
-    const item = parseReply(text, end);
-    if (item === null) return null;
-    items.push(item.reply);
-    ({ end } = item);
-  }
-  return { reply: items, end };
 }

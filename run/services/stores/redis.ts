@@ -2,7 +2,8 @@
 import type { PlainJson } from "../../../checkers/history.ts";
 import type { Collection, Row } from "../../../checkers/states/state.ts";
 import type { Node } from "../layout.ts";
-import { commandOf, redisAnswerAt } from "../redis-query.ts";
+import { commandOf } from "../../traffic/resp.ts";
+import { redisAnswerAt } from "../redis-query.ts";
 import { Line } from "./line.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "./store.ts";
 
