@@ -1,43 +1,24 @@
 /** As much of HTTP/1.1 as the clients, the functions and the tap need. Bodies are ASCII. */
 import type { HttpRequest, HttpResponse } from "../../checkers/gateway/record.ts";
+import { bodyOf, headOf } from "../../run/traffic/http-message.ts";
 import type { Address, Connection, Host } from "../../sim/host.ts";
-import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
+import { arrayOfBytes } from "../../systems/kit/byte-string.ts";
 
 type Headers = HttpRequest["headers"];
 type Message = { readonly start: readonly string[]; readonly headers: Headers; readonly body: string };
 type Reader = (bytes: Uint8Array) => void;
 
-/** Returns the body and where it ends, or null while it is incomplete. */
-function bodyAt(text: string, start: number, headers: Headers): readonly [body: string, end: number] | null {
-  if (headers["transfer-encoding"] !== "chunked") {
-    const end = start + Number(headers["content-length"] ?? 0);
-    return end > text.length ? null : [text.slice(start, end), end];
-  }
-  for (let at = start, body = ""; ; ) {
-    const from = text.indexOf("\r\n", at) + 2;
-    const length = Number.parseInt(text.slice(at, from), 16);
-    if (from < at + 2 || from + length + 2 > text.length) return null;
-    body += text.slice(from, from + length);
-    at = from + length + 2;
-    if (length === 0) return [body, at];
-  }
-}
-
 function readMessages(onMessage: (message: Message) => void): Reader {
-  let text = "";
+  let pending = Buffer.alloc(0);
   return (bytes) => {
-    text += bytesOfArray(bytes);
-    for (let end = text.indexOf("\r\n\r\n"); end >= 0; end = text.indexOf("\r\n\r\n")) {
-      const [first, ...lines] = text.slice(0, end).split("\r\n");
-      const headers: { [name: string]: string } = {};
-      for (const line of lines) {
-        const colon = line.indexOf(":");
-        headers[line.slice(0, colon).toLowerCase()] = line.slice(colon + 1).trim();
-      }
-      const body = bodyAt(text, end + 4, headers);
-      if (body === null) return;
-      text = text.slice(body[1]);
-      onMessage({ start: first!.split(" "), headers, body: body[0] });
+    pending = Buffer.concat([pending, bytes]);
+    for (let head = headOf(pending); head !== undefined; head = headOf(pending)) {
+      const headers = Object.fromEntries(head.headers);
+      const length = headers["transfer-encoding"] === "chunked" ? null : Number(headers["content-length"] ?? 0);
+      const body = bodyOf(pending, head.end, length);
+      if (body === undefined) return;
+      pending = pending.subarray(body.end);
+      onMessage({ start: head.first.split(" "), headers, body: body.bytes.toString("latin1") });
     }
   };
 }

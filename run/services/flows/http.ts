@@ -1,6 +1,6 @@
 /** An HTTP/1.1 client on a simulated host, with one connection for each request. */
 import type { Address, Connection, Host } from "../../../sim/host.ts";
-import { bodyOf } from "../../traffic/http.ts";
+import { bodyOf, headOf } from "../../traffic/http-message.ts";
 
 export type HttpRequest = {
   readonly method: string;
@@ -80,23 +80,19 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
 
 /** Undefined while it is incomplete, and a reason if it is malformed. `hasEnded`: no more bytes follow. */
 export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean): Answered | string | undefined {
-  const end = bytes.indexOf("\r\n\r\n");
-  if (end < 0) return undefined;
-  const [first = "", ...lines] = bytes.toString("latin1", 0, end).split("\r\n");
+  const head = headOf(bytes);
+  if (head === undefined) return undefined;
+  const { first, headers, end } = head;
   const status = Number(/^HTTP\/1\.[01] (\d{3})\b/.exec(first)?.[1]);
   if (Number.isNaN(status)) return "the response is not HTTP";
-  if (status < 200 && status !== 101) return parseResponse(bytes.subarray(end + 4), method, hasEnded);
-  const headers = lines.map((line) => {
-    const colon = line.indexOf(":");
-    return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()] as const;
-  });
+  if (status < 200 && status !== 101) return parseResponse(bytes.subarray(end), method, hasEnded);
   if (method === "HEAD" || [101, 204, 304].includes(status)) return { status, headers, text: "" };
   const fields = new Map(headers);
   const isChunked = /chunked/i.test(fields.get("transfer-encoding") ?? "");
   if (!isChunked && !fields.has("content-length"))
-    return hasEnded ? { status, headers, text: bytes.toString("utf8", end + 4) } : undefined;
+    return hasEnded ? { status, headers, text: bytes.toString("utf8", end) } : undefined;
   try {
-    const body = bodyOf(bytes, end + 4, isChunked ? null : Number(fields.get("content-length")));
+    const body = bodyOf(bytes, end, isChunked ? null : Number(fields.get("content-length")));
     return body && { status, headers, text: body.bytes.toString() };
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;

@@ -1,7 +1,7 @@
 /** HTTP/1.1 on the side of the outside host. */
 import { createHash } from "node:crypto";
 import { STATUS_CODES } from "node:http";
-import { bodyOf as framed } from "../../traffic/http.ts";
+import { bodyOf as framed, headOf } from "../../traffic/http-message.ts";
 import { readable } from "../../traffic/reader.ts";
 import { bodyOf, fieldsOf, type OutsideRequest, type OutsideResponse } from "./call.ts";
 
@@ -20,21 +20,19 @@ const FRAMING = /^(?:content-length|transfer-encoding|content-encoding|connectio
 export function parseRequest(bytes: Buffer): Parsed {
   if (bytes.length > REQUEST_BYTES_MAX) return { refused: "a request of more than 32 MiB" };
   if (!/^[A-Z]*(?: |$)/.test(bytes.toString("latin1", 0, 8))) return { refused: "a protocol other than HTTP" };
-  const end = bytes.indexOf("\r\n\r\n");
-  if (end < 0) return bytes.length > HEAD_BYTES_MAX ? { refused: "headers of more than 64 KiB" } : "incomplete";
-  const [first, ...lines] = bytes.toString("latin1", 0, end).split("\r\n");
+  const head = headOf(bytes);
+  if (head === undefined)
+    return bytes.length > HEAD_BYTES_MAX ? { refused: "headers of more than 64 KiB" } : "incomplete";
+  const { first, end } = head;
   if (first === "PRI * HTTP/2.0") return { refused: "HTTP/2 or gRPC" };
-  const [, method, path, query = ""] = /^([A-Z]+) (\/[^?\s]*)(?:\?(\S*))? HTTP\/1\.[01]$/.exec(first!) ?? [];
+  const [, method, path, query = ""] = /^([A-Z]+) (\/[^?\s]*)(?:\?(\S*))? HTTP\/1\.[01]$/.exec(first) ?? [];
   if (method === undefined)
-    return { refused: /^CONNECT |^\S+ http/.test(first!) ? "a request to a proxy" : "a protocol other than HTTP" };
-  const headers: OutsideRequest["headers"] = Object.fromEntries(
-    lines.map((line) => [line.split(":", 1)[0]!.toLowerCase(), line.replace(/^[^:]*:?/, "").trim()]),
-  );
+    return { refused: /^CONNECT |^\S+ http/.test(first) ? "a request to a proxy" : "a protocol other than HTTP" };
+  const headers: OutsideRequest["headers"] = Object.fromEntries(head.headers);
   if (/websocket/i.test(headers["upgrade"] ?? "")) return { refused: "WebSocket" };
-  const body = bodyAt(bytes, end + 4, headers);
+  const body = bodyAt(bytes, end, headers);
   if (body === null) return { refused: "a request whose length is invalid" };
-  if (body === undefined)
-    return headers["expect"] !== undefined && bytes.length === end + 4 ? "continue" : "incomplete";
+  if (body === undefined) return headers["expect"] !== undefined && bytes.length === end ? "continue" : "incomplete";
   const host = (headers["host"] ?? "").toLowerCase().replace(/:\d+$/, "");
   const content = bodyOf(textOf(body.bytes), headers["content-type"]);
   return { request: { method, host, path: path!, query: fieldsOf(query), headers, body: content }, length: body.end };
