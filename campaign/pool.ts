@@ -6,7 +6,7 @@
  */
 import { episodeNumber } from "../run/episodes.ts";
 import type { ChildProcess } from "node:child_process";
-import { residentBytes } from "../runtime/spawn.ts";
+import { isHeapFull, residentBytes } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { startRunner } from "./runner-process.ts";
@@ -214,8 +214,7 @@ export class Pool {
     this.#waiting.unshift(...later);
     runner.sent.length = 0;
     if (present !== undefined) {
-      const isAbort = runner.process.signalCode === "SIGABRT" || runner.process.exitCode === 134;
-      const reason = runner.killing ?? (isAbort ? "killed: memory" : "killed: crash");
+      const reason = runner.killing ?? (isHeapFull(runner.process) ? "killed: memory" : "killed: crash");
       this.#options.onResult(present, { type: "killed", id: present.id, reason });
     }
     if (!this.#isClosing && this.#waiting.length > 0) this.#feed(this.#spawn());

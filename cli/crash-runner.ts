@@ -2,7 +2,7 @@
 import type { CrashReport } from "../run/crash/report.ts";
 import { formatDuration } from "../runtime/duration.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { processorMs, spawnRunner } from "../runtime/spawn.ts";
+import { isHeapFull, processorMs, spawnRunner } from "../runtime/spawn.ts";
 import type { CrashJob, CrashMessage, StuckBoot } from "./crash/messages.ts";
 
 export type Supervision = {
@@ -53,9 +53,7 @@ function attempt(job: CrashJob, { timeoutMs, onProgress }: Supervision): Promise
       else reject(message.isUsage ? new UsageError(message.message) : new Error(message.message));
     });
     child.on("error", reject).on("close", (code, signal) => {
-      // V8 aborts when its heap is full.
-      if (boot > 0 && (signal === "SIGABRT" || signal === "SIGTRAP"))
-        resolve({ boot, reason: `it needs more than ${HEAP_MB} MiB of memory` });
+      if (boot > 0 && isHeapFull(child)) resolve({ boot, reason: `it needs more than ${HEAP_MB} MiB of memory` });
       else reject(new Error(`the process of the crash check ended with ${signal ?? `exit code ${code}`}`));
     });
     child.send(job, () => {});

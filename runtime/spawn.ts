@@ -53,6 +53,11 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
   });
 }
 
+/** Whether a runner has ended because its heap was full, in which case V8 aborts the process. */
+export function isHeapFull({ exitCode, signalCode }: ChildProcess): boolean {
+  return signalCode === "SIGABRT" || signalCode === "SIGTRAP" || exitCode === 134;
+}
+
 /** For a process that simulates, next to others on all cores. */
 export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly string[] {
   const { heapMbMax, execPath, isLongLived = false } = options;

@@ -4,7 +4,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
-import { processorMs, residentBytes, spawnRunner } from "../../runtime/spawn.ts";
+import { isHeapFull, processorMs, residentBytes, spawnRunner } from "../../runtime/spawn.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { FromRunner, Outcome, Request } from "./protocol.ts";
 import { SWITCH_VARIABLE, type SwitchOptions } from "./switch.ts";
@@ -101,7 +101,7 @@ export class Subject {
         resolve(message);
       };
       const onExit = (code: number | null, killer: string | null): void => {
-        if (killer === "SIGABRT" || code === 134) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
+        if (isHeapFull(child)) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
         else end("error", `the process ended with ${killer ?? `exit code ${code}`}`);
       };
       const watch = setInterval(() => {
