@@ -1,8 +1,10 @@
+import { availableParallelism } from "node:os";
 import { defineConfig, type ViteUserConfig } from "vitest/config";
 import { runsGuests } from "./runtime/guests/majors.ts";
 import { SOURCE_FOLDERS } from "./runtime/layers.ts";
 import { engineFlags } from "./runtime/spawn.ts";
 import { DECLARATIONS } from "./systems/declarations.ts";
+import { SlowestFirst } from "./tests/setup/sequencer.ts";
 
 const HEAP_MB = 4_096;
 
@@ -34,19 +36,42 @@ const sharing = [
   "{run,tla}/*.test.ts",
   "{campaign/*,cli/report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
   "{campaign,cli/report}/!(catalog).test.ts",
-  "tests/neutrality.test.ts",
+  "tests/{neutrality,senders,text-order}.test.ts",
+  "cli/{arguments,mutate-arguments,flows/recorded,report/dashboard/series,targets/etcd/{adapted,waiters}}.test.ts",
+  "cli/{try/{environment,found,migrations,project-files,secrets},vitest/{failure-text,flags}}.test.ts",
+  "run/{fast-check/parts,services/{mysql-query,queries,look/discovery/{complaints,fit,routes},outside/responses}}.test.ts",
+  "runtime/{caller,histogram/histogram,imports-lexer,mongodb/wire,text-file}.test.ts",
+  "runtime/guests/{addresses,packages/typeorm-globs,servers/{mysql/statement,postgres/rewrite}}.test.ts",
+  "tests/{compatibility/stored-libraries,engines/lost-files,lint/long-files,mysql/model,serve/arguments}.test.ts",
 ];
+
+/** Parts of a regular expression: the repository, and a file that is neither a test nor a fixture. */
+const root = import.meta.dirname.replaceAll("\\", "/").replace(/[^\w/]/g, "\\$&");
+const source = String.raw`.*(?<!\.test|\.fixture)\.(ts|mjs)$`;
+
+/**
+ * Node imports the sources itself, and vitest only tests and fixtures. Its module runner transforms each file slowly,
+ * and turns each use of an imported name into the call of a getter.
+ */
+const native = {
+  setupFiles: ["tests/setup/native.ts"],
+  server: {
+    deps: { external: [new RegExp(`^${root}/(${SOURCE_FOLDERS.join("|")})/${source}`), /\/strip-types\.mjs$/] },
+  },
+};
 
 const config: ViteUserConfig = defineConfig({
   test: {
     pool: "forks",
     maxWorkers: "100%",
+    sequence: { sequencer: SlowestFirst },
     globalSetup: ["tests/public-data.ts"],
     projects: [
       {
         extends: true,
         test: {
           name: "shared",
+          ...native,
           include: sharing,
           exclude: [foreign, long, ...guests],
           testTimeout: 60_000,
@@ -58,6 +83,7 @@ const config: ViteUserConfig = defineConfig({
         extends: true,
         test: {
           name: "isolated",
+          ...native,
           include: [`${folders}/**/*.test.ts`],
           exclude: [foreign, long, ...sharing, ...guests],
           testTimeout: 120_000,
@@ -70,6 +96,9 @@ const config: ViteUserConfig = defineConfig({
           include: [`${folders}/${long}`],
           exclude: [foreign, ...guests],
           globalSetup: ["tests/cli/compiled.ts"],
+          // Many of these wait for servers, timers or the registry, and a further worker uses that time.
+          maxWorkers: availableParallelism() + 1,
+          sequence: { groupOrder: 1 },
           testTimeout: 300_000,
           // Hooks remove copies of the sources and installed packages, which takes long on a busy disk.
           hookTimeout: 300_000,

@@ -84,7 +84,8 @@ describe("without /proc", () => {
     ["another copy of the module", () => {}],
   ])("a holder excludes %s", async (_other, become) => {
     vi.resetModules();
-    const other = await import("./lock.ts");
+    const other = await import("./lock.ts?copy");
+    expect(other.lock).not.toBe(lock);
     hideProc();
     const { release } = lock(directory, []);
     become();

@@ -57,14 +57,16 @@ test("a key or row past the limit is refused, and a lookup of such a key finds n
     }
   }));
 
-test("front ends draw different values from a sequence", () =>
-  withSql(async ({ sql, host, db }) => {
-    const other = sqlEngine(host, db, { parse: await loadParser() }).connect();
+test("front ends draw different values from a sequence", async () => {
+  const parse = await loadParser();
+  await withSql(async ({ sql, host, db }) => {
+    const other = sqlEngine(host, db, { parse }).connect();
     await sql("CREATE TABLE t (id serial)");
     const insert = "INSERT INTO t SELECT FROM generate_series(1, 70)";
     await Promise.all([sql(insert), other.query(insert)]);
     expect(await sql("SELECT count(DISTINCT id) FROM t")).toEqual([["140"]]);
-  }));
+  });
+});
 
 test("a snapshot does not use a newer index, and cannot insert a key that it still sees", () =>
   withSql(async ({ sql, connect }) => {

@@ -3,10 +3,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, commandsOf, pageNames, readPage, repository } from "../docs/pages.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
 const project = Project.create();
-beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()}`).then(() => {}), 600_000);
+beforeAll(() => project.addSeedbed(), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** A directory with the files of a page, in which its paths lead to the samples and specifications of the package. */

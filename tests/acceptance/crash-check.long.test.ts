@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
 /** Checks every package of the table, not only two. */
 const IS_FULL = process.env["SEEDBED_CRASH_PACKAGES"] === "all";
@@ -14,7 +14,7 @@ const project = Project.create();
 const blocks = blocksOf(readPage("docs/crash-check.md"));
 
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} ${tarball()} ${PACKAGES}`);
+  await project.addSeedbed(PACKAGES);
   for (const { info, text } of blocks) if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
   fs.cpSync(path.join(import.meta.dirname, "crash-packages"), project.at("packages").folder, { recursive: true });
   const synced = project.read("save.js").replace("  console.log", '  fs.fsyncSync(fs.openSync(".", "r"));\n$&');

@@ -59,6 +59,17 @@ export class Project {
     return project;
   }
 
+  /** Copies the one installation of the tarball that test files share, with its package.json, and adds `packages`. */
+  async addSeedbed(packages?: string): Promise<void> {
+    const shared = path.join(path.dirname(tarball()), "installed");
+    fs.mkdirSync(shared, { recursive: true });
+    // The tarball is copied too, so that the lock file's relative path to it holds in every project.
+    const install = `cp ${tarball()} . && echo {} > package.json && ${NPM_INSTALL} ./seedbed.tgz && touch ../complete`;
+    await this.expect(`cd ${shared} && flock . sh -c '[ -e ../complete ] || { ${install}; }'`);
+    await this.expect(`cp -a ${shared}/. .`);
+    if (packages !== undefined) await this.expect(`${NPM_INSTALL} ${packages}`);
+  }
+
   /** A directory inside this project. */
   at(name: string): Project {
     return new Project(path.join(this.folder, name), this.#env);

@@ -5,10 +5,10 @@ import { connect, createServer } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { freePort } from "../ports.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
 const project = Project.create();
-beforeAll(() => project.expect(`${NPM_INSTALL} ${tarball()}`).then(() => {}), 600_000);
+beforeAll(() => project.addSeedbed(), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 const PATIENCE = { timeout: 60_000, interval: 50 };

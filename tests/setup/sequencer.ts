@@ -1,0 +1,41 @@
+/** A fresh clone has no record of durations, and a slow file that starts last would leave the other workers idle. */
+import * as path from "node:path";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+
+/** The long tests that take over a minute. Those that mostly wait are spread among those that compute. */
+const SLOWEST: readonly string[] = [
+  "tests/acceptance/vitest",
+  "scenarios/guests/packages",
+  "tests/cli/queue",
+  "tests/acceptance/layouts",
+  "tests/guests/drivers",
+  "tests/live/live",
+  "tests/acceptance/package",
+  "tests/acceptance/guides",
+  "tests/supervisor/serve",
+  "tests/acceptance/commands",
+  "tests/acceptance/episodes",
+  "tests/live/targets",
+  "tests/guests/try",
+  "tests/acceptance/lost-update",
+  "campaign/bugs/directed",
+  "tla/specs/specs",
+  "tests/guests/packages",
+  "tests/neutrality",
+  "tests/acceptance/published",
+  "tests/etcd/coverage",
+  "tests/acceptance/advice",
+  "tests/guests/migrations",
+  "tests/corpus",
+  "tla/examples",
+].map((name) => `${name}.long.test.ts`);
+
+export class SlowestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rankOf = ({ moduleId }: TestSpecification): number => {
+      const rank = SLOWEST.indexOf(path.posix.relative(this.ctx.config.root, moduleId));
+      return rank < 0 ? SLOWEST.length : rank;
+    };
+    return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
+  }
+}

@@ -1,0 +1,25 @@
+// Lets a Node that cannot import TypeScript do so, with the type stripper of later versions. Lines and columns stay as
+// they are, so stack traces need no source maps.
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { register } from "node:module";
+import { isMainThread } from "node:worker_threads";
+
+const CACHE = new URL("../../node_modules/.cache/stripped/", import.meta.url);
+
+// Node imports this file again in the thread of its loader.
+if (isMainThread && !process.features.typescript) register(import.meta.url);
+
+export async function load(url, context, nextLoad) {
+  if (!url.startsWith("file:") || !new URL(url).pathname.endsWith(".ts")) return nextLoad(url, context);
+  const source = fs.readFileSync(new URL(url), "utf8");
+  const cached = new URL(createHash("sha1").update(source).digest("hex"), CACHE);
+  if (!fs.existsSync(cached)) {
+    const { transformSync } = await import("@swc/wasm-typescript");
+    const draft = new URL(`${cached}.${process.pid}`);
+    fs.mkdirSync(CACHE, { recursive: true });
+    fs.writeFileSync(draft, transformSync(source, { mode: "strip-only", filename: url }).code);
+    fs.renameSync(draft, cached);
+  }
+  return { format: "module", source: fs.readFileSync(cached), shortCircuit: true };
+}
