@@ -53,9 +53,13 @@ export function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
   });
 }
 
-/** A stalled operation is left to `repair`, which abandons it in the end. Resuming it for ever would prevent that. */
+/**
+ * An operation that stalls, or that a database does not answer, is left to `repair`, which abandons it in the end.
+ * Resuming it for ever would prevent that.
+ */
 function leaveStalled(error: unknown): readonly mysql.Report[] {
   if (error instanceof mysql.ManagerError && error.code === "stalled") return [];
+  if (error instanceof mysql.ServerError && error.server !== STORE) return [];
   throw error;
 }
 
