@@ -66,6 +66,11 @@ test("each check finds its bug behind the login, once, and none in the twin", as
   expect(held).toMatchObject({ verdict: "held", scenarios: [{ corpusRuns: 1, episodes: { findings: [], gaps: [] } }] });
 }, 900_000);
 
+test("a limit that only requests with different values exceed is found", async () => {
+  const output = await service("quota", true).expect(TRY, 1);
+  expect(acceptedBy(output)).toEqual(["as-if-serial: duplicate rows in tags"]);
+}, 600_000);
+
 test("files are data too, and findings can be accepted", async () => {
   const folder = service("notes");
   const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));

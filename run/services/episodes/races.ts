@@ -62,11 +62,19 @@ export async function race(context: Context, partner: Partner): Promise<void> {
 
 function isWorthIt({ bench, solo }: Context, { index, hasOtherValues }: Partner): boolean {
   const [own, other] = [bench.profile, bench.profiles[index]!];
-  if (own === other) return !hasOtherValues || solo.change.changed.some(({ removed }) => removed.length > 0);
+  if (own === other) return !hasOtherValues || mayMeetOtherValues(solo);
   if (other.status === null || other.isHarmful) return false;
   if (other.change.changed.length > 0) return affects(own, other) || affects(other, own);
   // A read can only fail on a state between two writes.
   return affects(own, other) && messagesOf(solo).filter(({ text }) => mayWrite(text)).length > 1;
+}
+
+/** A request with other values uses the same data if A changes rows, or reads a table that it adds to, as for a limit. */
+function mayMeetOtherValues(solo: Context["solo"]): boolean {
+  const reads = messagesOf(solo).filter(({ text }) => !mayWrite(text));
+  return solo.change.changed.some(
+    ({ collection, removed }) => removed.length > 0 || reads.some(({ text }) => mentions(text, collection)),
+  );
 }
 
 /**
