@@ -76,3 +76,15 @@ test("to publish outside an event of the host is an error", async () => {
     },
   );
 });
+
+test("observe also takes the record itself", async () => {
+  const seen: unknown[] = [];
+  await simulate(
+    (host) => host.observe("tick", { n: 1 } as never),
+    async (control) => {
+      control.world.onObservation("tick", (_host, _incarnation, data) => void seen.push(data));
+      await control.run(1_000_000);
+    },
+  );
+  expect(seen).toEqual([{ n: 1 }]);
+});

@@ -468,7 +468,8 @@ export class World implements Kernel {
 
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
     const topic = this.topic(kind);
-    if (topic.isHeard) this.publish(incarnation, topic, data());
+    // A caller without types may pass the record itself, which must not fail only in the runs where someone listens.
+    if (topic.isHeard) this.publish(incarnation, topic, typeof data === "function" ? data() : data);
     else if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
   }
 

@@ -128,7 +128,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
       if (onLog !== undefined && life.isAlive) log("info", message, details?.());
     },
     observe: (kind, data) => {
-      if (life.isAlive) onObserve?.(kind, data());
+      if (life.isAlive) onObserve?.(kind, typeof data === "function" ? data() : data);
     },
     channel: (kind) => ({
       hasSubscribers: onObserve !== undefined,

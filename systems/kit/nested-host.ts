@@ -102,7 +102,11 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
       if (life.isAlive) parent.log(`${label}: ${message}`, details);
     },
     observe: (kind, data) => {
-      if (life.isAlive) parent.observe(`nested/${kind}`, (): Nested<unknown> => ({ label, incarnation, data: data() }));
+      if (life.isAlive)
+        parent.observe(
+          `nested/${kind}`,
+          (): Nested<unknown> => ({ label, incarnation, data: typeof data === "function" ? data() : data }),
+        );
     },
     channel: (kind) => new NestedChannel(life, parent.channel(`nested/${kind}`), label, incarnation),
     mark: (mark) => {
