@@ -12,7 +12,7 @@ import * as path from "node:path";
 import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { stage } from "../package/pack.ts";
-import { row } from "./measure.ts";
+import { headline, row } from "./measure.ts";
 
 export const OWN_CHECKOUT: string = path.resolve(import.meta.dirname, "../..");
 
@@ -68,7 +68,7 @@ function first({ sides, folder, seeds }: Bench): void {
     sides.forEach(({ main }, i) => {
       sums[i]! += timeOf([process.execPath, main, "run", "txn", "--seed", `${seed}`], folder).processor;
     });
-  compare(`first run of txn, mean of ${seeds} seeds`, "processor s", sums, (sum) => sum / seeds);
+  compare(`first run of txn, mean of ${seeds} seeds`, "processor s", sums, (sum) => sum / seeds, headline);
 }
 
 function timed({ sides, folder, seconds }: Bench): void {
@@ -79,7 +79,8 @@ function timed({ sides, folder, seconds }: Bench): void {
     for (const what of ["operations", "faults"] as const) {
       const name = what === "faults" ? "effective faults" : "completed operations";
       compare(`  ${name}`, "in all", done, (each) => each[what]);
-      compare(`  ${name}`, "per processor s", done, (each) => each[what] / each.processor);
+      const print = what === "operations" ? headline : row;
+      compare(`  ${name} of \`${glob}\``, "per processor s", done, (each) => each[what] / each.processor, print);
     }
   }
 }
@@ -103,14 +104,25 @@ function start({ sides, folder }: Bench): void {
     timeOf(["npm", "run", "seedbed", "--", "--version"], checkout);
     return timeOf(["npm", "start", "--", "--out", fs.mkdtempSync(path.join(folder, "store-"))], checkout);
   });
-  compare("npm start", "s", times, ({ wall }) => wall);
+  compare("npm start", "s", times, ({ wall }) => wall, headline);
   compare("npm start", "processor s", times, ({ processor }) => processor);
 }
 
-function compare<T>(name: string, unit: string, results: readonly T[], figureOf: (result: T) => number): void {
+function compare<T>(
+  name: string,
+  unit: string,
+  results: readonly T[],
+  figureOf: (result: T) => number,
+  print = row,
+): void {
   const [ours, theirs] = results.map(figureOf) as [number, number?];
-  const shown = (value: number): string => (Number.isInteger(value) ? `${value}` : value.toFixed(2));
-  row(name, shown(ours), theirs === undefined ? unit : `${unit}: ${(ours / theirs).toFixed(2)} times ${shown(theirs)}`);
+  const shown = (value: number): string =>
+    Number.isInteger(value) || value > 20 ? value.toFixed(0) : value.toFixed(2);
+  print(
+    name,
+    shown(ours),
+    theirs === undefined ? unit : `${unit}: ${(ours / theirs).toFixed(2)} times ${shown(theirs)}`,
+  );
 }
 
 function campaign({ main }: Side, words: readonly string[], folder: string) {

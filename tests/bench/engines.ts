@@ -10,6 +10,7 @@ import { buildSync } from "esbuild";
 import { install } from "../guests/install.fixture.ts";
 import { CONTENDERS } from "./engines/contenders.ts";
 import type { Figures } from "./engines/worker.ts";
+import { headline } from "./measure.ts";
 
 const FOLDER = path.join(import.meta.dirname, "engines");
 const TIMED = ["fill", "overwrite", "cached get", "uncached get", "scan", "reopen"];
@@ -60,4 +61,11 @@ export async function benchEngines(): Promise<void> {
   row("p99 of a batch, ms", ({ batchP99Us }) => batchP99Us / 1_000);
   row("size on disk, MB", ({ diskBytes }) => diskBytes / 1e6);
   row("peak resident memory, MB", ({ residentBytesMax }) => residentBytesMax / 1e6);
+  const peer = results.get("classic-level");
+  if (peer === undefined || !results.has("lsm") || !results.has("blink")) return;
+  for (const name of ["fill", "cached get", "uncached get", "scan"]) {
+    const theirs = peer.costs[name]!.cpu;
+    const [lsm, blink] = ["lsm", "blink"].map((own) => (results.get(own)!.costs[name]!.cpu / theirs).toFixed(2));
+    headline(name, `LSM ${lsm}, B-link ${blink}`, `classic-level ${theirs.toFixed(1)} us`);
+  }
 }

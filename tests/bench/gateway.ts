@@ -10,7 +10,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { lastingPort, Servers, until } from "../etcd/servers.ts";
 import { repository, stage } from "../package/pack.ts";
-import { median, row } from "./measure.ts";
+import { headline, median, row } from "./measure.ts";
 
 const STREAMS = 32;
 const ROUNDS = 5;
@@ -98,7 +98,7 @@ async function compare(gateway: Side, proxy: Side, calls: () => number): Promise
     const ratios = pairs[place]!.map(([ours, theirs]) => ours / theirs);
     const [ours, theirs] = [0, 1].map((side) => median(pairs[place]!.map((pair) => pair[side]!)).toFixed(0));
     const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-    row(
+    headline(
       `${type}, ${mode}: processor time`,
       `${median(ratios).toFixed(2)} times`,
       `${ours} us, proxy ${theirs} us; rounds ${range}`,

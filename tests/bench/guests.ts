@@ -8,7 +8,7 @@ import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { repository } from "../docs/pages.ts";
 import { install } from "../guests/install.fixture.ts";
-import { median, row, secondsOf } from "./measure.ts";
+import { headline, median, row, secondsOf } from "./measure.ts";
 
 const FOLDER = path.join(repository, "tests/guests");
 const BOOTS = 1_000;
@@ -93,9 +93,9 @@ async function measureRuns(
       }),
     );
   const warm = (values: number[]): number => median(values.slice(warmUps));
-  row(
-    `${name}: a run with 10 virtual s of faults`,
+  headline(
+    `${name}: a run`,
     `${warm(seconds).toFixed(2)} s`,
-    `median of ${runs}; ${warm(operations)} operations ok, ${(warm(virtualUs) / 1e6).toFixed(0)} virtual s in all`,
+    `${warm(operations)} operations in ${(warm(virtualUs) / 1e6).toFixed(0)} virtual s`,
   );
 }

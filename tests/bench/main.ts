@@ -1,6 +1,7 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
- * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit.
+ * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit. `--write` puts the
+ * headline figures into docs/benchmarks.md.
  */
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";
@@ -12,11 +13,12 @@ import { benchEngines } from "./engines.ts";
 import { benchGateway } from "./gateway.ts";
 import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
-import { machineName } from "./measure.ts";
+import { headlines, machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
 import { benchDependencies } from "./dependencies.ts";
 import { benchMongodb } from "./mongodb.ts";
 import { benchMysql } from "./mysql.ts";
+import { writeTable } from "./page.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
@@ -26,7 +28,10 @@ import { benchTransactions } from "./transactions.ts";
 import { benchTry } from "./try.ts";
 import { benchWorld } from "./world.ts";
 
-const { values, positionals: wanted } = parseArgs({ options: { against: { type: "string" } }, allowPositionals: true });
+const { values, positionals: wanted } = parseArgs({
+  options: { against: { type: "string" }, write: { type: "boolean" } },
+  allowPositionals: true,
+});
 
 const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["scheduler", benchScheduler],
@@ -58,6 +63,9 @@ if (unknown.length > 0) {
 } else if (values.against !== undefined && !["campaign", "kv"].includes(wanted.join())) {
   process.stderr.write("bench: --against needs one part, campaign or kv: npm run bench -- kv --against <checkout>\n");
   process.exitCode = 64;
+} else if (values.against !== undefined && values.write) {
+  process.stderr.write("bench: --write records the figures of this checkout alone, so it excludes --against\n");
+  process.exitCode = 64;
 } else {
   process.stdout.write(`${machineName()}\n`);
   for (const [name, part] of PARTS) {
@@ -68,6 +76,8 @@ if (unknown.length > 0) {
       process.stderr.write(`bench: ${error.message}\n`);
       process.exitCode = 64;
     });
+    const figures = headlines.splice(0);
+    if (values.write) writeTable(name, figures);
   }
 }
 

@@ -40,3 +40,14 @@ export function short(value: number): string {
 export function row(name: string, value: string, note = ""): void {
   process.stdout.write(`  ${name.padEnd(52)} ${value.padStart(14)}  ${note}\n`);
 }
+
+export type Headline = readonly [name: string, value: string, note: string];
+
+/** Since `main.ts` last took them. */
+export const headlines: Headline[] = [];
+
+/** A row that `--write` also puts into docs/benchmarks.md. */
+export function headline(name: string, value: string, note = ""): void {
+  row(name, value, note);
+  headlines.push([name, value, note]);
+}

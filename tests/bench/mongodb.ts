@@ -6,7 +6,7 @@ import { application } from "../../run/services/application.ts";
 import { installedMongodb } from "../../runtime/guests/servers/mongodb/program.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { install } from "../guests/install.fixture.ts";
-import { median, row } from "./measure.ts";
+import { headline, median, row } from "./measure.ts";
 
 const RUNS = 24;
 /** The first runs compile, and start mongod. */
@@ -39,10 +39,10 @@ export async function compareRuns(scenarios: readonly Scenario[]): Promise<void>
       processorMs.push(treeMs(process.pid) - usedMs);
     }
   for (const { scenario, wallMs, processorMs } of all)
-    row(
-      `${scenario.name}: processor time of a run, with the server's`,
+    headline(
+      `${scenario.name}: processor time of a run`,
       `${median(processorMs)} ms`,
-      `${Math.round(median(wallMs))} ms of wall time; median of ${wallMs.length} runs`,
+      `${Math.round(median(wallMs))} ms of wall time; ${wallMs.length} runs`,
     );
 }
 

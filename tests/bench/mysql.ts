@@ -9,7 +9,7 @@ import { until } from "../etcd/servers.ts";
 import { Application, Operator } from "../mysql/application.ts";
 import { type Server, Servers } from "../mysql/servers.ts";
 import { repository, stage } from "../package/pack.ts";
-import { median, row, secondsOf, short } from "./measure.ts";
+import { headline, median, row, secondsOf, short } from "./measure.ts";
 
 const ROWS = Number(process.env["MYSQL_ROWS"] ?? 250_000);
 const ROUNDS = 5;
@@ -48,8 +48,8 @@ async function benchCopy(servers: Servers, main: string): Promise<void> {
   const rate = (times: number[]): string => `${short((1_000 * ROWS) / median(times))} rows/s`;
   row(`copy of ${ROWS} rows`, rate(rounds.map(({ ms }) => ms)));
   row("mariadb-dump | mariadb", rate(rounds.map(({ dumpMs }) => dumpMs)));
-  row(
-    "ratio of the rates",
+  headline(
+    "rate of a copy, relative to the dump's",
     median(ratios).toFixed(2),
     `rounds ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
   );
@@ -77,7 +77,7 @@ async function benchPauses(servers: Servers, main: string): Promise<void> {
     row("longest write, no operation", `${await pauseOf()} ms`);
     const pauses = [];
     for (let i = 0; i < ROUNDS; i++) pauses.push(await pauseOf("promote all"));
-    row("longest write pause, promotion", `${Math.max(...pauses)} ms`, `rounds ${pauses.join(", ")}`);
+    headline("longest write pause, promotion", `${Math.max(...pauses)} ms`, `rounds ${pauses.join(", ")}`);
     for (const line of ["split all low=0 high=50000", "split-reads all", "split-writes all", "split-cleanup all"])
       row(`longest write pause, ${line.split(" ")[0]}`, `${await pauseOf(line)} ms`);
   } finally {

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { plainEnv } from "../package/pack.ts";
-import { median, row } from "./measure.ts";
+import { headline, median, row } from "./measure.ts";
 
 const RUNS = 14;
 /** The first runs of a worker compile. */
@@ -31,7 +31,7 @@ export function benchPostgresEngines(project: string): void {
       runMs({ entry: "./loop.cjs", port: 80, argv: [String(count)] }, { faults: [], startup: "60s" }),
     ) as [number, number];
     pgliteMs ||= ms;
-    row(
+    headline(
       `${engine}: a run of the payments service`,
       `${Math.round(ms)} ms`,
       `${(ms / pgliteMs).toFixed(2)} of PGlite's`,

@@ -18,7 +18,7 @@ import { encodeSnapshot } from "../../systems/raft/snapshot-file.ts";
 import { GrpcClient } from "../../cli/targets/etcd/grpc-client.ts";
 import { ETCD, type Member, Servers } from "../etcd/servers.ts";
 import { repository, stage } from "../package/pack.ts";
-import { medianOf, row, secondsOf } from "./measure.ts";
+import { headline, medianOf, secondsOf } from "./measure.ts";
 
 const STREAMS = 64;
 const KEYS = 1_000;
@@ -73,7 +73,7 @@ async function round(
 
 function print(name: string, unit: string, [ours, theirs]: readonly number[]): void {
   const figures = `${ours!.toFixed(1)} ${unit}, etcd ${theirs!.toFixed(1)} ${unit}`;
-  process.stdout.write(`  ${name.padEnd(44)}${(ours! / theirs!).toFixed(2)} times etcd's (${figures})\n`);
+  headline(name, `${(ours! / theirs!).toFixed(2)} times etcd's`, figures);
 }
 
 /** `command` starts a member of ours. */
@@ -92,7 +92,7 @@ export async function compareWithEtcd(command: readonly string[]): Promise<void>
       for (let i = 0; i < ROUNDS; i++)
         for (const [place, side] of sides.entries()) await round(side, call, all[place]!);
       print(
-        `${name}: processor time, all members`,
+        `${name}: processor time`,
         "us",
         all.map(({ cpuUs, latenciesUs }) => cpuUs / latenciesUs.count),
       );
@@ -105,7 +105,7 @@ export async function compareWithEtcd(command: readonly string[]): Promise<void>
     }
     const megabytes = (text: string): number => Number(/VmRSS:\s*(\d+)/.exec(text)![1]) / 1_024;
     print(
-      "resident memory, all members",
+      "resident memory",
       "MiB",
       sides.map((side) => sumOf(side, "status", megabytes)),
     );
@@ -126,7 +126,7 @@ export async function snapshotPause(): Promise<void> {
     encodeSnapshot({ index: 1, term: 1, data, checksum: data.checksum() });
   };
   const seconds = await medianOf(3, () => secondsOf(take));
-  row("snapshot of a full store", `${seconds.toFixed(2)} s`, `${store.mvcc.revision - 1} keys`);
+  headline("snapshot of a full store", `${seconds.toFixed(2)} s`, `${store.mvcc.revision - 1} keys`);
 }
 
 export async function benchServe(): Promise<void> {

@@ -6,7 +6,7 @@ import { residentBytes } from "../../runtime/spawn.ts";
 import { repository, stage } from "../package/pack.ts";
 import { startPostgres } from "../sql/postgres.fixture.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";
-import { median, row } from "./measure.ts";
+import { headline, median, row } from "./measure.ts";
 import { scan } from "./sql/scan.ts";
 import { checkBalances, load, psql, type Round, runRound, type Server } from "./sql/tpcb.ts";
 
@@ -26,6 +26,7 @@ const SIZES: SqlSizes = {
   stallMs: 5_000,
 };
 const CLIENTS = [1, 8];
+const HEADLINES = /processor time|^loading|^restart/;
 
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(0)} MB`;
 const since = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`;
@@ -37,7 +38,9 @@ export async function benchSql(): Promise<void> {
     // The compiled package, as users run it.
     stage(staged);
     fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
-    await measureSql(path.join(staged, "dist/cli/main.js"), SIZES, row);
+    await measureSql(path.join(staged, "dist/cli/main.js"), SIZES, (name, ...rest) =>
+      (HEADLINES.test(name) ? headline : row)(name, ...rest),
+    );
   } finally {
     fs.rmSync(base, { recursive: true, force: true });
   }
@@ -67,7 +70,7 @@ export async function measureSql(main: string, sizes: SqlSizes, print: typeof ro
     for (const [name, pace] of Object.entries(readers)) {
       const { rows, addedBytes, seconds } = await scan(ours, "accounts", pace);
       if (rows !== sizes.accounts) throw new Error(`The scan returned ${rows} rows.`);
-      print(`memory that a scan adds, ${name} reader`, megabytes(addedBytes), `at most 100; ${seconds.toFixed(1)} s`);
+      print(`memory that a scan adds, ${name} reader`, megabytes(addedBytes), `${seconds.toFixed(1)} s`);
     }
     for (const server of [ours, postgres]) await checkBalances(server, transactions);
     print("transactions that the balances account for", `${transactions}`, "all, on both sides");

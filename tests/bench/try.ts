@@ -10,7 +10,7 @@ import { EXIT } from "../../runtime/errors.ts";
 import { processorMs } from "../../runtime/spawn.ts";
 import { readPage } from "../docs/pages.ts";
 import { plainEnv, stage } from "../package/pack.ts";
-import { median, row } from "./measure.ts";
+import { headline, median, row } from "./measure.ts";
 import { benchPostgresEngines } from "./postgres-engines.ts";
 
 const PACKAGES = [
@@ -88,14 +88,15 @@ async function measure(project: string): Promise<void> {
   const all = [...usages.values()];
   const peaks = (some: readonly Usage[]): string => some.map(({ peakBytes }) => Math.round(peakBytes / 1e6)).join(", ");
   const [largest] = all.filter(({ isWorker }) => !isWorker).sort((x, y) => y.peakBytes - x.peakBytes);
-  row("from the command to the first finding", begun.get(PHASES[2]!)!, `load average before: ${load.toFixed(1)}`);
+  headline("from the command to the first finding", begun.get(PHASES[2]!)!);
+  row("  load average before", load.toFixed(1));
   for (const phase of PHASES.slice(0, 2)) row(`  ${phase} begins at`, begun.get(phase)!);
   row("  the command ends at", seconds());
   row(
     "processor time of all processes",
     `${(all.reduce((sum, each) => sum + each.processorMs, 0) / 1000).toFixed(1)} s`,
   );
-  row("peak memory of each worker, MB", peaks(all.filter(({ isWorker }) => isWorker)));
+  headline("peak memory of each worker, MB", peaks(all.filter(({ isWorker }) => isWorker)));
   row("peak memory of the largest other process, MB", peaks([largest!]));
 }
 
@@ -110,7 +111,7 @@ function measureEpisodes(project: string): void {
     readonly ms: number;
   }[];
   const rate = ({ episodes, ms }: (typeof warm)[number]): number => (1000 * episodes) / ms;
-  row(
+  headline(
     "episodes a second on one worker",
     median(warm.map(rate)).toFixed(0),
     `${cold!.episodes} in a run, with its finding`,

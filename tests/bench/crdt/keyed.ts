@@ -6,7 +6,7 @@
  * everybody does for the comparison with it: a ratio that flatters it. With SEEDBED_BENCH_WHOLE=1 it gets them all
  * (many minutes, most of them one counter).
  */
-import { median, row, secondsOf } from "../measure.ts";
+import { headline, median, row, secondsOf } from "../measure.ts";
 import {
   AUTOMERGE_MAP,
   AUTOMERGE_SET,
@@ -72,6 +72,14 @@ async function bench<E extends Actor>(subject: Subject<E>): Promise<void> {
       yjs < 0 ? "" : `${ratio.toFixed(2)} of yjs; `,
     );
   });
+  if (yjs >= 0) {
+    const ratioOf = (i: number): string =>
+      median(rounds.map((figures) => figures[i]!.seconds / figures[yjs]!.seconds)).toFixed(2);
+    const ours = whole.flatMap((library, i) =>
+      i === yjs ? [] : [`${library.name.slice("ours, ".length)} ${ratioOf(i)}`],
+    );
+    headline(name, ours.join(", "));
+  }
   const isWhole = process.env["SEEDBED_BENCH_WHOLE"] === "1";
   const some = isWhole ? operations : operations.slice(0, PREFIX / MERGED_EVERY);
   process.stdout.write(`  ${name}: ${isWhole ? "all" : `the first ${PREFIX}`} of them\n`);

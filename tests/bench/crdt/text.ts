@@ -6,7 +6,7 @@
  * end all receive the rest. All must show the text that the trace ends in. Ours and yjs take turns for some rounds;
  * automerge, which takes many times as long, has one.
  */
-import { median, row, secondsOf } from "../measure.ts";
+import { headline, median, row, secondsOf } from "../measure.ts";
 import { memoryOf } from "./memory.ts";
 import { AUTOMERGE, OURS, type TextLibrary, type TextReplica, type Update, YJS } from "./text-libraries.ts";
 import { loadTrace, patchCount, type Trace } from "./trace.ts";
@@ -45,6 +45,9 @@ export async function benchText(): Promise<void> {
         median(ratios),
       );
     });
+    const ratioOf = (i: number): string =>
+      `${OURS[i]!.name} ${median(rounds.map((figures) => total(figures[i]!) / total(figures.at(-1)!))).toFixed(2)}`;
+    headline(`text: ${name}`, OURS.map((_, i) => ratioOf(i)).join(", "), kind);
     report(AUTOMERGE, [automerge], total(automerge) / median(rounds.map((figures) => total(figures.at(-1)!))));
   }
 }

@@ -10,7 +10,7 @@ import { BalancerClient } from "../../../systems/balancer/simulated/client.ts";
 import { startBalancer } from "../../../systems/balancer/balancer.ts";
 import { BALANCER_DEFAULTS } from "../../../systems/balancer/options.ts";
 import { parseVip } from "../../../systems/balancer/vip.ts";
-import { row } from "../measure.ts";
+import { headline, row } from "../measure.ts";
 import { type Cluster, quantile, SECOND_US, SETTLED_US, withCluster } from "./cluster.ts";
 import { svgOf } from "./plot.ts";
 
@@ -118,7 +118,7 @@ function report({ reach }: Cluster, attempts: readonly Attempt[]): void {
     ...known,
     ...Array.from({ length: Math.max(0, survivors * KILLED - known.length) }, () => Number.POSITIVE_INFINITY),
   ];
-  row(
+  headline(
     `${NODES} nodes, ${KILLED} killed at once: known to 90 %`,
     `${quantile(times, 0.9).toFixed(0)} ms`,
     `to 100 % of ${survivors} survivors ${quantile(times, 1).toFixed(0)} ms, half ${quantile(times, 0.5).toFixed(0)} ms after the power loss`,

@@ -1,0 +1,21 @@
+/** The tables of docs/benchmarks.md. Each stands between `<!-- bench PART -->` and `<!-- end -->`. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { type Headline, machineName } from "./measure.ts";
+
+const PAGE = path.resolve(import.meta.dirname, "../../docs/benchmarks.md");
+
+/** Leaves the page as it is if the part has no table, or was skipped. */
+export function writeTable(part: string, headlines: readonly Headline[]): void {
+  if (headlines.length === 0) return;
+  const lines = [
+    `| \`npm run bench -- ${part}\` | result | details |`,
+    "|---|---|---|",
+    ...headlines.map((cells) => `| ${cells.map((cell) => cell.trim().replaceAll("|", "\\|")).join(" | ")} |`),
+  ];
+  const page = fs
+    .readFileSync(PAGE, "utf8")
+    .replace(/^Machine: .*$/m, () => `Machine: ${machineName()}.`)
+    .replace(new RegExp(`(?<=<!-- bench ${part} -->\n).*?(?=<!-- end -->)`, "s"), () => `${lines.join("\n")}\n`);
+  fs.writeFileSync(PAGE, page);
+}
