@@ -73,7 +73,7 @@ function first({ sides, folder, seeds }: Bench): void {
 
 function timed({ sides, folder, seconds }: Bench): void {
   for (const glob of ["txn*", "ranges*", "sql*"]) {
-    const words = [glob, "--base", "bench", "--time-limit", `${seconds}s`];
+    const words = [glob, "--all", "--seeds", "10000", "--base", "bench", "--time-limit", `${seconds}s`];
     const done = sides.map((side) => campaign(side, words, folder));
     compare(`${glob} for ${seconds} s on one worker`, "runs", done, ({ runs }) => runs);
     for (const what of ["operations", "faults"] as const) {
