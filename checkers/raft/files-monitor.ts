@@ -2,7 +2,7 @@
  * Inspects a node's files whenever it reports a new snapshot. The snapshot must be durable, since the node discards
  * the entries that it covers. Nothing obsolete may remain, and the segments of the log must keep to their size.
  */
-import { segmentOf } from "../../systems/raft/recovery.ts";
+import { EXTENT_NAME, segmentOf } from "../../systems/raft/recovery.ts";
 import { snapshotIndexOf } from "../../systems/raft/snapshot-file.ts";
 import { decodeBatch, endOfBatch } from "../../systems/raft/wal-format.ts";
 import type { DiskView } from "../disk-view.ts";
@@ -36,7 +36,10 @@ export class RaftFilesMonitor implements Monitor<RaftRecords> {
   }
 
   #flawOf(disk: InspectedDisk, index: number): string | null {
-    const files = disk.fileSizes().map((file) => ({ ...file, name: file.path.slice(file.path.lastIndexOf("/") + 1) }));
+    const all = disk.fileSizes().map((file) => ({ ...file, name: file.path.slice(file.path.lastIndexOf("/") + 1) }));
+    // A state machine on disk has files of its own, in another folder.
+    const folder = all.find(({ name }) => name === EXTENT_NAME)?.path.slice(0, -EXTENT_NAME.length) ?? "";
+    const files = all.filter(({ path }) => path.startsWith(folder));
     const snapshot = files.find(({ name }) => snapshotIndexOf(name) === index);
     if (index > 0 && (snapshot === undefined || snapshot.durableBytes < snapshot.bytes))
       return "its file is not durable";

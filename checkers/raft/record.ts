@@ -143,6 +143,7 @@ export type RaftInput =
   | { readonly kind: "saved" | "snapshot-taken" | "snapshot-installed" }
   /** Requests of the store, and their outcomes. */
   | { readonly kind: "propose"; readonly bytes: number; readonly index: number }
+  | { readonly kind: "snapshot-request"; readonly index: number }
   | { readonly kind: "submit"; readonly context: number }
   | { readonly kind: "read"; readonly context: number }
   | { readonly kind: "transfer"; readonly target: number; readonly isStarted: boolean }
@@ -166,6 +167,7 @@ export type RaftOptionsRecord = {
   readonly readsMax?: number;
   readonly snapshotThresholdEntries: number;
   readonly snapshotKeepEntries: number;
+  readonly catchUpEntriesMax?: number;
   readonly segmentBytes: number;
   readonly chunkBytes: number;
 };

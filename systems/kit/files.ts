@@ -56,7 +56,8 @@ export async function readBlocks(host: DiskHost, path: string, blockBytes: numbe
 
 type Block = { readonly path: string; readonly start: number; readonly size: number };
 
-async function readBlock(host: DiskHost, file: File, { path, start, size }: Block): Promise<Uint8Array> {
+/** Rejects with DiskError if the file ends within the block. */
+export async function readBlock(host: DiskHost, file: File, { path, start, size }: Block): Promise<Uint8Array> {
   const bytes = new Uint8Array(size);
   let at = 0;
   let failures = 0;

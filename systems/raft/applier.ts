@@ -1,10 +1,12 @@
 /** Feeds a state machine with what is committed: in order, and one call at a time, however long each takes. */
 import type { Configuration } from "./configuration.ts";
 import type { RaftCore } from "./core.ts";
+import type { DurableMachine } from "./durable-machine.ts";
 import type { Entry, Snapshot } from "./message.ts";
 import { nextAppliedHash } from "./observation.ts";
 import { decodeImage, encodeImage } from "./snapshot-image.ts";
 import type { StateMachine } from "./state-machine.ts";
+import { isDurable } from "./stored-state.ts";
 
 export class Applier {
   // Invariant: the state machine has answered for all entries up to #index; #term and #hash are those of #index.
@@ -13,11 +15,11 @@ export class Applier {
   #hash = 0;
   /** Of all entries that were applied in this boot. */
   #bytes = 0;
-  readonly #stateMachine: StateMachine;
+  readonly #stateMachine: StateMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
   #isHeld = false;
 
-  constructor(stateMachine: StateMachine) {
+  constructor(stateMachine: StateMachine | DurableMachine) {
     this.#stateMachine = stateMachine;
   }
 
@@ -33,10 +35,13 @@ export class Applier {
   get bytes(): number {
     return this.#bytes;
   }
+  get isBusy(): boolean {
+    return this.#inFlight !== null;
+  }
 
   /** Applies what can be applied now. `onLate` is called when an entry that took time is done. */
-  advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void): void {
-    while (this.#index < commit && this.#inFlight === null && !this.#isHeld) {
+  advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void, isPaused?: () => boolean): void {
+    while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
       const entry = log.at(this.#index + 1);
       const isCommand = entry.data.length > 0 && entry.isConfiguration !== true;
       const result = isCommand ? this.#stateMachine.apply(entry) : 0;
@@ -58,20 +63,26 @@ export class Applier {
     this.#term = entry.term;
   }
 
-  /** Of the state after the entry in flight, if there is one. */
+  /** Of the state after the entry in flight, if there is one. For a DurableMachine, a marker of the present index. */
   snapshot(core: Pick<RaftCore, "configurationAt">): Snapshot | Promise<Snapshot> {
     const snapshotOf = (state: readonly Uint8Array[]): Snapshot => {
       const data = encodeImage({ appliedHash: this.#hash, configuration: core.configurationAt(this.#index), state });
       return { index: this.#index, term: this.#term, data, checksum: data.checksum() };
     };
-    const state = this.#inFlight?.then(() => this.#stateMachine.snapshot()) ?? this.#stateMachine.snapshot();
+    const machine = this.#stateMachine;
+    if (isDurable(machine)) return { ...snapshotOf([]), isMarker: true };
+    const state = this.#inFlight?.then(() => machine.snapshot()) ?? machine.snapshot();
     return state instanceof Promise ? this.#holdUntil(state.then(snapshotOf)) : snapshotOf(state);
   }
 
-  /** Resolves with who belonged to the group at the snapshot's index. */
-  async restore(snapshot: Snapshot): Promise<Configuration> {
+  /** Resolves with who belonged to the group at the snapshot's index. A DurableMachine gets its state from `install`. */
+  async restore(snapshot: Snapshot, install?: () => Promise<void>): Promise<Configuration> {
     const { appliedHash, configuration, state } = decodeImage(snapshot.data);
-    await this.#holdUntil(Promise.resolve(this.#inFlight).then(() => this.#stateMachine.restore(state)));
+    const machine = this.#stateMachine;
+    if (snapshot.isMarker === true && !isDurable(machine))
+      throw new Error("This log continues a state that is stored on disk. A state machine in memory cannot use it.");
+    const load = (): void | Promise<void> => (isDurable(machine) ? install?.() : machine.restore(state));
+    await this.#holdUntil(Promise.resolve(this.#inFlight).then(load));
     this.#index = snapshot.index;
     this.#term = snapshot.term;
     this.#hash = appliedHash;

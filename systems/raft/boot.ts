@@ -2,13 +2,15 @@
 import type { Address, Host } from "../../sim/host.ts";
 import { configurationOf } from "./configuration.ts";
 import { connectionTransport } from "./connections.ts";
+import type { DurableMachine } from "./durable-machine.ts";
 import type { Message, NodeId, Snapshot } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { fetchSnapshot } from "./repair.ts";
-import { encodeImage } from "./snapshot-image.ts";
+import { decodeImage, encodeImage } from "./snapshot-image.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { discardStorage, type OpenedStorage, openStorage, type StorageInit } from "./storage.ts";
+import { importState, isDurable, markerAt, markerOf } from "./stored-state.ts";
 import { datagramTransport, type Member, type Transport } from "./transport.ts";
 
 export type RaftNodeInit = {
@@ -18,9 +20,11 @@ export type RaftNodeInit = {
   /** Members come and go. Absent: the group stays as it was at its start. */
   readonly admission?: Admission;
   readonly options: RaftOptions;
-  readonly stateMachine: StateMachine;
+  readonly stateMachine: StateMachine | DurableMachine;
   /** A snapshot of the state machine that a new group begins with: the same for all of `members`. */
   readonly firstState?: readonly Uint8Array[];
+  /** Replaces `firstState` for a DurableMachine, if that is too large for memory. Only a new disk reads it. */
+  readonly firstImage?: AsyncIterable<Uint8Array>;
   /** Where the node keeps its files: an absolute path right below "/". */
   readonly directory: string;
   /** Whether an empty disk is expected, for a caller that keeps its own record. Default: `host.boot.isClusterFirst`. */
@@ -47,16 +51,45 @@ export type Admission = {
 };
 
 /** Rejects with UntrustedDiskError where there is no admission, and with DiskError. */
-export async function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
-  const { id, directory, options, admission, members, firstState } = init;
+export function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
+  const { stateMachine, members, firstState } = init;
+  if (isDurable(stateMachine)) return openDurably(host, init, stateMachine);
+  return openFiles(host, init, { own: firstState === undefined ? {} : { first: firstSnapshot(members, firstState) } });
+}
+
+/** Afterwards the machine holds the state of the snapshot, which is a marker. */
+async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachine): Promise<OpenedStorage> {
+  const { members, firstImage = init.firstState } = init;
+  const stored = markerAt(await machine.open());
+  const clear = async (): Promise<undefined> => void (stored !== null && (await machine.clear()));
+  const format = async (): Promise<Snapshot | undefined> => {
+    if (firstImage === undefined) return await clear();
+    const marker = markerOf({ index: 1, term: 1 }, decodeImage(firstSnapshot(members, []).data));
+    await importState(machine, marker, firstImage);
+    return marker;
+  };
+  const opened = await openFiles(host, init, { own: { stored, format }, again: { format: clear } });
+  const { snapshot, storage } = opened;
+  if (snapshot === null && stored === null) await machine.clear();
+  if (snapshot === null || snapshot.isMarker === true) return opened;
+  // The file is a repair, or was written for a state machine in memory. It stays until the machine has its state.
+  const { state, ...head } = decodeImage(snapshot.data);
+  const marker = markerOf(snapshot, head);
+  await importState(machine, marker, state);
+  await storage.saveSnapshot(marker);
+  host.mark("raft.snapshot-imported");
+  return { ...opened, snapshot: marker };
+}
+
+/** What the node's own files begin with, and those of a node that begins again. */
+type Beginnings = { readonly own: Partial<StorageInit>; readonly again?: Partial<StorageInit> };
+
+async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings): Promise<OpenedStorage> {
+  const { id, directory, options, admission, members } = init;
   const isClusterFirst = init.isNew ?? host.boot.isClusterFirst;
   const onDamage = (reason: string): void => host.observe("raft.distrusted", () => ({ reason }));
   const common = { host, directory, segmentBytes: options.segmentBytes, onDamage, ...repairOf(host, init) };
-  const own = {
-    ...common,
-    nodeId: id,
-    ...(firstState === undefined ? {} : { first: firstSnapshot(members, firstState) }),
-  };
+  const own = { ...common, nodeId: id, ...beginnings.own };
   if (admission === undefined) return openStorage({ ...own, isClusterFirst });
   const { newId } = admission;
   const isFounder = members.some((member) => member.id === id);
@@ -70,7 +103,7 @@ export async function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedSt
     host.mark("raft.began-again");
     host.log(`Begins again as node ${nodeId}: ${error.message}`);
     await discardStorage(host, directory);
-    return openStorage({ ...common, nodeId, isNamedByDisk: true, isClusterFirst: true });
+    return openStorage({ ...common, ...beginnings.again, nodeId, isNamedByDisk: true, isClusterFirst: true });
   }
 }
 

@@ -41,3 +41,16 @@ export class Chunks {
     return this.parts.reduce((crc, part) => crc32(part, crc), before);
   }
 }
+
+/** The same bytes in blocks of this length; the last may be shorter. */
+export async function* blocksOf(
+  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  blockBytes: number,
+): AsyncGenerator<Uint8Array> {
+  let rest = new Chunks([]);
+  for await (const piece of pieces) {
+    rest = new Chunks([...rest.parts, piece]);
+    for (; rest.length >= blockBytes; rest = rest.slice(blockBytes)) yield rest.read(0, blockBytes);
+  }
+  if (rest.length > 0) yield rest.read(0, rest.length);
+}

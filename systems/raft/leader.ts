@@ -17,10 +17,9 @@ import {
   reachedByQuorum,
 } from "./configuration.ts";
 import type { ConfigurationLog } from "./configuration-log.ts";
-import { type RaftLog, UNKNOWN_TERM } from "./log.ts";
+import { batchAfter, type RaftLog, UNKNOWN_TERM } from "./log.ts";
 import type {
   AppendReply,
-  Entry,
   HeartbeatReply,
   Message,
   NodeId,
@@ -120,10 +119,11 @@ export class Leadership {
    * sending one takes longer than the next needs to come due, it would otherwise get nothing but snapshots, forever.
    */
   compactableUpTo(wanted: number, nowUs: number): number {
+    const { catchUpEntriesMax = CATCH_UP_ENTRIES_MAX } = this.#context.options;
     let index = wanted;
     for (const { id, isCatchingUp, snapshot, match } of this.#followers) {
       const holds = snapshot?.index ?? match;
-      const isWithinReach = holds >= this.#context.log.baseIndex && wanted - holds <= CATCH_UP_ENTRIES_MAX;
+      const isWithinReach = holds >= this.#context.log.baseIndex && wanted - holds <= catchUpEntriesMax;
       if (isCatchingUp && this.#isUp(id, nowUs) && isWithinReach) index = Math.min(index, holds);
     }
     return index;
@@ -231,26 +231,12 @@ export class Leadership {
   }
 
   #sendAppend(follower: Progress, prevIndex: number, prevTerm: number, nowUs: number): void {
-    const { id, term } = this.#context;
-    const entries = this.#batchAfter(prevIndex);
+    const { id, term, log, options } = this.#context;
+    const entries = batchAfter(log, { prevIndex, lastIndex: log.lastIndex }, options);
     const commit = this.#context.commit();
     this.#context.send({ kind: "append", from: id, to: follower.id, term, prevIndex, prevTerm, commit, entries });
     follower.sent(prevIndex + entries.length, nowUs);
     if (follower.state === "replicate") follower.toldCommit = Math.min(commit, prevIndex + entries.length);
-  }
-
-  /** At most batchEntriesMax entries and batchBytesMax bytes, but at least one entry where there is one. */
-  #batchAfter(prevIndex: number): readonly Entry[] {
-    const { log, options } = this.#context;
-    const lastPossible = Math.min(log.lastIndex, prevIndex + options.batchEntriesMax);
-    let bytes = 0;
-    let last = prevIndex;
-    while (last < lastPossible) {
-      bytes += log.at(last + 1).data.length;
-      if (bytes > options.batchBytesMax && last > prevIndex) break;
-      last += 1;
-    }
-    return log.slice(prevIndex + 1, last);
   }
 
   /** False when there is no snapshot that reaches as far as the log begins. */

@@ -4,9 +4,27 @@
  * Knows nothing of terms' meaning, of commits or of disks; the core decides what may be truncated.
  */
 import type { Entry } from "./message.ts";
+import type { RaftOptions } from "./options.ts";
 
 /** The term of an index that the log does not hold. Real terms are 0 (before the first entry) or more. */
 export const UNKNOWN_TERM: number = -1;
+
+/** For one append message: at most batchEntriesMax entries and batchBytesMax bytes, but one entry where there is one. */
+export function batchAfter(
+  log: Pick<RaftLog, "at" | "slice">,
+  { prevIndex, lastIndex }: { readonly prevIndex: number; readonly lastIndex: number },
+  options: RaftOptions,
+): readonly Entry[] {
+  const lastPossible = Math.min(lastIndex, prevIndex + options.batchEntriesMax);
+  let bytes = 0;
+  let last = prevIndex;
+  while (last < lastPossible) {
+    bytes += log.at(last + 1).data.length;
+    if (bytes > options.batchBytesMax && last > prevIndex) break;
+    last += 1;
+  }
+  return log.slice(prevIndex + 1, last);
+}
 
 export class RaftLog {
   // Invariant: #entries[i].index === #baseIndex + 1 + i, and terms never decrease.

@@ -31,6 +31,8 @@ export type Snapshot = {
   readonly checksum: number;
   /** On this node's disk it has replaced the whole log, also entries behind its index. */
   readonly isInstalled?: true;
+  /** Its data end before the state, which a DurableMachine stores (stored-state.ts). */
+  readonly isMarker?: true;
 };
 
 type Common = {

@@ -5,6 +5,9 @@
  * makes it durable, records that it is, and only then lets go the messages that rest on it. A disk that fails stops the
  * node (the next boot recovers); a disk that cannot be trusted keeps it out of the group forever.
  *
+ * With a DurableMachine, the core's snapshots are markers (stored-state.ts), and the state travels below the core
+ * (image-sender.ts, image-receiver.ts).
+ *
  * Observations: for monitors those of checkers/raft/record.ts and "raft.refused" {host, reason}; for validation against
  * the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
  */
@@ -22,6 +25,9 @@ import { openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
 import { type Configuration, configurationOf, membersOf, NO_CONFIGURATION } from "./configuration.ts";
 import { RaftCore, RaftInvariantError, type Role, type UnsavedState } from "./core.ts";
+import type { DurableMachine } from "./durable-machine.ts";
+import { ImageReceiver } from "./image-receiver.ts";
+import { ImageSender } from "./image-sender.ts";
 import { RaftLog } from "./log.ts";
 import type { Message, NodeId, Snapshot } from "./message.ts";
 import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
@@ -29,8 +35,9 @@ import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { Donor } from "./repair.ts";
-import { type RaftStep, type StepListener, stepRecord } from "./step.ts";
+import { type RaftStep, type StepListener, stepOfMessage, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
+import { isDurable, positionOf } from "./stored-state.ts";
 import type { Transport } from "./transport.ts";
 
 /**
@@ -67,6 +74,8 @@ const SNAPSHOT_PAUSE_US = 10_000_000;
 /** `configuration` is that of the snapshot, from which the state machine is restored; null without one. */
 type Booted = OpenedStorage & { readonly applier: Applier; readonly configuration: Configuration | null };
 
+type Durable = { readonly machine: DurableMachine; readonly sender: ImageSender; readonly receiver: ImageReceiver };
+
 export class RaftNode {
   readonly #host: Host;
   readonly #core: RaftCore;
@@ -75,6 +84,9 @@ export class RaftNode {
   // Invariant: its index <= commit.
   readonly #applier: Applier;
   readonly #donor = new Donor();
+  readonly #durable: Durable | null;
+  /** A DurableMachine applies nothing while a snapshot is due, which bounds its unsaved changes. */
+  readonly #isPaused: (() => boolean) | undefined;
   readonly #options: RaftOptions;
   readonly #reads: Reads;
   readonly #states: Channel<RaftStateRecord>;
@@ -90,6 +102,10 @@ export class RaftNode {
   /** Messages in the core that a turn has reported: the state machine may make a request before they are sent. */
   #reportedCount = 0;
   #snapshotIndex: number;
+  /** Of the latest snapshot, durable or not yet. */
+  #takenIndex: number;
+  /** The owner wants a snapshot that reaches this index. */
+  #requestedIndex = 0;
   /** The applier's count at the latest snapshot. */
   #snapshotBytes = 0;
   /** No snapshot is taken before this time; 0 unless the last one did not fit. */
@@ -118,8 +134,9 @@ export class RaftNode {
 
   /** Use startRaftNode. */
   constructor(host: Host, init: RaftNodeInit, opened: Booted) {
-    const { members } = init;
-    const options = withDriftOf(host.clock, init.options);
+    const { members, stateMachine: machine } = init;
+    const given = isDurable(machine) ? { catchUpEntriesMax: 0, ...init.options } : init.options;
+    const options = withDriftOf(host.clock, given);
     const { nodeId: id, storage, snapshot, hardState, entries } = opened;
     this.#host = host;
     this.#states = host.channel("raft.state");
@@ -130,6 +147,7 @@ export class RaftNode {
     this.#options = options;
     this.#applier = opened.applier;
     this.#snapshotIndex = opened.applier.index;
+    this.#takenIndex = opened.applier.index;
     this.#reads = new Reads(options, host.boot.incarnation, this.#step);
     const founders = members.map((member) => member.id);
     const configuration =
@@ -145,9 +163,29 @@ export class RaftNode {
       nowUs: host.clock.monotonicUs(),
       onStep: this.#step,
     });
+    this.#durable = isDurable(machine) ? this.#durableOf(machine, init.directory) : null;
+    this.#isPaused = isDurable(machine) ? () => this.#isSnapshotNeeded() : undefined;
     this.#step("boot", this.#core.log.baseIndex, this.#core.log.baseTerm);
     this.#transport = openTransport(host, init, (message) => this.#receive(message));
     this.#guard(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
+  }
+
+  #durableOf(machine: DurableMachine, directory: string): Durable {
+    const send = (message: Message): void => {
+      if (this.#isStopped) return;
+      stepOfMessage(message, this.#step);
+      this.#transport.send(message);
+    };
+    const deliver = (chunk: Message): boolean => {
+      this.#guard(() => {
+        this.#core.step(chunk, this.#host.clock.monotonicUs());
+        return chunk;
+      });
+      return this.#install !== null;
+    };
+    const common = { host: this.#host, core: this.#core, machine, send };
+    const sender = new ImageSender({ ...common, options: this.#options, directory });
+    return { machine, sender, receiver: new ImageReceiver({ ...common, deliver }) };
   }
 
   get id(): NodeId {
@@ -189,6 +227,22 @@ export class RaftNode {
   get commit(): number {
     return this.#core.commit;
   }
+  /** The state machine may already hold a received snapshot, of which the other getters say nothing yet. */
+  get isInstalling(): boolean {
+    return this.#install !== null;
+  }
+  /** Of the latest durable snapshot. */
+  get snapshotIndex(): number {
+    return this.#snapshotIndex;
+  }
+
+  /** Takes a snapshot of at least what is applied now, soon. Not to be called from `apply`. */
+  requestSnapshot(): void {
+    this.#guard(() => {
+      this.#requestedIndex = this.#applier.index;
+      return { kind: "snapshot-request", index: this.#requestedIndex };
+    });
+  }
 
   /**
    * Appends a command; its index, or 0 when this node takes none now or the command exceeds `commandBytesMax`. It may
@@ -216,6 +270,7 @@ export class RaftNode {
   /** From now on this node takes no input, and says nothing. */
   stop(): void {
     this.#isStopped = true;
+    this.#durable?.sender.endAll();
   }
 
   /**
@@ -262,11 +317,12 @@ export class RaftNode {
 
   /** As #guard, without a closure for every message. */
   #receive(message: Message): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || (this.#durable !== null && isForTransfer(this.#durable, message))) return;
     try {
       if (message.kind === "repair-request") {
         const chunk = this.#donor.answer(message, this.#core, this.#options.chunkBytes);
-        if (chunk !== null) this.#transport.send(chunk);
+        if (chunk !== null && this.#durable !== null) this.#durable.sender.donate(message);
+        else if (chunk !== null) this.#transport.send(chunk);
       } else this.#core.step(message, this.#host.clock.monotonicUs());
       this.#settle(message, null);
     } catch (error) {
@@ -297,7 +353,7 @@ export class RaftNode {
     for (const mark of core.takeMarks()) this.#host.mark(mark);
     this.#install ??= core.takeInstall();
     this.#followConfiguration();
-    this.#applier.advance(core, this.#resume);
+    this.#applier.advance(core, this.#resume, this.#isPaused);
     this.#tell(change);
     this.#reportedCount = 0;
     for (const message of core.takeMessages()) this.#send(message);
@@ -320,7 +376,9 @@ export class RaftNode {
     if (this.#acks.hasSubscribers && message.kind === "append-reply" && message.isSuccess)
       this.#acks.publish(ackOf(message, this.#host.name));
     if (message.kind === "timeout-now") this.#observeHandOver(message.term);
-    this.#transport.send(message);
+    if (this.#durable === null) this.#transport.send(message);
+    else if (message.kind === "snapshot-chunk") this.#durable.sender.offer(message);
+    else if (message.kind !== "snapshot-reply") this.#transport.send(message);
   }
 
   /** Apart from #send, which would otherwise make a context for this closure at every message. */
@@ -403,12 +461,19 @@ export class RaftNode {
   }
 
   #isSnapshotDue(): boolean {
-    const { wantedIndex } = this.#donor;
-    const isWanted = this.#snapshotIndex < wantedIndex && wantedIndex <= this.#applier.index;
-    const isDue = isWanted || this.#isLogLarge();
     return (
-      (isDue || this.#applier.index - this.#snapshotIndex >= this.#options.snapshotThresholdEntries) &&
+      this.#isSnapshotNeeded() &&
       this.#applier.index <= this.#core.durableIndex &&
+      (this.#durable === null || !(this.#applier.isBusy || this.#isStopped))
+    );
+  }
+
+  #isSnapshotNeeded(): boolean {
+    const { wantedIndex } = this.#donor;
+    const isWanted = this.#takenIndex < wantedIndex && wantedIndex <= this.#applier.index;
+    const isDue = isWanted || this.#takenIndex < this.#requestedIndex || this.#isLogLarge();
+    return (
+      (isDue || this.#applier.index - this.#takenIndex >= this.#options.snapshotThresholdEntries) &&
       this.#install === null &&
       (this.#snapshotFromUs === 0 || this.#host.clock.monotonicUs() >= this.#snapshotFromUs) &&
       // A member that was added reads who belongs to the group in the log; before that its snapshot would say: nobody.
@@ -463,6 +528,12 @@ export class RaftNode {
   }
 
   async #takeSnapshot(): Promise<void> {
+    const durable = this.#durable;
+    if (durable !== null) {
+      // The machine is not called from a synchronous handler.
+      await this.#host.timers.sleep(0);
+      if (!this.#isSnapshotDue()) return;
+    }
     const taken = this.#applier.snapshot(this.#core);
     // Only a promise is awaited: this may be the beginning of a synchronous handler's flush.
     const snapshot = taken instanceof Promise ? await taken.finally(this.#resume) : taken;
@@ -470,32 +541,92 @@ export class RaftNode {
     // The entry that was in flight may not be in this node's durable log yet.
     if (index > this.#core.durableIndex) return;
     // Waiting for free space would block the log, and take the space that it has left.
-    if (!hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)) {
+    if (durable === null && !hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)) {
       this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
       return;
     }
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
-    const keptMax = this.#isLogLarge() ? Math.floor((index - this.#snapshotIndex) * KEPT_SHARE) : Infinity;
+    const compactTo = this.#compactionPoint(index);
+    this.#takenIndex = index;
     this.#snapshotBytes = this.#applier.bytes;
+    if (durable !== null) await this.#save(durable, snapshot, compactTo);
     await this.#storage.saveSnapshot(snapshot);
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
-    const compactTo = Math.max(0, index - Math.min(keptMax, this.#options.snapshotKeepEntries));
+    if (durable !== null) durable.sender.isStoring = false;
     this.#guard(() => {
       this.#core.snapshotTaken(snapshot, compactTo);
       return { kind: "snapshot-taken" };
     });
   }
 
+  /** The log behind a snapshot at `index` is kept after this entry. */
+  #compactionPoint(index: number): number {
+    const { snapshotKeepEntries, snapshotKeepBytes } = this.#options;
+    const { log } = this.#core;
+    const lowest = Math.max(log.baseIndex, index - snapshotKeepEntries);
+    if (snapshotKeepBytes === undefined)
+      return this.#isLogLarge()
+        ? Math.max(lowest, index - Math.floor((index - this.#snapshotIndex) * KEPT_SHARE))
+        : lowest;
+    let point = index;
+    for (let bytes = 0; point > lowest; point--) {
+      bytes += log.at(point).data.length;
+      if (bytes > snapshotKeepBytes) break;
+    }
+    return point;
+  }
+
+  async #save({ machine, sender, receiver }: Durable, marker: Snapshot, compactTo: number): Promise<void> {
+    sender.isStoring = true;
+    const saving = machine.save(positionOf(marker));
+    this.#resume();
+    receiver.review();
+    await saving;
+    await sender.keepEntries(marker.index, compactTo);
+  }
+
+  /** Resolves with the marker's configuration. */
+  async #installImage({ sender, receiver }: Durable, snapshot: Snapshot): Promise<Configuration> {
+    const marker: Snapshot = { ...snapshot, isInstalled: true, isMarker: true };
+    sender.isStoring = true;
+    sender.endAll();
+    await this.#host.timers.sleep(0);
+    // The core installs only what the receiver has delivered.
+    const image = receiver.complete!;
+    return await this.#applier.restore(marker, async () => {
+      if (this.#isStopped) return await new Promise(() => undefined);
+      await image.install(positionOf(marker));
+      await this.#storage.saveSnapshot(marker);
+    });
+  }
+
   async #installSnapshot(snapshot: Snapshot): Promise<void> {
+    const durable = this.#durable;
     this.#step("begin-install", snapshot.index, snapshot.term);
-    await this.#storage.saveSnapshot({ ...snapshot, isInstalled: true });
-    const configuration = await this.#applier.restore(snapshot);
+    if (durable === null) await this.#storage.saveSnapshot({ ...snapshot, isInstalled: true });
+    const configuration = await (durable === null
+      ? this.#applier.restore(snapshot)
+      : this.#installImage(durable, snapshot));
+    if (durable !== null) {
+      durable.sender.isStoring = false;
+      durable.receiver.complete = null;
+    }
     this.#install = null;
+    this.#takenIndex = snapshot.index;
     this.#snapshotIndex = snapshot.index;
     this.#snapshotBytes = this.#applier.bytes;
     this.#core.snapshotInstalled(snapshot, configuration, this.#host.clock.monotonicUs());
     this.#guard(() => ({ kind: "snapshot-installed" }), wholeChange(this.#core, "install"));
   }
+}
+
+/** Shows a message to the transfers of images. True if the core must not see it. */
+function isForTransfer({ sender, receiver }: Durable, message: Message): boolean {
+  if (message.kind === "snapshot-chunk") return receiver.take(message);
+  if (message.kind === "append-reply") sender.onAppendReply(message);
+  if (message.kind !== "snapshot-reply") return false;
+  sender.onSnapshotReply(message);
+  return true;
 }

@@ -45,6 +45,15 @@ export type RaftOptions = {
   readonly snapshotKeepEntries: number;
   /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. Absent: no limit. */
   readonly snapshotThresholdBytes?: number;
+  /** The entries that are kept behind a snapshot hold at most this many bytes, instead of that half. */
+  readonly snapshotKeepBytes?: number;
+  /**
+   * A leader keeps up to this many further entries in memory for a follower that receives a snapshot. Default: 5,000, and 0
+   * for a state machine on disk, whose leader keeps them in a file.
+   */
+  readonly catchUpEntriesMax?: number;
+  /** Such a leader also starts that file for a follower that merely lags, and so spares it a snapshot. Default false. */
+  readonly hasEagerBacklog?: boolean;
   /** `snapshotThresholdBytes` grows to the size of the latest snapshot, so a large state is written rarely. Default false. */
   readonly hasGrowingSnapshotThreshold?: boolean;
   /** A group's only voter stands for election as soon as it boots. Default false. */
@@ -120,11 +129,10 @@ export function checkRaftOptions(options: RaftOptions): void {
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`Raft option ${name} is ${value}: it has to be an integer from 1.`);
   }
-  if (!Number.isSafeInteger(options.snapshotKeepEntries) || options.snapshotKeepEntries < 0) {
-    throw new RangeError(
-      `Raft option snapshotKeepEntries is ${options.snapshotKeepEntries}: it has to be an integer from 0.`,
-    );
-  }
+  const { snapshotKeepEntries, snapshotKeepBytes = 0, catchUpEntriesMax = 0 } = options;
+  for (const [name, value] of Object.entries({ snapshotKeepEntries, snapshotKeepBytes, catchUpEntriesMax }))
+    if (!Number.isSafeInteger(value) || value < 0)
+      throw new RangeError(`Raft option ${name} is ${value}: it has to be an integer from 0.`);
   const { snapshotThresholdBytes: bytes = 1 } = options;
   if (!Number.isSafeInteger(bytes) || bytes < 1)
     throw new RangeError(`Raft option snapshotThresholdBytes is ${bytes}: it has to be an integer from 1.`);

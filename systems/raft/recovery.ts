@@ -65,9 +65,20 @@ type Scan = {
   readonly isDamaged: boolean;
 };
 
-/** Reads everything. Throws UntrustedDiskError, or DiskError when the disk does not answer. */
-export async function recover(host: DiskHost, directory: string, names: readonly string[]): Promise<RecoveredLog> {
-  const snapshot = await readLatestSnapshot(host, directory, names);
+/**
+ * Reads everything. `stored` is the marker that a DurableMachine holds, if one was asked. Throws UntrustedDiskError, or
+ * DiskError when the disk does not answer.
+ */
+export async function recover(
+  host: DiskHost,
+  directory: string,
+  names: readonly string[],
+  stored?: Snapshot | null,
+): Promise<RecoveredLog> {
+  const filed = await readLatestSnapshot(host, directory, names);
+  if (filed?.isMarker === true && stored !== undefined && (stored?.index ?? 0) < filed.index)
+    throw new UntrustedDiskError(`The stored state at entry ${filed.index} is lost or damaged.`);
+  const snapshot = stored != null && stored.index > (filed?.index ?? 0) ? stored : filed;
   const extentFile = await readFile(host, `${directory}/${EXTENT_NAME}`);
   const { extent, isIntact } = decodeExtentFile(extentFile ?? new Uint8Array(0));
   if (extent === null) throw new UntrustedDiskError("The extent file is lost or damaged in both slots.");

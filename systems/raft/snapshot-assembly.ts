@@ -2,7 +2,7 @@
 import { Chunks } from "./chunks.ts";
 import type { Snapshot, SnapshotPart } from "./message.ts";
 
-/** A snapshot larger than this is refused. */
+/** A larger snapshot is refused, unless it is for a DurableMachine (image-receiver.ts). */
 export const SNAPSHOT_BYTES_MAX: number = 268_435_456;
 
 type Transfer = { readonly first: SnapshotPart; readonly parts: Uint8Array[]; received: number };
@@ -60,7 +60,7 @@ export class SnapshotAssembly {
   }
 }
 
-function isSameTransfer(a: SnapshotPart, b: SnapshotPart): boolean {
+export function isSameTransfer(a: SnapshotPart, b: SnapshotPart): boolean {
   return (
     a.from === b.from &&
     a.term === b.term &&

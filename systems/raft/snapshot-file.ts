@@ -8,8 +8,10 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { Chunks } from "./chunks.ts";
 import type { Snapshot } from "./message.ts";
 
+/** The flags are added to it. */
 const MAGIC = 0x5eed5a17;
-const MAGIC_INSTALLED = 0x5eed5a18;
+const INSTALLED = 1;
+const MARKER = 2;
 const HEADER_BYTES = 28;
 const NAME_DIGITS = 15;
 
@@ -28,7 +30,7 @@ export function snapshotIndexOf(name: string): number | null {
 
 export function encodeSnapshot(snapshot: Snapshot): Chunks {
   const writer = new ByteWriter(HEADER_BYTES - CHECKSUM_BYTES);
-  writer.u32(snapshot.isInstalled ? MAGIC_INSTALLED : MAGIC);
+  writer.u32(MAGIC + (snapshot.isInstalled ? INSTALLED : 0) + (snapshot.isMarker ? MARKER : 0));
   writer.u48(snapshot.index);
   writer.u48(snapshot.term);
   writer.u32(snapshot.checksum);
@@ -44,13 +46,14 @@ export function decodeSnapshot(file: Chunks): Snapshot {
   const reader: ByteReader = new ByteReader(file.read(0, HEADER_BYTES));
   if (reader.u32("the checksum") !== file.slice(CHECKSUM_BYTES).checksum())
     throw new DecodeError(0, "the checksum is wrong.");
-  const magic = reader.u32();
-  if (magic !== MAGIC && magic !== MAGIC_INSTALLED) reader.fail("the file is not a snapshot.");
+  const flags = reader.u32() - MAGIC;
+  if (flags < 0 || flags > INSTALLED + MARKER) reader.fail("the file is not a snapshot.");
   const index = reader.u48();
   const term = reader.u48();
   const checksum = reader.u32();
   const data = file.slice(HEADER_BYTES);
   if (reader.u32() !== data.length || data.checksum() !== checksum)
     reader.fail("the data of the snapshot do not match their checksum.");
-  return { index, term, data, checksum, ...(magic === MAGIC_INSTALLED ? { isInstalled: true } : {}) };
+  const snapshot: Snapshot = { index, term, data, checksum, ...(flags & INSTALLED ? { isInstalled: true } : {}) };
+  return flags & MARKER ? { ...snapshot, isMarker: true } : snapshot;
 }

@@ -7,7 +7,7 @@ import { Chunks } from "./chunks.ts";
 import { CONFIGURATION, type Configuration } from "./configuration.ts";
 
 /** Room for the hash and a group of 500 members. */
-const HEAD_BYTES_MAX = 2_048;
+export const HEAD_BYTES_MAX = 2_048;
 
 export type Image = {
   readonly appliedHash: number;

@@ -8,7 +8,7 @@
  * lead, since it cannot append. Any other error, and above all a failed sync, rejects.
  *
  * Directory: `identity` (written once, last of all, when the cluster is formed), `extent`, `wal-<number>`,
- * `snapshot-<index>`.
+ * `snapshot-<index>`, and for a while `backlog-<number>` (backlog.ts).
  */
 import type { File } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
@@ -23,6 +23,7 @@ import {
   waitForRoom,
   writeDurably,
 } from "../kit/files.ts";
+import { BACKLOG_PREFIX } from "./backlog.ts";
 import type { HardState, UnsavedState } from "./core.ts";
 import type { Entry, NodeId, Snapshot } from "./message.ts";
 import {
@@ -60,6 +61,10 @@ export type StorageInit = {
   readonly isClusterFirst: boolean;
   /** What a new disk begins with, instead of an empty log. */
   readonly first?: Snapshot;
+  /** The marker that a DurableMachine holds. */
+  readonly stored?: Snapshot | null;
+  /** Replaces `first` for a DurableMachine: prepares its state for a new disk, and resolves with the marker. */
+  readonly format?: () => Promise<Snapshot | undefined>;
   /** Called when the log or the snapshot is found damaged, before any repair. */
   readonly onDamage?: (reason: string) => void;
   /** Fetches a snapshot that reaches `indexMin` from another member. Absent: a damaged disk is refused. */
@@ -102,7 +107,8 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
   const owner = isEmpty ? nodeId : ownerOf(identity);
   if (owner !== nodeId && init.isNamedByDisk !== true)
     throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
-  const recovered = isEmpty ? firstState(init.first) : await recoverOrRepair(init, owner, names ?? []);
+  const first = isEmpty && init.format !== undefined ? await init.format() : init.first;
+  const recovered = isEmpty ? firstState(first) : await recoverOrRepair(init, owner, names ?? []);
   const storage = await (isLog(recovered)
     ? Storage.resume(init, recovered, names ?? [])
     : Storage.begin(init, recovered, names ?? []));
@@ -115,12 +121,17 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
 }
 
 /** Reads what a boot would, and writes nothing. Throws as openStorage does. */
-export async function verifyStorage(host: DiskHost, directory: string, nodeId: NodeId): Promise<RecoveredState> {
+export async function verifyStorage(
+  host: DiskHost,
+  directory: string,
+  nodeId: NodeId,
+  stored?: Snapshot | null,
+): Promise<RecoveredState> {
   const identity = await readFile(host, `${directory}/${IDENTITY_NAME}`);
   if (identity === null) throw new UntrustedDiskError("The log or its identity is missing.");
   const owner = ownerOf(identity);
   if (owner !== nodeId) throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
-  return await recover(host, directory, await host.disk.list(directory));
+  return await recover(host, directory, await host.disk.list(directory), stored);
 }
 
 /** False for a new or a repaired state, which no files hold yet. */
@@ -136,7 +147,7 @@ function firstState(snapshot: Snapshot | undefined): RecoveredState {
 async function recoverOrRepair(init: StorageInit, owner: NodeId, names: readonly string[]): Promise<RecoveredState> {
   const { host, directory, repair } = init;
   try {
-    return await recover(host, directory, names);
+    return await recover(host, directory, names, init.stored);
   } catch (error) {
     if (error instanceof UntrustedDiskError) init.onDamage?.(error.message);
     if (!(error instanceof UntrustedDiskError) || repair === undefined) throw error;
@@ -250,6 +261,8 @@ export class Storage {
     const { host, directory } = init;
     const { snapshot, segments, tail, isTailSynced, lastBatch } = recovered;
     const segment = segments.at(-1)!.number;
+    // The machine's position is ahead of the files after a crash between the two.
+    if (snapshot !== null && !names.includes(snapshotName(snapshot.index))) await writeSnapshot(init, snapshot);
     // The names that were read become durable before the files that they replace are removed.
     await host.disk.syncDir(directory);
     for (const name of names) {
@@ -366,6 +379,7 @@ function isObsolete(name: string, segment: number, snapshotIndex: number): boole
   return (
     (oldSegment !== null && oldSegment < segment) ||
     (oldSnapshot !== null && oldSnapshot < snapshotIndex) ||
+    name.startsWith(BACKLOG_PREFIX) ||
     name.endsWith(".tmp")
   );
 }

@@ -6,12 +6,13 @@ import type { LeadershipRules } from "./leadership.ts";
 import { describe, type Turn } from "./turn.ts";
 
 export class CompactionRules {
-  /** A damaged peer may ask for a snapshot before one is due. */
+  /** A damaged peer or the store may ask for a snapshot before one is due. */
   #wantedIndex = 0;
 
   judge(turn: Turn, leadership: LeadershipRules | null): void {
     const { input, before, after, options, report } = turn;
-    if (input.kind === "repair-request") this.#wantedIndex = Math.max(this.#wantedIndex, input.index, 1);
+    if (input.kind === "repair-request" || input.kind === "snapshot-request")
+      this.#wantedIndex = Math.max(this.#wantedIndex, input.index, 1);
     if (input.kind === "snapshot-installed") return;
     let lowest = before.baseIndex;
     let highest = before.baseIndex;
@@ -24,9 +25,10 @@ export class CompactionRules {
         );
       highest = Math.max(before.baseIndex, after.snapshotIndex - options.snapshotKeepEntries);
       lowest = highest;
+      const reach = highest - (options.catchUpEntriesMax ?? Number.POSITIVE_INFINITY);
       for (const [id, { replication }] of leadership?.followers ?? []) {
         const holds = replication.transfer?.index ?? replication.match;
-        if (!replication.isCatchingUp || holds < before.baseIndex) continue;
+        if (!replication.isCatchingUp || holds < Math.max(before.baseIndex, reach)) continue;
         // The leader's clock reading is as old as its last input, so it may take a silent follower for responsive.
         if (leadership!.isUp({ ...turn, nowUs: turn.nowUs - options.electionTimeoutUsMax }, id) || turn.isResuming)
           lowest = Math.min(lowest, holds);

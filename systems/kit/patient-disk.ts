@@ -1,0 +1,28 @@
+/** A disk on which creating and writing wait while it is full, for an engine that would stop at ENOSPC. */
+import type { Disk, File } from "../../sim/host.ts";
+import { type DiskHost, waitForRoom, writeAt } from "./files.ts";
+
+export function patientDisk(host: DiskHost): Disk {
+  const { disk } = host;
+  const patient = (file: File): File => ({
+    path: file.path,
+    read: (range) => file.read(range),
+    write: (offset, bytes) => writeAt(host, file, offset, bytes),
+    writeAndSync: (offset, bytes) => writeAt(host, file, offset, bytes).then(() => file.sync()),
+    // A part of the bytes may have been appended, so it cannot be repeated.
+    append: (bytes) => file.append(bytes),
+    truncate: (length) => file.truncate(length),
+    sync: () => file.sync(),
+    size: () => file.size(),
+    close: () => file.close(),
+  });
+  return {
+    open: (path, options) => waitForRoom(host, () => disk.open(path, options)).then(patient),
+    rename: (from, to) => waitForRoom(host, () => disk.rename(from, to)),
+    unlink: (path) => disk.unlink(path),
+    mkdir: (path) => waitForRoom(host, () => disk.mkdir(path)),
+    rmdir: (path) => disk.rmdir(path),
+    list: (path) => disk.list(path),
+    syncDir: (path) => disk.syncDir(path),
+  };
+}

@@ -1,0 +1,184 @@
+/**
+ * Sends the state of a DurableMachine, below the core. The core offers its marker to a follower that lags, and repeats
+ * that until the follower acknowledges its index. This sends the image in its place, in the messages of any snapshot, and
+ * then the entries that were compacted meanwhile. The core's repetitions drive the retransmissions.
+ */
+import type { Host } from "../../sim/host.ts";
+import { BACKLOG_PREFIX, Backlog } from "./backlog.ts";
+import type { RaftCore } from "./core.ts";
+import type { DurableMachine } from "./durable-machine.ts";
+import type { AppendReply, Message, NodeId, RepairRequest, SnapshotChunk, SnapshotReply } from "./message.ts";
+import type { RaftOptions } from "./options.ts";
+import { OutgoingImage } from "./outgoing-image.ts";
+
+/** Election timeouts without a request, after which a transfer ends. */
+const IDLE_TIMEOUTS = 8;
+/** The term of a transfer that repairs a disk. */
+const REPAIR = 0;
+
+export type SenderInit = {
+  readonly host: Host;
+  readonly core: RaftCore;
+  readonly machine: DurableMachine;
+  readonly options: RaftOptions;
+  readonly directory: string;
+  readonly send: (message: Message) => void;
+};
+
+type Transfer = {
+  readonly to: NodeId;
+  readonly term: number;
+  /** Null once the follower has acknowledged it, or if it needs only the backlog. */
+  image: OutgoingImage | null;
+  /** What the follower has acknowledged, and what the core waits for. */
+  match: number;
+  wanted: number;
+  /** Since the core's last offer. */
+  hasProgressed: boolean;
+  requestedUs: number;
+};
+
+export class ImageSender {
+  /** The machine's stored state may be ahead of the core's marker, so no transfer can begin. */
+  isStoring: boolean = false;
+  readonly #init: SenderInit;
+  readonly #transfers: Map<NodeId, Transfer> = new Map();
+  // Invariant: unless `isStoring`, it ends at the core's marker.
+  #backlog: Backlog | null = null;
+  #backlogCount = 0;
+
+  constructor(init: SenderInit) {
+    this.#init = init;
+  }
+
+  offer({ to, term, snapshotIndex: wanted }: SnapshotChunk): void {
+    const transfer = this.#transferTo(to, term, (known) => known.image !== null || this.#hasBacklogFor(known));
+    if (transfer === null) return;
+    const isNew = transfer.wanted !== wanted;
+    transfer.wanted = wanted;
+    const { image } = transfer;
+    if (image === null) {
+      if (isNew || !transfer.hasProgressed) this.#sendBacklog(transfer);
+    } else if (!transfer.hasProgressed) this.#sendChunk(transfer, image.isSent ? 0 : image.offset);
+    transfer.hasProgressed = false;
+  }
+
+  donate({ from, index, offset }: RepairRequest): void {
+    const transfer = this.#transferTo(from, REPAIR, ({ image }) => image !== null && image.index >= index);
+    if (transfer !== null) this.#sendChunk(transfer, offset);
+  }
+
+  onSnapshotReply({ from, term, snapshotIndex, nextOffset }: SnapshotReply): void {
+    const transfer = this.#transfers.get(from);
+    if (transfer?.term !== term || transfer.image?.index !== snapshotIndex) return;
+    // A duplicated reply must not start a second chain of chunks; 0 is a follower that lost what it had.
+    const { offset } = transfer.image;
+    if (nextOffset === offset || (nextOffset < offset && nextOffset !== 0)) return;
+    transfer.hasProgressed = true;
+    this.#sendChunk(transfer, nextOffset);
+  }
+
+  onAppendReply({ from, term, isSuccess, index }: AppendReply): void {
+    const transfer = this.#transfers.get(from);
+    if (transfer?.term !== term || !isSuccess || index <= transfer.match || index < (transfer.image?.index ?? 0))
+      return;
+    transfer.image?.close();
+    Object.assign(transfer, { image: null, match: index, hasProgressed: true });
+    if (index < transfer.wanted && this.#hasBacklogFor(transfer)) this.#sendBacklog(transfer);
+  }
+
+  /** To be called before the core gets the marker at `index`, and compacts its log up to `compactTo`. */
+  async keepEntries(index: number, compactTo: number): Promise<void> {
+    const { core, options } = this.#init;
+    const { baseIndex } = core.log;
+    for (const { node: to, index: match } of options.hasEagerBacklog === true ? (core.matches ?? []) : []) {
+      if (match < baseIndex || match >= compactTo || this.#transfers.has(to)) continue;
+      this.#begin({ to, term: core.term, image: null, match }, baseIndex);
+    }
+    const backlog = this.#backlog;
+    if (backlog === null) return;
+    const isKept = await backlog.extend(core.log, index, options);
+    if (backlog !== this.#backlog) await backlog.remove();
+    else if (!isKept) this.endAll();
+  }
+
+  endAll(): void {
+    for (const transfer of this.#transfers.values()) this.#end(transfer);
+  }
+
+  #hasBacklogFor({ match }: Transfer): boolean {
+    return this.#backlog !== null && this.#backlog.baseIndex <= match && match < this.#backlog.lastIndex;
+  }
+
+  /** Null if a new one is needed and cannot begin now. */
+  #transferTo(to: NodeId, term: number, isUsable: (known: Transfer) => boolean): Transfer | null {
+    const { host, core, machine, options } = this.#init;
+    const requestedUs = host.clock.monotonicUs();
+    const known = this.#transfers.get(to);
+    if (known?.term === term && isUsable(known)) return Object.assign(known, { requestedUs });
+    if (known !== undefined) this.#end(known);
+    const marker = core.snapshot;
+    if (this.isStoring || marker === null) return null;
+    const { chunkBytes } = options;
+    const image = new OutgoingImage({ timers: host.timers, marker, image: machine.openImage(), chunkBytes });
+    return this.#begin({ to, term, image, match: 0 }, marker.index);
+  }
+
+  /** A new backlog would hold the entries after `baseIndex`. */
+  #begin(start: Pick<Transfer, "to" | "term" | "image" | "match">, baseIndex: number): Transfer {
+    const { host, directory } = this.#init;
+    const transfer = { ...start, wanted: 0, hasProgressed: false, requestedUs: host.clock.monotonicUs() };
+    this.#transfers.set(start.to, transfer);
+    if (start.term !== REPAIR)
+      this.#backlog ??= new Backlog(host, `${directory}/${BACKLOG_PREFIX}${this.#backlogCount++}`, baseIndex);
+    this.#endWhenIdle(transfer);
+    return transfer;
+  }
+
+  #endWhenIdle(transfer: Transfer): void {
+    const { host, options } = this.#init;
+    const leftUs = transfer.requestedUs + IDLE_TIMEOUTS * options.electionTimeoutUsMax - host.clock.monotonicUs();
+    if (leftUs <= 0) this.#end(transfer);
+    else if (this.#isCurrent(transfer)) host.timers.after(leftUs, () => this.#endWhenIdle(transfer));
+  }
+
+  #isCurrent(transfer: Transfer): boolean {
+    return this.#transfers.get(transfer.to) === transfer;
+  }
+
+  #end(transfer: Transfer): void {
+    if (!this.#isCurrent(transfer)) return;
+    this.#transfers.delete(transfer.to);
+    transfer.image?.close();
+    const backlog = this.#backlog;
+    if (this.#transfers.size > 0 || backlog === null) return;
+    this.#backlog = null;
+    this.#init.host.timers.after(0, () => backlog.remove());
+  }
+
+  #sendChunk({ to, term, image }: Transfer, offset: number): void {
+    const { core, send } = this.#init;
+    image?.request(offset, (part) => {
+      if (term === REPAIR) send({ kind: "repair-chunk", from: core.id, to, term: core.term, ...part });
+      else if (this.#leads(term)) send({ kind: "snapshot-chunk", from: core.id, to, term, ...part });
+    });
+  }
+
+  #sendBacklog(transfer: Transfer): void {
+    const { host, core, send } = this.#init;
+    const { to, term, match } = transfer;
+    const backlog = this.#backlog!; // the caller has checked it
+    transfer.requestedUs = host.clock.monotonicUs();
+    host.timers.after(0, async () => {
+      const message = await backlog.read(match);
+      if (!this.#isCurrent(transfer) || !this.#leads(term)) return;
+      if (message === null) return this.endAll();
+      host.mark("raft.backlog-sent");
+      send({ ...message, from: core.id, to, term });
+    });
+  }
+
+  #leads(term: number): boolean {
+    return this.#init.core.role === "leader" && this.#init.core.term === term;
+  }
+}
