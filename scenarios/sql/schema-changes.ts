@@ -11,8 +11,8 @@ const pathOf = (change: string): string => `sql: ${change} commits during the wo
 
 export const CHANGE_PATHS: readonly string[] = CHANGES.map(pathOf);
 
-/** A relation or a column exists already, or an index does not. */
-const RACES = ["42P07", "23505", "42701", "42704"];
+/** A relation, a type or a column exists already, or an index or a type does not. */
+const RACES = ["42P07", "23505", "42701", "42704", "42710"];
 
 /** All clients race to do this, in one transaction each. Returns whether the tables exist. */
 export async function createSchema(session: Session, { tables, setUp }: Schema): Promise<boolean> {
@@ -27,13 +27,33 @@ export async function createSchema(session: Session, { tables, setUp }: Schema):
 }
 
 /** The statements of one transaction. */
-export function drawSchemaChange(random: Random, { tables }: Schema): string[] {
+export function drawSchemaChange(random: Random, { tables }: Schema, hasRenames: boolean): string[] {
   const { name: table, indexes } = random.pick(tables.filter((each) => each.indexes.length > 0));
+  if (hasRenames && random.chance(400_000)) return drawRename(random, table);
   const [index, column] = [random.below(indexes.length), random.between(1, 3)];
   const name = `${table}_${index}`;
   const create = `CREATE INDEX ${name} ON ${table} ${indexes[index]}`;
   const add = `ALTER TABLE ${table} ADD COLUMN ${ADDED}${column} int NOT NULL DEFAULT ${column}`;
   return random.pick([[create], [create], [`DROP INDEX ${name}`], [`DROP INDEX IF EXISTS ${name}`, create], [add]]);
+}
+
+/** Names change back within the transaction, so no other client may notice. */
+function drawRename(random: Random, table: string): string[] {
+  const [type, column] = [`${table}_grade`, `${ADDED}0`];
+  const andBack = (what: (from: string, to: string) => string, name: string) => [
+    what(name, `${name}_old`),
+    what(`${name}_old`, name),
+  ];
+  return random.pick([
+    andBack((from, to) => `ALTER TABLE ${from} RENAME TO ${to}`, table),
+    andBack((from, to) => `ALTER TYPE ${type} RENAME VALUE '${from}' TO '${to}'`, "0"),
+    [`ALTER TYPE ${type} ADD VALUE '${random.between(1, 20)}' BEFORE '0'`],
+    [
+      `CREATE TYPE ${type} AS ENUM ('0')`,
+      `ALTER TABLE ${table} ADD COLUMN ${column} ${type} NOT NULL DEFAULT '0'`,
+      `CREATE INDEX ON ${table} (${column})`,
+    ],
+  ]);
 }
 
 export async function changeSchema(session: Session, host: Host, value: PlainJson): Promise<Outcome> {
@@ -48,6 +68,7 @@ export async function changeSchema(session: Session, host: Host, value: PlainJso
     for (const statement of statements) await transaction.change(statement);
     return { type: "ok" };
   });
-  if (outcome.type === "ok") host.reachable(pathOf(CHANGES.find((change) => statements[0]!.startsWith(change))!));
+  const change = CHANGES.find((one) => statements[0]!.startsWith(one));
+  if (outcome.type === "ok" && change !== undefined) host.reachable(pathOf(change));
   return outcome;
 }

@@ -27,6 +27,7 @@ const OWN_SETTINGS = {
     about: "transactions that are cancelled, time out, stall, lose their connection, or are rolled back",
   },
   schemaChangesPerMille: { kind: "choice", of: [0, 60, 200], about: "operations that change indexes or add a column" },
+  hasRenames: { kind: "boolean", inOlderRepros: false, about: "schema changes also rename, and use enumerations" },
 } as const;
 
 export const SQL_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SETTING } = {

@@ -36,7 +36,7 @@ export function drawOperations(random: Random, context: SqlContext, workload: Wo
   const [draw, schema] = [workload.operations(random, context), workload.schema(context)];
   const drawAny = (id: number): Planned => {
     if (random.chance(settings.schemaChangesPerMille * 1000))
-      return { f: "schema", value: drawSchemaChange(random, schema) };
+      return { f: "schema", value: drawSchemaChange(random, schema, settings.hasRenames) };
     return random.chance(80_000) ? AUDIT : draw(id);
   };
   const operations = Array.from({ length: TURNS * clients.length }, (_, i) => ({

@@ -4,6 +4,8 @@
 export type ErrorFields = {
   readonly detail?: string;
   readonly hint?: string;
+  /** The line of a COPY. */
+  readonly where?: string;
   readonly position?: number;
   readonly schema?: string;
   readonly table?: string;

@@ -2,7 +2,9 @@
 import type { RowAccess } from "../../checkers/lost-updates/record.ts";
 import type { Cancellation } from "../transactions/cancellation.ts";
 import type { LockingTransaction, Reader, Waiting } from "../transactions/locking.ts";
+import type { Sequence } from "./catalog/definition.ts";
 import type { OpenTables } from "./catalog/open-tables.ts";
+import type { Expression } from "./expressions/expression.ts";
 import type { Environment } from "./functions/index.ts";
 import type { SqlType, Value } from "./types/index.ts";
 
@@ -29,6 +31,10 @@ export type Execution = {
   /** Accounts for memory; a negative size gives it back. Throws LimitError past the statement's limit. */
   charge(bytes: number): void;
   notice(code: string, message: string): void;
+  /** Draws from a sequence, and remembers the value for currval. */
+  nextValue(sequence: Sequence): Promise<bigint>;
+  /** Throws if the session has no socket. The statement cannot be started again afterwards. */
+  copy(): CopyChannel;
   /** Only if a monitor listens (row-access.ts). */
   readonly onAccess?: ((access: RowAccess) => void) | undefined;
 };
@@ -49,9 +55,25 @@ export type Cursor = {
   tag(): string;
 };
 
+/** A step of a plan, for EXPLAIN. */
+export type Outline = {
+  readonly text: string;
+  /** Lists of expressions, by their titles. */
+  readonly details?: { readonly [title: string]: readonly Expression[] };
+  readonly inputs?: readonly Outline[];
+};
+
+/** The client's side of a COPY. */
+export type CopyChannel = {
+  /** Asks for data, and yields it up to its end. */
+  read(columnCount: number): AsyncIterable<Uint8Array>;
+  write(columnCount: number, lines: Batches<string>): Promise<void>;
+};
+
 /** A bound statement. `columns` is null if it returns no rows. */
 export type Statement = {
   readonly columns: readonly ResultColumn[] | null;
+  readonly outline: Outline;
   run(execution: Execution): Cursor;
 };
 

@@ -1,15 +1,18 @@
-/** Turns a SELECT, INSERT, UPDATE or DELETE into a plan that can run many times. */
+/** Turns a SELECT, INSERT, UPDATE, DELETE, COPY or EXPLAIN into a plan that can run many times. */
 import type { Node, RangeVar, WithClause } from "libpg-query";
+import type { RelationName } from "./catalog/definition.ts";
+import { checkCopy, copyingOut, planCopyIn, queryOf } from "./copy/plan.ts";
 import { UnsupportedError } from "./errors.ts";
 import { type Cursor, cursorOf, type Execution, type Statement } from "./execution.ts";
 import { frameOf } from "./expressions/expression.ts";
 import type { Catalog, CommonTable, Scope } from "./expressions/scope.ts";
 import { resultOf } from "./expressions/targets.ts";
 import { batchesOf, batchesOfCursor, collect, rowsOf } from "./query/batches.ts";
+import { explaining } from "./query/explain.ts";
 import { rootScope } from "./query/root-scope.ts";
 import { bindWith } from "./query/with.ts";
-import { kindOf } from "./syntax.ts";
-import type { SqlType } from "./types/index.ts";
+import { kindOf, nodesOf } from "./syntax.ts";
+import { enumNameOf, hasLabels, type SqlType } from "./types/index.ts";
 import { planDelete } from "./write/delete.ts";
 import { planInsert } from "./write/insert.ts";
 import { planUpdate } from "./write/update.ts";
@@ -23,16 +26,11 @@ export type Plan = Statement & {
   check(execution: Execution): void;
 };
 
-/** The names that may be tables, in order of appearance. Some may turn out to be WITH queries. */
-export function relationsOf(statement: Node): RangeVar[] {
-  const names: RangeVar[] = [];
-  const pending: object[] = [statement];
-  for (const node of pending) {
-    if ("relname" in node) names.push(node as RangeVar);
-    for (const [field, value] of Object.entries(node))
-      if (typeof value === "object" && field !== "lockedRels") pending.push(value);
-  }
-  return names;
+/** The names that may be tables or enumerations, in order of appearance. Some may turn out to be WITH queries. */
+export function namesIn(statement: Node): { relations: RangeVar[]; enums: RelationName[] } {
+  const nodes = nodesOf(statement);
+  const enums = nodes.map(enumNameOf).filter((name) => name !== null);
+  return { relations: nodes.filter((node) => "relname" in node) as RangeVar[], enums };
 }
 
 function withClauseOf(node: Node): WithClause | undefined {
@@ -54,6 +52,7 @@ function planMain(node: Node, scope: Scope): Statement {
   const { columns, expressions } = resultOf(query);
   return {
     columns,
+    outline: query.outline,
     run: (execution) => cursorOf(rowsOf(query, expressions, frameOf(execution)), (count) => `SELECT ${count}`),
   };
 }
@@ -70,26 +69,47 @@ function finishing(main: Cursor, writes: readonly CommonTable[], execution: Exec
   return cursorOf(rows(), () => main.tag());
 }
 
-/** `declared` has the types that the client gave for the first parameters, and null where it gave none. */
-export function planStatement(node: Node, catalog: Catalog, declared: readonly (SqlType | null)[] | null): Plan {
-  const scope = rootScope(catalog, declared);
+function planWhole(node: Node, scope: Scope): Statement {
+  if ("ExplainStmt" in node) {
+    const { outline } = planWhole(node.ExplainStmt.query!, scope);
+    scope.binder.writeCommand = null;
+    return explaining(node.ExplainStmt, outline, scope.binder.outlines);
+  }
+  if ("CopyStmt" in node) {
+    checkCopy(node.CopyStmt);
+    if (!node.CopyStmt.is_from) return copyingOut(node.CopyStmt, planWhole(queryOf(node.CopyStmt, scope), scope));
+    scope.binder.writeCommand = "COPY FROM";
+    return planCopyIn(node.CopyStmt, scope);
+  }
   const writes = bindWith(withClauseOf(node), scope, (write) => {
     if (withClauseOf(write) !== undefined) throw new UnsupportedError("WITH inside a data-modifying WITH query");
     return planWrite(write, scope);
   });
   const main = planMain(node, scope);
+  return writes.length === 0
+    ? main
+    : { ...main, run: (execution) => finishing(main.run(execution), writes, execution, scope) };
+}
+
+/** `declared` has the types that the client gave for the first parameters, and null where it gave none. */
+export function planStatement(node: Node, catalog: Catalog, declared: readonly (SqlType | null)[] | null): Plan {
+  const scope = rootScope(catalog, declared);
+  const main = planWhole(node, scope);
   const { parameters, failure, assignedParameters, writeCommand } = scope.binder;
+  const parameterTypes = parameters.finish();
+  const labelled = [...parameterTypes.entries()].filter(([, type]) => hasLabels(type));
   return {
-    parameterTypes: parameters.finish(),
-    columns: main.columns,
+    parameterTypes,
+    ...main,
     isReadOnly: writeCommand === null,
     writeCommand,
     check(execution) {
+      for (const [at, type] of labelled) {
+        const value = execution.parameters[at]!;
+        if (value !== null) type.parse(type.format(value));
+      }
       if (failure !== undefined) throw failure;
       for (const parameter of assignedParameters) parameter.evaluate(frameOf(execution));
-    },
-    run(execution) {
-      return writes.length === 0 ? main.run(execution) : finishing(main.run(execution), writes, execution, scope);
     },
   };
 }

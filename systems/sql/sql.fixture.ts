@@ -80,7 +80,7 @@ export async function withSql(
   await (outcomes[0] ?? expect.fail("The test waits for something that does not happen."));
 }
 
-function sqlOf(session: Session): Sql {
+export function sqlOf(session: Session): Sql {
   const result: Sql["result"] = (text, parameters = []) =>
     session.query(
       text,

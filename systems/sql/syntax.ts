@@ -1,6 +1,6 @@
 /** Helpers for Postgres's parse trees. */
-import type { Node } from "libpg-query";
-import { UnsupportedError } from "./errors.ts";
+import type { DefElem, Node } from "libpg-query";
+import { SqlError, UnsupportedError } from "./errors.ts";
 
 /** The name of a node's type, such as "SelectStmt". */
 export function kindOf(node: Node): string {
@@ -10,6 +10,40 @@ export function kindOf(node: Node): string {
 /** The parts of a qualified name. A `*` is returned as such. */
 export function namesOf(nodes: readonly Node[] = []): string[] {
   return nodes.map((node) => ("String" in node ? (node.String.sval ?? "") : "*"));
+}
+
+/** All objects of a tree, level by level. The tables of a locking clause are left out, since they only repeat names. */
+export function nodesOf(tree: object): object[] {
+  const nodes = [tree];
+  for (const node of nodes) {
+    for (const [field, value] of Object.entries(node))
+      if (typeof value === "object" && value !== null && field !== "lockedRels") nodes.push(value);
+  }
+  return nodes;
+}
+
+/** A list of options by their names. Refuses those that are not `known`. */
+export function optionsOf(what: string, nodes: readonly Node[], known: string): Map<string, Node | undefined> {
+  const all = nodes.map((node) => (node as { DefElem: DefElem }).DefElem);
+  const other = all.find(({ defname }) => !known.split(" ").includes(defname!));
+  if (other !== undefined) throw new UnsupportedError(`the ${what} ${other.defname!.toUpperCase()}`);
+  const options = new Map(all.map(({ defname, arg }) => [defname!, arg]));
+  if (options.size < all.length) throw new SqlError("42601", "conflicting or redundant options");
+  return options;
+}
+
+/** An option without a value is true. */
+export function textOfOption(value: Node | undefined): string {
+  if (value === undefined) return "true";
+  if ("Integer" in value) return String(value.Integer.ival ?? 0);
+  if ("Boolean" in value) return String(value.Boolean.boolval ?? false);
+  return "Float" in value ? value.Float.fval! : namesOf([value])[0]!;
+}
+
+export function isOptionOn(options: ReadonlyMap<string, Node | undefined>, name: string): boolean {
+  const text = options.has(name) ? textOfOption(options.get(name)) : "off";
+  if (/^(true|on|1|false|off|0)$/i.test(text)) return /^(true|on|1)$/i.test(text);
+  throw new SqlError("42601", `${name} requires a Boolean value`);
 }
 
 /**

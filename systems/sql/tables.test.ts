@@ -1,25 +1,22 @@
 import { expect, test } from "vitest";
 import { LimitError, type SqlError } from "./errors.ts";
-import { sqlEngine } from "./index.ts";
+import { sqlEngine, type Value } from "./index.ts";
 import { loadParser } from "./node/parser.ts";
-import { textsOf } from "./session/observing.ts";
 import { type Sql, withSql } from "./sql.fixture.ts";
 import { DATA, RELATIONS } from "./storage/keys.ts";
 import { RECORDED, replay } from "./transcript.fixture.ts";
+import { offsetOfZone } from "./types/zones.ts";
 
 test("DDL, writes and constraints give Postgres's answers, and dropped tables leave nothing", () =>
   withSql(async ({ sql, db }) => {
     const answers = await replay((text) =>
       sql.result(text).then(
-        ({ tag, columns, rows }) => ({
-          tag,
-          rows: rows.map((row) =>
-            textsOf(
-              row,
-              columns!.map(({ type }) => type),
-            ),
-          ),
-        }),
+        async ({ tag, columns, rows }) => {
+          const zoneUs = rows.length === 0 ? 0 : offsetOfZone((await sql("SHOW TimeZone"))[0]![0]!)!;
+          const textOf = (value: Value, at: number) =>
+            value === null ? null : columns![at]!.type.format(value, zoneUs);
+          return { tag, rows: rows.map((row) => row.map(textOf)) };
+        },
         (error: SqlError) => ({ code: error.code, message: error.message, ...error.fields }),
       ),
     );
@@ -41,7 +38,7 @@ test("the check of indexes finds missing and stray entries, and a row of a later
     ]);
     await db.run((txn) => txn.put(row!.key, `\x02${row!.value.slice(1)}`));
     expect((await sql.error("SELECT * FROM t")).code).toBe("XX001");
-    await db.run((txn) => txn.put(`${RELATIONS}public\0t`, "\x02"));
+    await db.run((txn) => txn.put(`${RELATIONS}public\0t`, "\x03"));
     expect((await sql.error("INSERT INTO t VALUES (3)")).code).toBe("XX001");
   }));
 
@@ -117,7 +114,15 @@ const REFUSED = [
   ["CREATE TABLE u (a int REFERENCES t ON DELETE SET DEFAULT)", "SET DEFAULT"],
   ["CREATE INDEX CONCURRENTLY ON t (id)", "CONCURRENTLY"],
   ["CREATE INDEX ON t USING gin (id)", "gin"],
-  ["ALTER TABLE t ALTER id TYPE bigint", "ALTER COLUMN TYPE"],
+  ["CREATE SEQUENCE s CYCLE", "CYCLE"],
+  ["COPY t FROM '/absent'", "a file or a program"],
+  ["COPY t TO PROGRAM 'false'", "a file or a program"],
+  ["ALTER TABLE t OWNER TO other", "another user"],
+  ["SET TIME ZONE 2; ALTER TABLE t ADD at timestamptz DEFAULT '2020-01-01'", "without an offset"],
+  [
+    "CREATE TYPE e AS ENUM ('a'); CREATE TABLE u (v e CHECK (v = 'a')); ALTER TYPE e RENAME VALUE 'a' TO 'b'",
+    "renaming a label",
+  ],
   ["ALTER TABLE t ADD CHECK (id > 0) NOT VALID", "NOT VALID"],
 ];
 

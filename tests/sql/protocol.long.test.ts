@@ -26,6 +26,10 @@ function dial(port: number): wire.RawClient {
 /** Each text is a Query message. Each array is sent at once with a Sync. */
 type Script = readonly (string | readonly Uint8Array[])[];
 
+const [data, done] = [(text: string) => message("d", (output) => output.raw(text)), message("c")];
+/** The Sync that follows ends the extended protocol's COPY. */
+const copy = (sql: string, ...chunks: string[]): Uint8Array[] => [run(sql), ...chunks.map(data), done];
+
 const SERIES = "select i from generate_series(1, 4) i";
 const SCRIPTS: { readonly [name: string]: Script } = {
   "simple queries": [
@@ -34,6 +38,37 @@ const SCRIPTS: { readonly [name: string]: Script } = {
     ...["insert into a values (2); commit; insert into a values (3); select 1 / 0", "table a"],
     ...["insert into a values (4); begin; insert into a values (5)", "rollback", "table a"],
     ...["drop table if exists none", "set client_min_messages = warning; drop table if exists none"],
+  ],
+  copy: [
+    "create table cp (i serial primary key, t varchar(4) check (t <> 'bad'), up int references cp)",
+    [query("copy cp from stdin"), data("1\ta\\tb\t2\n2\t\\N"), message("H"), data("\t\\N\n\\.\nignored"), done],
+    copy("copy cp (i, t) from stdin (format csv, header)", 'i,t\r\n3,"a\n""é"\r', '\n4,\r\n5,""'),
+    copy("copy cp (t, i) from stdin with delimiter '|' null as '-'", "-|6\n\\x41\\101\\\n|7\n"),
+    copy("copy cp (i, t) from stdin (format csv, quote '!', escape '@', force_null (t))", "8,!@!@@!\n9,!!\n"),
+    ...["1\ta\t1", "x\ta\t1", "10\tbad\t1", "10\tlonger\t1", "10\ta\t99", "10\ta", "10\ta\t1\t1", "\\N\ta\t1"].map(
+      (line) => copy("copy cp from stdin", `11\ta\t1\n${line}\n`),
+    ),
+    ...["10\ta\t1\n11\ta\t1\r\n", "10\t\\xff\t1\n", "10\t\\0\t1\n", "10\t\\.x\t1\n"].map((text) =>
+      copy("copy cp from stdin", text),
+    ),
+    copy("copy cp from stdin csv", '10,"a'),
+    [query("copy cp from stdin"), data("10\ta\t1\n"), message("f", (output) => output.text("no more"))],
+    ...["copy cp to stdout", "copy cp (t) to stdout (format csv, header, force_quote *); select 1"],
+    ...["copy (select t, '\\.' from cp order by i desc) to stdout csv", "copy (select 1 / 0) to stdout"],
+    [run("copy (delete from cp where i > 6 returning i) to stdout")],
+    ...["none", "cp (none)", "cp (i, i)", "(delete from cp)"].map((source) => `copy ${source} to stdout`),
+    ...["format x", "delimiter 'ab'", "delimiter 'a'", "quote 'x'", "header x", "null '\t'", "header, header"].map(
+      (option) => `copy cp to stdout (${option})`,
+    ),
+    ...["begin read only", "copy cp from stdin", "rollback", "begin", "vacuum", "rollback"],
+  ],
+  "a prepared statement with an enumeration and a time": [
+    "create type en as enum ('a'); create table ent (v en, w en[], at timestamptz)",
+    "create type twice as enum ('a', 'a')",
+    [parse("s", "insert into ent values ($1, $2, $3) returning v::text, w::text, at")],
+    "alter type en add value 'b'; set time zone 3",
+    [bind("", "s", ["b", "{a,b}", "2020-01-01"]), execute()],
+    ...["begin; set local time zone -2; select at from ent", "commit; select at from ent"],
   ],
   "transaction blocks": [
     ...["commit", "rollback", "savepoint s", "select 1; savepoint s", "release s", "commit and chain"],

@@ -4,13 +4,16 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import { AmbiguousCommitError, type TransactionClient, TransactionRetryError } from "../../transactions/index.ts";
 import { SqlError } from "../errors.ts";
 import { bytesOfId, counterKey } from "../storage/keys.ts";
-import { type Definition, decodeDefinition, type Sequence } from "./definition.ts";
+import { enumTypeOf, type SqlType } from "../types/index.ts";
+import { counterOf, type Definition, decodeDefinition, type Sequence } from "./definition.ts";
 import { type Table, tableOf } from "./table.ts";
 
 export type Relation = {
   readonly stored: Bytes;
   readonly definition: Definition;
-  /** Null for an index or a sequence. */
+  /** Null unless it is an enumeration. */
+  readonly type: SqlType | null;
+  /** Null unless it is a table. */
   readonly table: Table | null;
   /** The table for a snapshot that may be older than its indexes. */
   readonly staleTable: Table | null;
@@ -49,7 +52,8 @@ export class Database {
     const definition = decodeDefinition(stored);
     const table = definition.kind === "table" ? tableOf(definition) : null;
     const staleTable = table && { ...table, readableIndexes: table.indexes.filter((index) => index.isClustered) };
-    const relation = { stored, definition, table, staleTable };
+    const type = definition.kind === "enum" ? enumTypeOf(definition) : null;
+    const relation = { stored, definition, type, table, staleTable };
     if (this.#relations.size === CACHED_MAX) this.#relations.clear();
     this.#relations.set(key, relation);
     return relation;
@@ -61,16 +65,26 @@ export class Database {
     return bytesOfId(Math.floor(us / TWO_TO_32)) + bytesOfId(us % TWO_TO_32) + this.#frontEnd;
   }
 
-  /** For a table, an index or a sequence. */
+  /** For a table, an index, a sequence or a type. */
   async newId(): Promise<number> {
     return FIRST_ID + (await this.#count(0));
   }
 
-  async nextValue({ id, name, start, increment, min, max }: Sequence): Promise<bigint> {
-    const value = BigInt(start) + BigInt(await this.#count(id)) * BigInt(increment);
+  async nextValue(sequence: Sequence): Promise<bigint> {
+    const { name, min, max } = sequence;
+    const value = valueAt(sequence, await this.#count(counterOf(sequence)));
     if (value >= BigInt(min) && value <= BigInt(max)) return value;
     const [which, bound] = value > BigInt(max) ? ["maximum", max] : ["minimum", min];
     throw new SqlError("2200H", `nextval: reached ${which} value of sequence "${name}" (${bound})`);
+  }
+
+  /** `reserved` is the stored counter. The state is exact if this front end has reserved the last block. */
+  stateOf(sequence: Sequence, reserved: number): { value: bigint; isCalled: boolean } {
+    const { start, min, max, restart } = sequence;
+    if (reserved === 0) return { value: BigInt(restart?.value ?? start), isCalled: restart?.isCalled ?? false };
+    const block = this.#blocks.get(counterOf(sequence));
+    const value = valueAt(sequence, (block?.end === reserved ? block.next : reserved) - 1);
+    return { value: value > BigInt(max) ? BigInt(max) : value < BigInt(min) ? BigInt(min) : value, isCalled: true };
   }
 
   /** A number from 0 that no other call for this counter returns, on any front end. */
@@ -99,4 +113,8 @@ export class Database {
       block.refill = null;
     }
   }
+}
+
+function valueAt({ start, increment, restart }: Sequence, count: number): bigint {
+  return BigInt(restart?.value ?? start) + BigInt(restart?.isCalled ? count + 1 : count) * BigInt(increment);
 }

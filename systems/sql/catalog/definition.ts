@@ -6,8 +6,10 @@ import type { Node } from "libpg-query";
 import { type Bytes, bytesOfText, textOfBytes } from "../../kit/byte-string.ts";
 import { SqlError } from "../errors.ts";
 
-/** The generator of a serial or identity column. Its counter is a key of its own. */
-export type Sequence = {
+type Commented = { readonly comment?: string | undefined };
+
+/** Its counter is a key of its own. */
+export type Sequence = Commented & {
   readonly id: number;
   readonly name: string;
   /** Decimal integers, since JSON has no bigint. */
@@ -15,9 +17,13 @@ export type Sequence = {
   readonly increment: string;
   readonly min: string;
   readonly max: string;
+  /** After ALTER SEQUENCE or setval, a new counter goes on from `value`, or from its successor if it `isCalled`. */
+  readonly restart?: { readonly counter: number; readonly value: string; readonly isCalled: boolean } | undefined;
+  /** Default: the type of the column that owns it. */
+  readonly typeOid?: number;
 };
 
-export type ColumnDefinition = {
+export type ColumnDefinition = Commented & {
   readonly name: string;
   /** Its place in stored rows, from 1. The place of a dropped column is not used again. */
   readonly attribute: number;
@@ -25,13 +31,16 @@ export type ColumnDefinition = {
   readonly modifier: number;
   readonly isNotNull: boolean;
   readonly default: Node | null;
+  /** The sequence that it owns. */
   readonly sequence: Sequence | null;
+  /** It owns a sequence, which is not its default. */
+  readonly isSequenceUnused?: true | undefined;
   readonly identity: "always" | "by default" | null;
   /** The stored form of its value in rows that were written before it was added. */
   readonly missing: Bytes | null;
 };
 
-export type IndexDefinition = {
+export type IndexDefinition = Commented & {
   readonly id: number;
   readonly name: string;
   /** Names of columns, or expressions. */
@@ -40,18 +49,19 @@ export type IndexDefinition = {
   readonly isUnique: boolean;
   /** The constraint, of the same name, that it belongs to. */
   readonly constraint: "primary key" | "unique" | null;
+  readonly constraintComment?: string | undefined;
   /** It has no entries: the table's rows are stored under its keys. */
   readonly isClustered: boolean;
 };
 
-export type Check = { readonly name: string; readonly condition: Node };
+export type Check = Commented & { readonly name: string; readonly condition: Node };
 
 export type RelationName = { readonly schema: string; readonly name: string };
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null";
 
 /** Both tables hold a copy. */
-export type ForeignKey = {
+export type ForeignKey = Commented & {
   readonly name: string;
   readonly child: RelationName;
   readonly childColumns: readonly string[];
@@ -75,20 +85,57 @@ export type TableDefinition = RelationName & {
   readonly checks: readonly Check[];
   readonly foreignKeys: readonly ForeignKey[];
   readonly referencedBy: readonly ForeignKey[];
+  /** Copies of the enumerations that its columns and expressions use, so that its lock covers them. */
+  readonly enums?: readonly EnumDefinition[] | undefined;
+  readonly comment?: string | undefined;
 };
 
-/** Indexes and sequences share the names of a schema with tables. Their entries name their table. */
-export type Definition = TableDefinition | { readonly kind: "index" | "sequence"; readonly table: string };
+export type EnumDefinition = RelationName & {
+  readonly kind: "enum";
+  /** Its OID, and that of its array type. */
+  readonly id: number;
+  readonly arrayId: number;
+  /** In their order. Rows and indexes hold a label's `order`, which never changes. */
+  readonly labels: readonly { readonly label: string; readonly order: number }[];
+  readonly comment?: string | undefined;
+};
 
-const VERSION = "\x01";
+/** A sequence that no column owns. */
+export type FreeSequence = { readonly kind: "sequence"; readonly table: null; readonly sequence: Sequence };
+
+/** They all share the names of a schema. The entry of an index or an owned sequence names its table. */
+export type Definition =
+  | TableDefinition
+  | EnumDefinition
+  | FreeSequence
+  | { readonly kind: "index" | "sequence"; readonly table: string };
+
+/** Version 2 is written only where a reader of version 1 would go wrong. */
+const VERSIONS = ["\x01", "\x02"];
 
 export function encodeDefinition(definition: Definition): Bytes {
-  return VERSION + bytesOfText(textOfTree(definition));
+  return VERSIONS[Number(needsVersion2(definition))] + bytesOfText(textOfTree(definition));
+}
+
+function needsVersion2(definition: Definition): boolean {
+  if (definition.kind !== "table") return definition.kind === "enum" || definition.table === null;
+  const isAltered = ({ sequence, isSequenceUnused }: ColumnDefinition): boolean =>
+    (isSequenceUnused ?? sequence?.restart ?? sequence?.typeOid) !== undefined;
+  return definition.enums !== undefined || definition.columns.some(isAltered);
 }
 
 export function decodeDefinition(stored: Bytes): Definition {
-  if (stored[0] !== VERSION) throw unknownFormat("a table definition", stored);
+  if (!VERSIONS.includes(stored[0]!)) throw unknownFormat("a table definition", stored);
   return JSON.parse(textOfBytes(stored.slice(1))) as Definition;
+}
+
+export function counterOf({ id, restart }: Sequence): number {
+  return restart?.counter ?? id;
+}
+
+/** Whether the column's default is the next value of its own sequence, without being an identity. */
+export function isSerial({ sequence, isSequenceUnused, identity }: ColumnDefinition): boolean {
+  return sequence !== null && !isSequenceUnused && identity === null;
 }
 
 /** JSON without the positions of a parse tree, so that equal expressions have equal texts. */

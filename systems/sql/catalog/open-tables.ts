@@ -4,9 +4,10 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import type { LockingTransaction, LockMode, Waiting } from "../../transactions/index.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { relationKey } from "../storage/keys.ts";
+import type { SqlType } from "../types/index.ts";
 import type { Database, Relation } from "./database.ts";
 import { type Definition, encodeDefinition, type RelationName } from "./definition.ts";
-import type { Table } from "./table.ts";
+import { enumIn, type Table } from "./table.ts";
 
 /**
  * They conflict like Postgres's ACCESS SHARE, ROW EXCLUSIVE, SHARE ROW EXCLUSIVE and ACCESS EXCLUSIVE. `freeze` keeps
@@ -51,6 +52,9 @@ export function usesOf(statement: Node, relations: readonly RangeVar[]): TableUs
 
 /** Postgres allows writes only at the top level and in its WITH clause. */
 function targetsOf(statement: Node): RangeVar[] {
+  if ("ExplainStmt" in statement) return targetsOf(statement.ExplainStmt.query!);
+  if ("CopyStmt" in statement && !statement.CopyStmt.is_from)
+    return statement.CopyStmt.query === undefined ? [] : targetsOf(statement.CopyStmt.query);
   const { relation, withClause } = Object.values(statement)[0] as {
     relation?: RangeVar;
     withClause?: { ctes: Node[] };
@@ -67,6 +71,8 @@ export class OpenTables {
   readonly #held = new Map<Bytes, Held>();
   /** Tables whose definition is newer than the transaction's snapshot. It outlasts `forget`. */
   #stale: Set<Bytes> | null = null;
+  /** The enumerations that the latest statement has read without a lock. */
+  #unlocked: Map<Bytes, SqlType | null> | null = null;
 
   constructor(database: Database, transaction: LockingTransaction) {
     this.database = database;
@@ -108,6 +114,39 @@ export class OpenTables {
     return stored === null ? null : this.database.relationOf(key, stored).definition;
   }
 
+  /**
+   * Reads the newest versions of a query's enumerations, after its tables are open. It takes no lock: an enumeration
+   * cannot change while a table that uses it is open.
+   */
+  async readEnums(names: readonly RelationName[], signal?: Waiting["signal"]): Promise<void> {
+    this.#unlocked = new Map();
+    for (const name of names) {
+      if (this.enumeration(name) !== null) continue;
+      const key = relationKey(name);
+      const stored = await this.#transaction.latest(signal).get(key);
+      this.#unlocked.set(key, stored === null ? null : this.database.relationOf(key, stored).type);
+    }
+  }
+
+  /** Null unless it is locked, used by an open table, or has been read for this statement. */
+  enumeration(name: RelationName): SqlType | null {
+    const key = relationKey(name);
+    let type = this.#held.get(key)?.relation.type ?? null;
+    for (const { relation } of this.#held.values()) type ??= relation.table && enumIn(relation.table, name);
+    return type ?? this.#unlocked?.get(key) ?? null;
+  }
+
+  /** The entry of a sequence that is locked itself, or owned by an open table. */
+  entryOfSequence({ schema, name }: RelationName): Definition | null {
+    for (const { relation } of this.#held.values()) {
+      const { table } = relation;
+      if (table?.schema === schema && table.columns.some(({ sequence }) => sequence?.name === name))
+        return { kind: "sequence", table: table.name };
+    }
+    const definition = this.#held.get(relationKey({ schema, name }))?.relation.definition;
+    return definition?.kind === "sequence" ? definition : null;
+  }
+
   /** Null unless it is an open table. */
   find(relation: RangeVar): Table | null {
     return this.named(nameOf(relation));
@@ -123,7 +162,7 @@ export class OpenTables {
     const table = this.find(relation);
     if (table !== null) return table;
     const kind = this.#held.get(relationKey(nameOf(relation)))?.relation.definition.kind;
-    if (kind === "sequence") throw new UnsupportedError("a sequence as a table");
+    if (kind === "sequence") throw new UnsupportedError("changing a sequence as a table");
     throw kind === "index" ? new SqlError("42809", `"${relation.relname}" is an index`) : missingRelation(relation);
   }
 

@@ -2,8 +2,14 @@
 import type { Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { dataPrefix } from "../storage/keys.ts";
-import { type SqlType, typeByOid, type Value } from "../types/index.ts";
-import type { ColumnDefinition, IndexDefinition, TableDefinition } from "./definition.ts";
+import { enumTypeOf, type SqlType, typeByOid, type Value } from "../types/index.ts";
+import {
+  type ColumnDefinition,
+  type IndexDefinition,
+  isSameRelation,
+  type RelationName,
+  type TableDefinition,
+} from "./definition.ts";
 
 export type Column = ColumnDefinition & { readonly type: SqlType };
 
@@ -19,6 +25,8 @@ export type Table = Omit<TableDefinition, "columns" | "indexes"> & {
   /** Of the keys of its rows. */
   readonly prefix: Bytes;
   readonly columns: readonly Column[];
+  /** Of its `enums`. */
+  readonly types: readonly SqlType[];
   readonly indexes: readonly Index[];
   /** The indexes without expressions that the transaction's snapshot can use. All ascend, with nulls last. */
   readonly readableIndexes: readonly Index[];
@@ -33,15 +41,23 @@ export function tableOf(definition: TableDefinition): Table {
     columns: index.keys.map((key) => positionOf(definition, key)),
     prefix: index.isClustered ? prefix : dataPrefix(index.id),
   }));
+  const types = (definition.enums ?? []).map(enumTypeOf);
+  const typeOf = (oid: number) =>
+    typeByOid(oid) ?? types.flatMap((type) => [type, type.array!]).find((type) => type.oid === oid)!;
   return {
     ...definition,
     definition,
     prefix,
-    columns: definition.columns.map((column) => ({ ...column, type: typeByOid(column.typeOid)! })),
+    types,
+    columns: definition.columns.map((column) => ({ ...column, type: typeOf(column.typeOid) })),
     indexes,
     readableIndexes: indexes.filter(({ columns }) => !columns.includes(-1)),
     keyColumns: [...new Set(indexes.filter(isCandidateKey).flatMap(({ columns }) => columns))],
   };
+}
+
+export function enumIn({ types }: Table, name: RelationName): SqlType | null {
+  return types.find(({ enumeration }) => isSameRelation(enumeration!, name)) ?? null;
 }
 
 /** -1 if the table has no such column. */

@@ -1,31 +1,36 @@
 /** ALTER TABLE. */
 import type { AlterTableCmd, AlterTableStmt, ColumnDef, Constraint } from "libpg-query";
-import { hasConstraint } from "../catalog/definition.ts";
+import { hasConstraint, isSerial } from "../catalog/definition.ts";
 import { nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { positionOf, type Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { refuseOtherFields } from "../syntax.ts";
-import { bindDefault } from "../write/assignments.ts";
 import { addColumn, fillColumn, readColumn } from "./columns.ts";
 import { addConstraints, setNotNull } from "./constraints.ts";
-import { dropForeignKey, dropIndex, dropSequence } from "./drop.ts";
+import { dropColumn, dropForeignKey, dropIndex } from "./drop.ts";
 import type { Editor } from "./editor.ts";
-import { columnsIn } from "./names.ts";
+import { columnAt } from "./names.ts";
+import { changeTypes } from "./retype.ts";
+import { addOwnSequence, readIdentity, setDefault } from "./sequences.ts";
 
 /** It adds to `constraints` those that are to be created at the end. */
 type Action = (editor: Editor, table: Table, command: AlterTableCmd, constraints: Constraint[]) => Promise<void> | void;
 
 /** In the order in which Postgres applies them, whatever their order in the statement. */
-const ACTIONS: ReadonlyMap<AlterTableCmd["subtype"], Action> = new Map<AlterTableCmd["subtype"], Action>([
+const ACTIONS: ReadonlyMap<string, Action | null> = new Map<string, Action | null>([
   ["AT_DropConstraint", dropConstraint],
   ["AT_DropNotNull", dropNotNull],
-  ["AT_DropColumn", dropColumn],
+  ["drop default", changeDefault],
+  ["AT_DropColumn", dropNamedColumn],
+  // These are applied together.
+  ["AT_AlterColumnType", null],
   ["AT_AddColumn", addNewColumn],
   [
     "AT_SetNotNull",
     (editor, table, { name }) => setNotNull(editor, table, table.columns[columnAt(table, name!)]!.name),
   ],
-  ["AT_ColumnDefault", setDefault],
+  ["AT_ColumnDefault", changeDefault],
+  ["AT_AddIdentity", addIdentity],
   ["AT_AddConstraint", (_editor, _table, command, constraints) => void constraints.push(constraintOf(command)!)],
 ]);
 
@@ -34,7 +39,7 @@ export async function alterTable(node: AlterTableStmt, editor: Editor): Promise<
   const commands = node.cmds!.map((command) => (command as { AlterTableCmd: AlterTableCmd }).AlterTableCmd);
   for (const command of commands) {
     const words = command.subtype!.slice("AT_".length).replace(/\B[A-Z]/g, " $&");
-    if (!ACTIONS.has(command.subtype)) throw new UnsupportedError(`ALTER TABLE … ${words.toUpperCase()}`);
+    if (!ACTIONS.has(command.subtype!)) throw new UnsupportedError(`ALTER TABLE … ${words.toUpperCase()}`);
     refuseOtherFields("ALTER TABLE", command, ["subtype", "name", "def", "behavior", "missing_ok"]);
   }
   const allowsReaders = commands.every((command) => constraintOf(command)?.contype === "CONSTR_FOREIGN");
@@ -46,20 +51,19 @@ export async function alterTable(node: AlterTableStmt, editor: Editor): Promise<
   await editor.require(node.relation!, mode);
   const constraints: Constraint[] = [];
   for (const [subtype, action] of ACTIONS) {
-    for (const command of commands)
-      if (command.subtype === subtype) await action(editor, editor.table(name), command, constraints);
+    const own = commands.filter((command) => stepOf(command) === subtype);
+    if (action !== null) for (const command of own) await action(editor, editor.table(name), command, constraints);
+    else if (own.length > 0) await changeTypes(editor, editor.table(name), own);
   }
   await addConstraints(editor, name, constraints, false);
 }
 
-function constraintOf({ subtype, def }: AlterTableCmd): Constraint | null {
-  return subtype === "AT_AddConstraint" ? (def as { Constraint: Constraint }).Constraint : null;
+function stepOf({ subtype, def }: AlterTableCmd): string {
+  return subtype === "AT_ColumnDefault" && def === undefined ? "drop default" : subtype!;
 }
 
-function columnAt(table: Table, name: string): number {
-  const position = positionOf(table, name);
-  if (position >= 0) return position;
-  throw new SqlError("42703", `column "${name}" of relation "${table.name}" does not exist`);
+function constraintOf({ subtype, def }: AlterTableCmd): Constraint | null {
+  return subtype === "AT_AddConstraint" ? (def as { Constraint: Constraint }).Constraint : null;
 }
 
 async function addNewColumn(
@@ -74,31 +78,18 @@ async function addNewColumn(
     if (!command.missing_ok) throw new SqlError("42701", message);
     return editor.execution.notice("42701", `${message}, skipping`);
   }
-  const column = readColumn(node, table.name);
+  const column = readColumn(editor, node, table.name);
   await fillColumn(editor, await addColumn(editor, table, column), column.name);
   constraints.push(...column.constraints);
 }
 
-/** Its values stay in the stored rows until they are next written. */
-async function dropColumn(
+async function dropNamedColumn(
   editor: Editor,
   table: Table,
   { name = "", behavior, missing_ok }: AlterTableCmd,
 ): Promise<void> {
-  if (missing_ok && positionOf(table, name) < 0) {
-    return editor.execution.notice("00000", `column "${name}" of relation "${table.name}" does not exist, skipping`);
-  }
-  const { sequence } = table.columns[columnAt(table, name)]!;
-  for (const key of table.foreignKeys) if (key.childColumns.includes(name)) await dropForeignKey(editor, key);
-  for (const index of table.indexes) {
-    if (!index.keys.includes(name) && !columnsIn([index.keys, index.predicate]).includes(name)) continue;
-    await dropIndex(editor, table, index, `column ${name} of table ${table.name}`, behavior === "DROP_CASCADE");
-  }
-  if (sequence !== null) dropSequence(editor, table, sequence);
-  editor.change(table, ({ columns, checks }) => ({
-    columns: columns.filter((column) => column.name !== name),
-    checks: checks.filter(({ condition }) => !columnsIn(condition).includes(name)),
-  }));
+  if (!missing_ok || positionOf(table, name) >= 0) return dropColumn(editor, table, name, behavior === "DROP_CASCADE");
+  editor.execution.notice("00000", `column "${name}" of relation "${table.name}" does not exist, skipping`);
 }
 
 async function dropConstraint(
@@ -133,8 +124,21 @@ function dropNotNull(editor: Editor, table: Table, { name = "" }: AlterTableCmd)
   editor.changeColumn(table, position, { isNotNull: false });
 }
 
-function setDefault(editor: Editor, table: Table, { name = "", def }: AlterTableCmd): void {
-  const position = ordinaryColumnAt(table, name);
-  if (table.columns[position]!.sequence !== null) throw new UnsupportedError("changing the default of a serial column");
-  bindDefault(editor.changeColumn(table, position, { default: def ?? null }).columns[position]!, editor.scope());
+function changeDefault(editor: Editor, table: Table, { name = "", def }: AlterTableCmd): Promise<void> {
+  return setDefault(editor, table, ordinaryColumnAt(table, name), def ?? null);
+}
+
+async function addIdentity(editor: Editor, table: Table, { name = "", def }: AlterTableCmd): Promise<void> {
+  const { generated_when, options = [] } = (def as { Constraint: Constraint }).Constraint;
+  const position = columnAt(table, name);
+  const column = table.columns[position]!;
+  const wanted = readIdentity(column.type, options);
+  const problem =
+    (!column.isNotNull && "must be declared NOT NULL before identity can be added") ||
+    (column.identity !== null && "is already an identity column") ||
+    ((column.default !== null || isSerial(column)) && "already has a default value");
+  if (problem) throw new SqlError("55000", `column "${name}" of relation "${table.name}" ${problem}`);
+  if (column.sequence !== null) throw new UnsupportedError("a column that owns several sequences");
+  const sequence = await addOwnSequence(editor, table, name, wanted);
+  editor.changeColumn(table, position, { sequence, identity: generated_when === "a" ? "always" : "by default" });
 }

@@ -5,10 +5,10 @@ import { TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { type Column, isCandidateKey, positionOf, type Table } from "../catalog/table.ts";
 import { fieldsOfTable, SqlError, UnsupportedError } from "../errors.ts";
 import { bindCondition } from "../expressions/bind.ts";
-import { frameOf } from "../expressions/expression.ts";
+import { type Expression, frameOf } from "../expressions/expression.ts";
 import { resolveOperator } from "../functions/index.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
-import { castOf, unchanged } from "../types/index.ts";
+import { castOf, hasLabels, isSameType, unchanged } from "../types/index.ts";
 import { endOf, matching, missingParent, valuesOf } from "../write/references.ts";
 import type { Editor } from "./editor.ts";
 import { addIndex } from "./indexes.ts";
@@ -86,12 +86,15 @@ function nameFor(table: Table, given: string | undefined, columns: string[], lab
   return given;
 }
 
+export function nullsIn(table: Table, column: string): SqlError {
+  const message = `column "${column}" of relation "${table.name}" contains null values`;
+  return new SqlError("23502", message, { ...fieldsOfTable(table), column });
+}
+
 export async function setNotNull(editor: Editor, table: Table, column: string): Promise<void> {
   const position = positionOf(table, column);
   for await (const rows of editor.rows(table)) {
-    if (rows.every(({ row }) => row[position] !== null)) continue;
-    const message = `column "${column}" of relation "${table.name}" contains null values`;
-    throw new SqlError("23502", message, { ...fieldsOfTable(table), column });
+    if (rows.some(({ row }) => row[position] === null)) throw nullsIn(table, column);
   }
   editor.changeColumn(table, position, { isNotNull: true });
 }
@@ -117,6 +120,11 @@ async function addCheck(editor: Editor, table: Table, node: Constraint): Promise
   const bound = bindCondition(condition, scope, "check constraints");
   const columns = columnsIn(condition);
   const name = await nameFor(table, node.conname, columns.length === 1 ? columns : [], "check");
+  await verifyCheck(editor, table, name, bound);
+  editor.change(table, ({ checks }) => ({ checks: [...checks, { name, condition }] }));
+}
+
+export async function verifyCheck(editor: Editor, table: Table, name: string, bound: Expression): Promise<void> {
   for await (const rows of editor.rows(table)) {
     for (const { row } of rows) {
       if ((await bound.evaluate(frameOf(editor.execution, row))) !== false) continue;
@@ -124,7 +132,6 @@ async function addCheck(editor: Editor, table: Table, node: Constraint): Promise
       throw new SqlError("23514", message, { ...fieldsOfTable(table), constraint: name });
     }
   }
-  editor.change(table, ({ checks }) => ({ checks: [...checks, { name, condition }] }));
 }
 
 async function addForeignKey(editor: Editor, child: Table, node: Constraint): Promise<void> {
@@ -138,10 +145,6 @@ async function addForeignKey(editor: Editor, child: Table, node: Constraint): Pr
   if (childColumns.length !== parentColumns.length) {
     throw new SqlError("42830", "number of referencing and referenced columns for foreign key disagree");
   }
-  const [from, to] = [endOf(child, childColumns), endOf(parent, parentColumns)];
-  for (const [at, position] of from.columns.entries()) {
-    requireSameKeys(name, child.columns[position]!, parent.columns[to.columns[at]!]!);
-  }
   const key: ForeignKey = {
     name,
     child: { schema: child.schema, name: child.name },
@@ -152,6 +155,19 @@ async function addForeignKey(editor: Editor, child: Table, node: Constraint): Pr
     onDelete,
     onUpdate,
   };
+  await verifyForeignKey(editor, key);
+  editor.change(child, ({ foreignKeys }) => ({ foreignKeys: [...foreignKeys, key] }));
+  editor.change(parent, ({ referencedBy }) => ({ referencedBy: [...referencedBy, key] }));
+}
+
+/** Both tables are locked. */
+export async function verifyForeignKey(editor: Editor, key: ForeignKey): Promise<void> {
+  const { name, childColumns, parentColumns } = key;
+  const [child, parent] = [editor.table(key.child), editor.table(key.parent)];
+  const [from, to] = [endOf(child, childColumns), endOf(parent, parentColumns)];
+  for (const [at, position] of from.columns.entries()) {
+    requireSameKeys(name, child.columns[position]!, parent.columns[to.columns[at]!]!);
+  }
   const { execution } = editor;
   for await (const batch of editor.rows(child)) {
     const rows = batch.map(({ row }) => row).filter((row) => valuesOf(from, row) !== null);
@@ -161,8 +177,6 @@ async function addForeignKey(editor: Editor, child: Table, node: Constraint): Pr
     const orphan = rows.find((row) => !present.has(valuesOf(from, row)));
     if (orphan !== undefined) throw missingParent({ key, child: from, parent: to }, orphan);
   }
-  editor.change(child, ({ foreignKeys }) => ({ foreignKeys: [...foreignKeys, key] }));
-  editor.change(parent, ({ referencedBy }) => ({ referencedBy: [...referencedBy, key] }));
 }
 
 function columnsNamed(table: Table, nodes: readonly Node[]): string[] {
@@ -192,8 +206,8 @@ function referencedKey(parent: Table, names: string[] | undefined): Pick<Foreign
 function requireSameKeys(name: string, child: Column, parent: Column): void {
   const types = [child.type, parent.type] as const;
   const [from, to] = types.map(({ displayName }) => displayName);
-  if (child.type === parent.type) return;
-  if (child.type.category === parent.type.category && child.type.element === null) {
+  if (isSameType(child.type, parent.type)) return;
+  if (child.type.category === parent.type.category && child.type.element === null && !hasLabels(child.type)) {
     const { parameters } = resolveOperator("=", ...types);
     if (types.every((type, at) => castOf(type, parameters[at]!, "implicit") === unchanged)) return;
   }

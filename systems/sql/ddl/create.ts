@@ -1,19 +1,19 @@
 /** CREATE TABLE and CREATE SCHEMA. */
-import type { Constraint, CreateSchemaStmt, CreateStmt } from "libpg-query";
+import type { Constraint, CreateSchemaStmt, CreateStmt, Node } from "libpg-query";
 import { isSystemName, nameOf } from "../catalog/open-tables.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { schemaKey } from "../storage/keys.ts";
-import { refuseOtherFields } from "../syntax.ts";
+import { optionsOf, refuseOtherFields, textOfOption } from "../syntax.ts";
 import { addColumn, type NewColumn, readColumn } from "./columns.ts";
 import { addConstraints } from "./constraints.ts";
 import { type Editor, lostRace } from "./editor.ts";
 
 export async function createTable(node: CreateStmt, editor: Editor): Promise<void> {
-  refuseOtherFields("CREATE TABLE", node, ["relation", "tableElts", "oncommit", "if_not_exists"], {
+  refuseOtherFields("CREATE TABLE", node, ["relation", "tableElts", "oncommit", "if_not_exists", "options"], {
     inhRelations: "table inheritance and partitions",
     partspec: "partitioned tables",
-    options: "storage parameters",
   });
+  checkStorage(node.options ?? []);
   if (node.relation!.relpersistence !== "p" || node.oncommit !== "ONCOMMIT_NOOP") {
     throw new UnsupportedError("temporary and unlogged tables");
   }
@@ -27,7 +27,7 @@ export async function createTable(node: CreateStmt, editor: Editor): Promise<voi
     if ("Constraint" in element) constraints.push(element.Constraint);
     else if (!("ColumnDef" in element)) throw new UnsupportedError("CREATE TABLE … LIKE");
     else {
-      const column = readColumn(element.ColumnDef, name.name);
+      const column = readColumn(editor, element.ColumnDef, name.name);
       if (columns.some((other) => other.name === column.name)) {
         throw new SqlError("42701", `column "${column.name}" specified more than once`);
       }
@@ -39,6 +39,14 @@ export async function createTable(node: CreateStmt, editor: Editor): Promise<voi
   await editor.create(name, { kind: "table", ...name, id: await editor.newId(), ...empty });
   for (const column of columns) await addColumn(editor, name, column);
   await addConstraints(editor, name, constraints, true);
+}
+
+/** The fill factor says how full a page may be, and the store has no pages. */
+function checkStorage(nodes: readonly Node[]): void {
+  for (const [name, value] of optionsOf("storage parameter", nodes, "fillfactor")) {
+    const text = textOfOption(value);
+    if (!/^([1-9]\d|100)$/.test(text)) throw new SqlError("22023", `value ${text} out of bounds for option "${name}"`);
+  }
 }
 
 export async function createSchema(node: CreateSchemaStmt, editor: Editor): Promise<void> {

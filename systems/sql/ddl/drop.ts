@@ -1,21 +1,29 @@
-/** DROP TABLE, DROP INDEX and TRUNCATE, and the removal of a table's parts. */
-import type { DropStmt, Node, RangeVar, TruncateStmt } from "libpg-query";
-import { type ForeignKey, isSameRelation, type RelationName, type Sequence } from "../catalog/definition.ts";
+/** DROP of tables, indexes and sequences, TRUNCATE, and the removal of a table's parts. */
+import type { DropStmt, RangeVar, TruncateStmt } from "libpg-query";
+import { counterOf, type ForeignKey, isSameRelation, isSerial, type RelationName } from "../catalog/definition.ts";
 import { isSystemName, TABLE_LOCKS } from "../catalog/open-tables.ts";
+import { lockSequence, sequencesOf } from "../catalog/sequences.ts";
 import type { Index, Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { counterKey, movesPrefix } from "../storage/keys.ts";
-import { namesOf, refuseOtherFields } from "../syntax.ts";
+import { refuseOtherFields } from "../syntax.ts";
 import type { Editor } from "./editor.ts";
+import { columnAt, columnsIn, hasDependents, nameOfParts, partsOf } from "./names.ts";
+import { dropSequence } from "./sequences.ts";
 
 export async function drop(node: DropStmt, editor: Editor): Promise<void> {
   refuseOtherFields("DROP", node, ["objects", "removeType", "behavior", "missing_ok"], {
     concurrent: "DROP INDEX CONCURRENTLY",
   });
+  const names = node.objects!.map(partsOf).map(nameOfParts);
+  if (node.removeType === "OBJECT_SEQUENCE") {
+    for (const name of names) await dropNamedSequence(editor, name, node);
+    return;
+  }
   const kind = node.removeType === "OBJECT_TABLE" ? "table" : "index";
   const isCascade = node.behavior === "DROP_CASCADE";
   const targets: { readonly name: string; readonly table: Table }[] = [];
-  for (const name of node.objects!.map(nameOfObject)) {
+  for (const name of names) {
     const table =
       kind === "table" ? await editor.lock(name, TABLE_LOCKS.exclusive) : await lockTableOfIndex(editor, name);
     if (table !== null) targets.push({ name: name.name, table });
@@ -34,21 +42,15 @@ export async function drop(node: DropStmt, editor: Editor): Promise<void> {
   }
 }
 
-function nameOfObject(object: Node): RelationName {
-  const [name, schema = "public", database] = namesOf((object as { List: { items: Node[] } }).List.items).reverse();
-  if (database !== undefined) throw new UnsupportedError("table names with a database");
-  return { schema, name: name! };
-}
-
 async function reportMissing(editor: Editor, kind: string, name: RelationName, isAllowed = false): Promise<void> {
   if (isSystemName(name)) throw new UnsupportedError(`the system relation ${name.name}`);
   if (isAllowed) return editor.execution.notice("00000", `${kind} "${name.name}" does not exist, skipping`);
   await editor.requireSchema(name.schema);
-  throw new SqlError(kind === "table" ? "42P01" : "42704", `${kind} "${name.name}" does not exist`);
+  throw new SqlError(kind === "index" ? "42704" : "42P01", `${kind} "${name.name}" does not exist`);
 }
 
 /** The index may be dropped, or created again on another table, during the wait. */
-async function lockTableOfIndex(editor: Editor, { schema, name }: RelationName): Promise<Table | null> {
+export async function lockTableOfIndex(editor: Editor, { schema, name }: RelationName): Promise<Table | null> {
   for (; ; await editor.execution.checkpoint()) {
     const definition = await editor.execution.tables.peek({ schema, name });
     if (definition === null) return null;
@@ -64,23 +66,52 @@ async function dropTables(editor: Editor, tables: readonly Table[], isCascade: b
     const what = tables.length === 1 ? `table ${table.name}` : "desired object(s)";
     await dropDependents(editor, table.referencedBy.filter(isOutside), what, isCascade);
     for (const key of table.foreignKeys) await dropForeignKey(editor, key);
+    const isGone = (user: Table) => tables.some(({ id }) => id === user.id);
+    for (const owned of sequencesOf(table)) await dropSequence(editor, owned, what, isCascade, isGone);
   }
   for (const table of tables) {
     await eraseRows(editor, table);
     for (const { name } of table.indexes) editor.execution.tables.define({ schema: table.schema, name }, null);
-    for (const { sequence } of table.columns) if (sequence !== null) dropSequence(editor, table, sequence);
     editor.execution.tables.define(table, null);
   }
 }
 
-async function eraseRows(editor: Editor, table: Table): Promise<void> {
+export async function eraseRows(editor: Editor, table: Table): Promise<void> {
   const prefixes = new Set([table.prefix, movesPrefix(table.id), ...table.indexes.map(({ prefix }) => prefix)]);
   for (const prefix of prefixes) await editor.erase(prefix);
 }
 
-export function dropSequence({ execution }: Editor, { schema }: RelationName, { id, name }: Sequence): void {
-  execution.transaction.delete(counterKey(id));
-  execution.tables.define({ schema, name }, null);
+async function dropNamedSequence(editor: Editor, name: RelationName, node: DropStmt): Promise<void> {
+  const found = await lockSequence(editor.execution, name, TABLE_LOCKS.exclusive);
+  if (found === null) return reportMissing(editor, "sequence", name, node.missing_ok);
+  const [what, isCascade, { owner }] = [`sequence ${name.name}`, node.behavior === "DROP_CASCADE", found];
+  if (owner?.column.identity) {
+    const holder = `column ${owner.column.name} of table ${owner.table.name}`;
+    throw new SqlError("2BP01", `cannot drop ${what} because ${holder} requires it`);
+  }
+  if (owner !== null && isSerial(owner.column) && !isCascade) throw hasDependents(what);
+  await dropSequence(editor, found, what, isCascade, () => false);
+  if (owner === null) return;
+  const position = columnAt(owner.table, owner.column.name);
+  editor.changeColumn(owner.table, position, { sequence: null, isSequenceUnused: undefined });
+}
+
+/** Its values stay in the stored rows until they are next written. */
+export async function dropColumn(editor: Editor, table: Table, name: string, isCascade: boolean): Promise<void> {
+  const dropped = table.columns[columnAt(table, name)]!;
+  const what = `column ${name} of table ${table.name}`;
+  for (const key of table.foreignKeys) if (key.childColumns.includes(name)) await dropForeignKey(editor, key);
+  for (const index of table.indexes) {
+    if (index.keys.includes(name) || columnsIn([index.keys, index.predicate]).includes(name))
+      await dropIndex(editor, table, index, what, isCascade);
+  }
+  const owned = sequencesOf(table).find(({ owner }) => owner!.column === dropped);
+  if (owned)
+    await dropSequence(editor, owned, what, isCascade, (of, column) => of.id === table.id && column.name === name);
+  editor.change(table, ({ columns, checks }) => ({
+    columns: columns.filter((column) => column.name !== name),
+    checks: checks.filter(({ condition }) => !columnsIn(condition).includes(name)),
+  }));
 }
 
 /** `what` is the object that the statement drops. The rows of a clustered index keep their keys. */
@@ -104,10 +135,7 @@ async function dropDependents(
   what: string,
   isCascade: boolean,
 ): Promise<void> {
-  if (keys.length > 0 && !isCascade) {
-    const message = `cannot drop ${what} because other objects depend on ${what.endsWith("(s)") ? "them" : "it"}`;
-    throw new SqlError("2BP01", message, { hint: "Use DROP ... CASCADE to drop the dependent objects too." });
-  }
+  if (keys.length > 0 && !isCascade) throw hasDependents(what);
   for (const key of keys) {
     editor.execution.notice("00000", `drop cascades to constraint ${key.name} on table ${key.child.name}`);
     await dropForeignKey(editor, key);
@@ -126,7 +154,15 @@ export async function dropForeignKey(editor: Editor, { name, child, parent }: Fo
   }
 }
 
-/** The table gets new ids, so that older snapshots see it empty, as in Postgres. */
+/** Gives the table new ids, so that it is empty. Older snapshots see it empty too, as in Postgres. */
+export async function renumber(editor: Editor, table: Table): Promise<Table> {
+  const id = await editor.newId();
+  const indexes = await Promise.all(
+    table.definition.indexes.map(async (index) => ({ ...index, id: await editor.newId() })),
+  );
+  return editor.change(table, () => ({ id, indexes }));
+}
+
 export async function truncate(node: TruncateStmt, editor: Editor): Promise<void> {
   refuseOtherFields("TRUNCATE", node, ["relations", "restart_seqs", "behavior"]);
   const tables = new Set<Table>();
@@ -146,15 +182,11 @@ export async function truncate(node: TruncateStmt, editor: Editor): Promise<void
   }
   for (const table of tables) {
     await eraseRows(editor, table);
-    const id = await editor.newId();
-    const indexes = await Promise.all(
-      table.definition.indexes.map(async (index) => ({ ...index, id: await editor.newId() })),
-    );
-    editor.change(table, () => ({ id, indexes }));
+    await renumber(editor, table);
     for (const [position, { sequence }] of table.columns.entries()) {
       if (sequence === null || !node.restart_seqs) continue;
-      editor.execution.transaction.delete(counterKey(sequence.id));
-      editor.changeColumn(table, position, { sequence: { ...sequence, id: await editor.newId() } });
+      editor.execution.transaction.delete(counterKey(counterOf(sequence)));
+      editor.changeColumn(table, position, { sequence: { ...sequence, restart: undefined, id: await editor.newId() } });
     }
   }
 }

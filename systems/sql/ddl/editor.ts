@@ -2,10 +2,17 @@
 import type { RangeVar } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { LockMode } from "../../transactions/index.ts";
-import type { ColumnDefinition, Definition, RelationName, TableDefinition } from "../catalog/definition.ts";
-import { missingRelation, nameOf } from "../catalog/open-tables.ts";
+import type {
+  ColumnDefinition,
+  Definition,
+  EnumDefinition,
+  RelationName,
+  TableDefinition,
+} from "../catalog/definition.ts";
+import { listTables } from "../catalog/listing.ts";
+import { isSystemName, missingRelation, nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
 import type { Table } from "../catalog/table.ts";
-import { SqlError } from "../errors.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Execution } from "../execution.ts";
 import type { Catalog, Scope } from "../expressions/scope.ts";
 import { rootScope } from "../query/root-scope.ts";
@@ -13,10 +20,21 @@ import { type BoundTable, bindTable } from "../storage/bound-table.ts";
 import { relationKey, schemaKey } from "../storage/keys.ts";
 import type { StoredRow } from "../storage/rows.ts";
 import { scanTable } from "../storage/scan.ts";
+import { nodesOf } from "../syntax.ts";
+import { enumNameOf, type SqlType } from "../types/index.ts";
+import { nameOfParts } from "./names.ts";
 
 /** What Postgres reports when another transaction has just created an object of the same name. */
 export function lostRace(constraint: string): SqlError {
   return new SqlError("23505", `duplicate key value violates unique constraint "${constraint}"`, { constraint });
+}
+
+/** Postgres has one catalogue for relations and one for types. Tables are in both. */
+function nameTaken(name: string, holder: Definition["kind"], wanted: Definition["kind"]): SqlError {
+  if (holder !== "enum" && wanted !== "enum") return new SqlError("42P07", `relation "${name}" already exists`);
+  if (holder === "sequence" || holder === "index" || wanted === "index")
+    return new UnsupportedError("a type with the name of an index or a sequence");
+  return new SqlError("42710", `type "${name}" already exists`);
 }
 
 export class Editor {
@@ -37,6 +55,16 @@ export class Editor {
     return bindTable(table, this.scope());
   }
 
+  /** Keeps the enumerations that a statement names from changing, so that its table can take copies of them. */
+  async lockEnums(statement: object): Promise<void> {
+    const { tables, waiting } = this.execution;
+    await tables.readEnums([]);
+    for (const name of nodesOf(statement).map(enumNameOf))
+      if (name !== null) await tables.lock(name, TABLE_LOCKS.read, waiting);
+  }
+
+  readonly findEnum = (name: RelationName): SqlType | null => this.#catalog.type(name);
+
   async hasSchema(schema: string): Promise<boolean> {
     return schema === "public" || (await this.execution.transaction.latest().get(schemaKey(schema))) !== null;
   }
@@ -48,7 +76,7 @@ export class Editor {
   /** Null if there is no such relation. */
   async lock(name: RelationName, mode: LockMode): Promise<Table | null> {
     const definition = await this.execution.tables.lock(name, mode, this.execution.waiting);
-    if (definition === null) return null;
+    if (definition === null || definition.kind === "enum") return null;
     if (definition.kind !== "table") throw new SqlError("42809", `"${name.name}" is not a table`);
     return this.table(name);
   }
@@ -61,14 +89,44 @@ export class Editor {
     throw error;
   }
 
+  requireNamed(parts: readonly string[], mode: LockMode): Promise<Table> {
+    const relname = nameOfParts(parts).name;
+    return this.require(parts.length === 1 ? { relname } : { schemaname: parts[0]!, relname }, mode);
+  }
+
+  /** Locks all tables that use an enumeration or a sequence. The caller's lock on that keeps out new users. */
+  async lockUsers(isUser: (table: Table) => boolean): Promise<Table[]> {
+    const { execution } = this;
+    for (; ; await execution.checkpoint()) {
+      const found = (await listTables({ ...execution, reader: execution.transaction.latest() })).filter(isUser);
+      for (const table of found) await execution.tables.lock(table, TABLE_LOCKS.exclusive, execution.waiting);
+      // One may have been renamed during the wait.
+      if (found.every((table) => execution.tables.named(table)?.id === table.id))
+        return found.map((table) => this.table(table)).filter(isUser);
+    }
+  }
+
   /** The present state of a locked table. */
   table(name: RelationName): Table {
     return this.execution.tables.named(name)!;
   }
 
-  change(name: RelationName, changes: (definition: TableDefinition) => Partial<TableDefinition>): Table {
+  /** `enums` are enumerations that the table's columns may use from now on. It keeps the copies that it needs. */
+  change(
+    name: RelationName,
+    changes: (definition: TableDefinition) => Partial<TableDefinition>,
+    enums: readonly EnumDefinition[] = [],
+  ): Table {
     const { definition } = this.table(name);
-    this.execution.tables.define(name, { ...definition, ...changes(definition) });
+    const changed = { ...definition, ...changes(definition) };
+    const named = nodesOf([changed.columns, changed.indexes, changed.checks])
+      .map(enumNameOf)
+      .flatMap((one) => (one && this.findEnum(one)?.enumeration) ?? []);
+    const isOfColumn = ({ id, arrayId }: EnumDefinition) =>
+      changed.columns.some(({ typeOid }) => typeOid === id || typeOid === arrayId);
+    const used = [...named, ...[...(changed.enums ?? []), ...enums].filter(isOfColumn)];
+    const copies = [...new Map(used.map((one) => [one.id, { ...one, comment: undefined }])).values()];
+    this.execution.tables.define(name, { ...changed, enums: copies.length === 0 ? undefined : copies });
     return this.table(name);
   }
 
@@ -84,7 +142,7 @@ export class Editor {
 
   /** Whether IF NOT EXISTS applies. */
   async skips(name: RelationName): Promise<boolean> {
-    if (!(await this.exists(name))) return false;
+    if (((await this.execution.tables.peek(name))?.kind ?? "enum") === "enum") return false;
     this.execution.notice("42P07", `relation "${name.name}" already exists, skipping`);
     return true;
   }
@@ -92,9 +150,14 @@ export class Editor {
   /** Waits for another transaction that is creating the same name. */
   async create(name: RelationName, definition: Definition): Promise<void> {
     const { transaction, tables, waiting } = this.execution;
-    if (await this.exists(name)) throw new SqlError("42P07", `relation "${name.name}" already exists`);
+    if (isSystemName({ ...name, name: "" })) throw new UnsupportedError("objects in system schemas");
+    const other = await tables.peek(name);
+    if (other !== null) throw nameTaken(name.name, other.kind, definition.kind);
     const [locked] = await transaction.lock([relationKey(name)], "update", waiting);
-    const catalogIndex = definition.kind === "table" ? "pg_type_typname_nsp_index" : "pg_class_relname_nsp_index";
+    const catalogIndex =
+      definition.kind === "table" || definition.kind === "enum"
+        ? "pg_type_typname_nsp_index"
+        : "pg_class_relname_nsp_index";
     if (locked!.value !== null) throw lostRace(catalogIndex);
     tables.define(name, definition);
   }

@@ -5,6 +5,7 @@ import { hasConstraint, type IndexDefinition, type RelationName } from "../catal
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { positionOf, type Table, tableOf } from "../catalog/table.ts";
 import { fieldsOfTable, SqlError, UnsupportedError } from "../errors.ts";
+import type { Row } from "../execution.ts";
 import { type BoundIndex, describeKey, entryOf, keysOf } from "../storage/bound-table.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import type { Editor } from "./editor.ts";
@@ -53,7 +54,7 @@ export async function addIndex(editor: Editor, of: RelationName, wanted: NewInde
   if (!index.isClustered) await build(editor, changed, { ...bound, index: changed.indexes.at(-1)! });
 }
 
-function validate(editor: Editor, table: Table, wanted: NewIndex): BoundIndex {
+export function validate(editor: Editor, table: Table, wanted: NewIndex): BoundIndex {
   if (wanted.keys.length > KEYS_MAX)
     throw new SqlError("54011", `cannot use more than ${KEYS_MAX} columns in an index`);
   const absent = wanted.keys.find((key) => typeof key === "string" && positionOf(table, key) < 0);
@@ -79,25 +80,23 @@ function validate(editor: Editor, table: Table, wanted: NewIndex): BoundIndex {
   throw new SqlError("42704", `data type ${type} has no default operator class for access method "btree"`);
 }
 
-async function build(editor: Editor, table: Table, bound: BoundIndex): Promise<void> {
+export async function build(editor: Editor, table: Table, bound: BoundIndex): Promise<void> {
   const { execution } = editor;
-  const { name } = bound.index;
   const seen = new Set<Bytes>();
   for await (const rows of editor.rows(table)) {
     for (const { key, row } of rows) {
       const suffix = key.slice(table.prefix.length);
       const entry = entryOf(execution, bound, row, suffix);
       if (entry === null) continue;
-      if (seen.has(entry.key)) {
-        const detail = `${describeKey(execution, bound, row)} is duplicated.`;
-        throw new SqlError("23505", `could not create unique index "${name}"`, {
-          detail,
-          ...fieldsOfTable(table),
-          constraint: name,
-        });
-      }
+      if (seen.has(entry.key)) throw duplicated(editor, table, bound, row);
       if (entry.isUnique) seen.add(entry.key);
       execution.transaction.put(entry.key, suffix);
     }
   }
+}
+
+export function duplicated({ execution }: Editor, table: Table, bound: BoundIndex, row: Row): SqlError {
+  const [constraint, detail] = [bound.index.name, `${describeKey(execution, bound, row)} is duplicated.`];
+  const fields = { detail, ...fieldsOfTable(table), constraint };
+  return new SqlError("23505", `could not create unique index "${constraint}"`, fields);
 }

@@ -1,8 +1,10 @@
 /** The names that Postgres gives to indexes, constraints and sequences, such as `orders_customer_id_fkey`. */
 import type { Node } from "libpg-query";
 import { utf8Length } from "../../kit/text.ts";
-import { SqlError } from "../errors.ts";
-import { namesOf } from "../syntax.ts";
+import { type RelationName, textOfTree } from "../catalog/definition.ts";
+import { positionOf, type Table } from "../catalog/table.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
+import { namesOf, nodesOf } from "../syntax.ts";
 
 const NAME_BYTES_MAX = 63;
 
@@ -64,4 +66,34 @@ export function columnsIn(tree: unknown): string[] {
 
 export function duplicateConstraint(table: string, name: string): SqlError {
   return new SqlError("42710", `constraint "${name}" for relation "${table}" already exists`);
+}
+
+export function columnAt(table: Table, name: string): number {
+  const position = positionOf(table, name);
+  if (position >= 0) return position;
+  throw new SqlError("42703", `column "${name}" of relation "${table.name}" does not exist`);
+}
+
+/** The parts of the name in DROP, COMMENT and the like. */
+export function partsOf(object: Node): string[] {
+  if ("TypeName" in object) return namesOf(object.TypeName.names);
+  return namesOf("List" in object ? object.List.items : [object]);
+}
+
+export function nameOfParts(parts: readonly string[]): RelationName {
+  const [name, schema = "public", database] = parts.toReversed();
+  if (database !== undefined) throw new UnsupportedError("names with a database");
+  return { schema, name: name! };
+}
+
+/** A copy of a definition or expression, in which `edit` has changed the nodes. */
+export function rewritten<Tree extends object>(tree: Tree, edit: (node: object) => void): Tree {
+  const copy = JSON.parse(textOfTree(tree)) as Tree;
+  for (const node of nodesOf(copy)) edit(node);
+  return copy;
+}
+
+export function hasDependents(what: string): SqlError {
+  const message = `cannot drop ${what} because other objects depend on ${what.endsWith("(s)") ? "them" : "it"}`;
+  return new SqlError("2BP01", message, { hint: "Use DROP ... CASCADE to drop the dependent objects too." });
 }

@@ -9,7 +9,7 @@ import { choice, coalesce, junction, negation, sharing } from "./conditionals.ts
 import { computed, constant, type Expression } from "./expression.ts";
 import { arrayExpression, binary, bindOperator, fieldsOf, nullTest } from "./operators.ts";
 import type { Scope } from "./scope.ts";
-import { bindSubquery } from "./subqueries.ts";
+import { bindSubquery, STORED_CLAUSES } from "./subqueries.ts";
 
 const FEATURES: { readonly [kind: string]: string } = {
   RowExpr: "row values",
@@ -48,7 +48,13 @@ export function bindNode(node: Node, scope: Scope): Expression {
   }
   if ("A_Const" in node) {
     const { type, value } = constantOf(node.A_Const);
-    return constant(type, value);
+    const { zoneUs = 0, isDefining } = scope.binder.catalog;
+    if (zoneUs === 0) return constant(type, value);
+    // Stored expressions are read in UTC, so that they mean the same in every session.
+    return {
+      ...constant(type, value),
+      zoneUs: !(scope.clause in STORED_CLAUSES) ? zoneUs : isDefining ? Number.NaN : 0,
+    };
   }
   if ("ParamRef" in node) return scope.binder.parameters.reference(node.ParamRef.number ?? 0);
   if ("A_Expr" in node) return bindOperator(node.A_Expr, scope);
@@ -90,7 +96,7 @@ function withoutSets(construct: string, expression: Expression, scope: Scope): E
 }
 
 function bindCast({ arg, typeName }: TypeCast, scope: Scope): Expression {
-  const { type, modifier } = typeOfName(typeName!);
+  const { type, modifier } = typeOfName(typeName!, scope.binder.catalog.type);
   const operand =
     type.element && "A_ArrayExpr" in arg! ? bindArray(arg.A_ArrayExpr, scope, type.element) : scope.bind(arg!);
   return fitted(coerce(operand, type, "explicit"), modifier, true);

@@ -1,5 +1,6 @@
 /** Calls of functions and aggregates. */
 import type { FuncCall, Node, SortBy, SQLValueFunction } from "libpg-query";
+import { sequenceLiteralOf } from "../catalog/sequence-names.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { isAggregate, resolveAggregate, resolveFunction } from "../functions/index.ts";
 import { JSON_ROW } from "../functions/json-builders.ts";
@@ -83,7 +84,9 @@ export function bindCall(node: FuncCall, scope: Scope): Expression {
     FEATURES,
   );
   const name = builtInName("function", node.funcname);
-  const inputs = (node.args ?? []).map((argument) => bindArgument(name, argument, scope));
+  const sequence = sequenceLiteralOf(node);
+  const args = sequence === null ? (node.args ?? []) : node.args!.with(0, { A_Const: sequence });
+  const inputs = args.map((argument) => bindArgument(name, argument, scope));
   if (node.over !== undefined) return bindWindow(name, node, inputs, scope);
   if (name === "row_to_json" && inputs.length === 1 && inputs[0]!.type === JSON_ROW)
     return call("to_json", inputs, scope);

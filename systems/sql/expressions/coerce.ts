@@ -4,6 +4,7 @@ import {
   castOf,
   commonType,
   fitterOf,
+  isSameType,
   isStableCast,
   type SqlType,
   TYPES,
@@ -15,22 +16,22 @@ import { computed, constant, type Expression, isUntyped } from "./expression.ts"
 type Context = "implicit" | "assignment" | "explicit";
 type Target = { readonly type: SqlType; readonly modifier: number };
 
-function converted(operand: Expression, target: Target, convert: (value: Value) => Value): Expression {
+function converted(operand: Expression, target: Target, convert: (value: Value, zoneUs: number) => Value): Expression {
   const { type, modifier } = target;
   const volatility = type !== operand.type && isStableCast(operand.type, type) ? "stable" : "immutable";
-  return computed({ type, modifier, label: "cast", operands: [operand], volatility }, ([value]) =>
-    value === null ? null : convert(value!),
+  return computed({ type, modifier, label: "cast", operands: [operand], volatility }, ([value], { execution }) =>
+    value === null ? null : convert(value!, execution.environment.zoneUs),
   );
 }
 
 /** Null if there is no such cast. */
 export function tryCoerce(expression: Expression, type: SqlType, context: Context): Expression | null {
-  if (expression.type === type || type === TYPES.unknown) return expression;
+  if (isSameType(expression.type, type) || type === TYPES.unknown) return expression;
   if (expression.resolve !== undefined) return expression.resolve(type);
   const cast = castOf(expression.type, type, context);
   if (cast === null) return null;
   if (isUntyped(expression) && expression.constant !== undefined)
-    return constant(type, expression.constant === null ? null : cast(expression.constant));
+    return constant(type, expression.constant === null ? null : cast(expression.constant, expression.zoneUs));
   return cast === unchanged
     ? { ...expression, type, modifier: -1, uncast: expression }
     : converted(expression, { type, modifier: -1 }, cast);

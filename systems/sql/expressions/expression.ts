@@ -2,7 +2,7 @@
 import { LimitError, SqlError } from "../errors.ts";
 import type { Execution, Found, Row } from "../execution.ts";
 import type { Environment, Routine } from "../functions/index.ts";
-import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { isSameType, type SqlType, TYPES, type Value } from "../types/index.ts";
 import type { Relation, Scope } from "./scope.ts";
 
 /** The most nodes of a statement's expressions, counting an operand as often as it is evaluated. */
@@ -53,6 +53,8 @@ export type Expression = {
   readonly size: number;
   /** Set if the value is known without a frame. */
   readonly constant?: Value;
+  /** Of an untyped literal: the zone in which it is read as a time. NaN if it must have an offset. */
+  readonly zoneUs?: number;
   /** The error of a constant part. Postgres raises it even if no row is read. */
   readonly failure?: SqlError | undefined;
   readonly column?: { readonly relation: Relation; readonly index: number };
@@ -84,7 +86,7 @@ export function constant(type: SqlType, value: Value): Expression {
   return expressionOf({ type, label: "constant", constant: value, evaluate: () => value });
 }
 
-const NO_FRAME = { execution: {} } as Frame;
+const NO_FRAME = { execution: { environment: {} } } as Frame;
 
 /** As `expressionOf`, but computes the value at once if the operands are constants. */
 export function folded(parts: Parts): Expression {
@@ -148,10 +150,12 @@ export function applied(name: string, routine: Routine, operands: Expression[], 
 
 export function isSame(a: Expression, b: Expression): boolean {
   if (a.uncast || b.uncast)
-    return !!a.uncast && !!b.uncast && a.type === b.type && a.modifier === b.modifier && isSame(a.uncast, b.uncast);
+    return (
+      !!a.uncast && !!b.uncast && isSameType(a.type, b.type) && a.modifier === b.modifier && isSame(a.uncast, b.uncast)
+    );
   if (a.label !== b.label || a.operands.length !== b.operands.length) return false;
   if (a.column !== undefined) return a.column.relation === b.column?.relation;
-  if (a.type !== b.type || a.modifier !== b.modifier) return false;
+  if (!isSameType(a.type, b.type) || a.modifier !== b.modifier) return false;
   if (a.label === "constant") return textOfConstant(a) === textOfConstant(b);
   return a.operands.every((operand, index) => isSame(operand, b.operands[index]!));
 }

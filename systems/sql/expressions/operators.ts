@@ -6,6 +6,7 @@ import { SqlError, UnsupportedError } from "../errors.ts";
 import { type Routine, resolveOperator } from "../functions/index.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
 import { arrayOf, castOf, commonType, type SqlType, TYPES, type Value } from "../types/index.ts";
+import { localOf, midnightOf } from "../types/timestamps.ts";
 import { coerce, coerceAll } from "./coerce.ts";
 import { junction, negation } from "./conditionals.ts";
 import { applied, computed, type Expression, invoke, isUntyped, relationsUsed } from "./expression.ts";
@@ -22,7 +23,25 @@ export function builtInName(what: string, nodes: readonly Node[] | undefined): s
   throw new UnsupportedError(`the ${what} ${names.join(".")}`);
 }
 
+/** Whether an instant is compared with a local date or time. */
+function mixesZones(name: string, a: SqlType, b: SqlType): boolean {
+  const isMixed = a.category === "D" && b.category === "D" && (a === TYPES.timestamptz) !== (b === TYPES.timestamptz);
+  return isMixed && (name === "<>" || COMPARISONS.includes(name));
+}
+
+/** The local time of an instant, or the reverse. Unlike a cast, it does not check the range. */
+function acrossZone(operand: Expression): Expression {
+  const [type, sign] = operand.type === TYPES.timestamptz ? [TYPES.timestamp, 1] : [TYPES.timestamptz, -1];
+  return computed({ type, label: "cast", operands: [operand], volatility: "stable" }, ([value], { execution }) => {
+    const us = typeof value === "number" ? midnightOf(value) : (value as bigint | null);
+    return us === null ? null : localOf(us, sign * execution.environment.zoneUs);
+  });
+}
+
 function resolved(name: string, left: Expression, right: Expression): [Routine, Expression[]] {
+  // A column stays as it is, so that its index can be used.
+  if (mixesZones(name, left.type, right.type))
+    return left.column ? resolved(name, left, acrossZone(right)) : resolved(name, acrossZone(left), right);
   const routine = resolveOperator(name, left.type, right.type);
   return [routine, coerceAll([left, right], routine.parameters)];
 }
@@ -45,6 +64,7 @@ export function quantified(
   element: SqlType,
   listOf: (element: SqlType) => Expression,
 ): Expression {
+  if (mixesZones(name, subject.type, element)) return quantified(name, isAny, acrossZone(subject), element, listOf);
   const routine = resolveOperator(name, subject.type, element);
   if (routine.result !== TYPES.bool)
     throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean");

@@ -1,6 +1,6 @@
 /** The types of `$n`. As in Postgres, the first context that needs a type decides it. */
 import { SqlError } from "../errors.ts";
-import { type SqlType, TYPES } from "../types/index.ts";
+import { isSameType, type SqlType, TYPES } from "../types/index.ts";
 import { type Expression, expressionOf } from "./expression.ts";
 
 const MAX_PARAMETERS = 65_535;
@@ -30,7 +30,7 @@ export class Parameters {
     });
     if (known) return typed;
     const resolve = (type: SqlType): Expression => {
-      if ((this.types[number - 1] ??= type) !== type)
+      if (!isSameType((this.types[number - 1] ??= type), type))
         throw new SqlError("42P08", `inconsistent types deduced for parameter $${number}`, {
           detail: `${this.types[number - 1]!.displayName} versus ${type.displayName}`,
         });

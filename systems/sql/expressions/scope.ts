@@ -3,13 +3,16 @@
  * length.
  */
 import type { Node, RangeVar, SelectStmt, SubLink } from "libpg-query";
+import type { RelationName } from "../catalog/definition.ts";
 import type { Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
-import type { Batches, Execution, ResultColumn, Row } from "../execution.ts";
-import type { Aggregate, Environment } from "../functions/index.ts";
+import type { Batches, Execution, Outline, ResultColumn, Row } from "../execution.ts";
 import type { SqlType, Value } from "../types/index.ts";
+import type { AggregateCall, SetCall, SortKey, WindowCall } from "./call-types.ts";
 import { type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
 import type { Parameters } from "./parameters.ts";
+
+export type { AggregateCall, SetCall, SortKey, WindowCall };
 
 /**
  * A relation of the system catalogue. It may have only some of Postgres's columns: other names are refused with 0A000.
@@ -34,6 +37,12 @@ export type Catalog = {
   table(name: RangeVar): Table;
   /** Takes precedence over `table`. */
   virtualTable(name: RangeVar): VirtualTable | null;
+  /** An enumeration, or null. */
+  type(name: RelationName): SqlType | null;
+  /** The offset in which literals are read. Default: 0. */
+  readonly zoneUs?: number;
+  /** The statement may store the expressions that it binds. */
+  readonly isDefining?: boolean;
   /** Takes precedence over the built-in functions. */
   routine(name: string, types: readonly SqlType[]): SessionRoutine | null;
 };
@@ -45,6 +54,7 @@ export type Query = {
   readonly scope: Scope;
   readonly columns: readonly Omit<ResultColumn, "type" | "modifier">[];
   readonly outputs: readonly Expression[];
+  readonly outline: Outline;
   /** `outer` is a frame of the parent level. `wanted` is how many rows the caller expects to read. */
   frames(outer: Frame, wanted?: number): Batches<Frame>;
 };
@@ -62,6 +72,8 @@ export type Binder = {
   nested<Result>(work: () => Result): Result;
   /** The name of the first column of each subquery that has been bound. */
   readonly subqueryNames: Map<SubLink, string>;
+  /** Of the queries and writes that have been planned, inner ones first. */
+  readonly outlines: Outline[];
   failure: SqlError | undefined;
   /** The conversions of parameters to the types of their columns. */
   readonly assignedParameters: Expression[];
@@ -93,38 +105,6 @@ export type CommonTable = {
   readonly outerReferences: readonly Expression[];
   /** `frame` belongs to the level that has the WITH clause. */
   rows(frame: Frame): Batches<Row>;
-};
-
-export type AggregateCall = {
-  readonly name: string;
-  readonly aggregate: Aggregate;
-  readonly inputs: readonly Expression[];
-  readonly filter: Expression | null;
-  readonly order: readonly SortKey[];
-  readonly isDistinct: boolean;
-  readonly expression: Expression;
-};
-
-export type WindowCall = Pick<AggregateCall, "name" | "inputs" | "filter" | "order"> & {
-  /** Null for a ranking function. */
-  readonly aggregate: Aggregate | null;
-  readonly partition: readonly SortKey[];
-};
-
-export type SortKey = {
-  readonly expression: Expression;
-  readonly isDescending: boolean;
-  readonly isNullsFirst: boolean;
-};
-
-/** A call of a function that returns a set of values. */
-export type SetCall = {
-  readonly type: SqlType;
-  /** Of its column in FROM, if that is not named after the function or its alias. */
-  readonly columnName?: string;
-  readonly operands: readonly Expression[];
-  /** No operand is null. */
-  values(operands: Value[], environment: Environment): Iterable<Value>;
 };
 
 export const NO_NAMES: Namespace = { relations: [], columns: [] };

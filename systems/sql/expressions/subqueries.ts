@@ -12,7 +12,7 @@ import { builtInName, quantified } from "./operators.ts";
 import type { Query, Scope } from "./scope.ts";
 
 /** The clauses of DDL, and their names in the error. */
-const WITHOUT_SUBQUERIES: { readonly [clause: string]: string } = {
+export const STORED_CLAUSES: { readonly [clause: string]: string } = {
   "check constraints": "check constraint",
   "DEFAULT expressions": "DEFAULT expression",
   "index predicates": "index predicate",
@@ -60,7 +60,7 @@ function fromRows(
 
 export function bindSubquery(node: SubLink, scope: Scope): Expression {
   refuseOtherFields("a subquery", node, ["subLinkType", "testexpr", "operName", "subselect"]);
-  const place = WITHOUT_SUBQUERIES[scope.clause];
+  const place = scope.clause === "transform expressions" ? "transform expression" : STORED_CLAUSES[scope.clause];
   if (place !== undefined) throw new SqlError("0A000", `cannot use subquery in ${place}`);
   const { failure } = scope.binder;
   const query = scope.binder.plan((node.subselect as { SelectStmt: SelectStmt }).SelectStmt, scope);

@@ -16,7 +16,7 @@ import { addIntervals, divideInterval } from "./time.ts";
 
 /** The state of one group. `add` gets every row's arguments, null or not. */
 type Accumulator = { add(args: readonly Value[]): void; result(): Value };
-export type Start = () => Accumulator;
+export type Start = (zoneUs: number) => Accumulator;
 
 /** Combines the values that are not null. Without any, the result is null. */
 function folding<T>(
@@ -38,15 +38,15 @@ function folding<T>(
 
 /** Keeps an item of each row, unless `itemOf` returns undefined. Without any, the result is null. */
 function collecting<T extends Value>(
-  itemOf: (args: readonly Value[], index: number) => T | undefined,
+  itemOf: (args: readonly Value[], index: number, zoneUs: number) => T | undefined,
   finish: (items: T[]) => Value,
 ): Start {
-  return () => {
+  return (zoneUs) => {
     const items: T[] = [];
     let size = 0;
     return {
       add(args) {
-        const item = itemOf(args, items.length);
+        const item = itemOf(args, items.length, zoneUs);
         if (item === undefined) return;
         checkSize((size += sizeOfValue(item)));
         items.push(item);
@@ -94,14 +94,14 @@ function addFloats(narrow: (value: number) => number): (a: number, b: number) =>
 function jsonAggregates({ name, parse }: SqlType): Overload<Start>[] {
   const array = ([type]: readonly SqlType[]): Start =>
     collecting(
-      ([value], index) =>
+      ([value], index, zoneUs) =>
         (index > 0 && value !== null && (type!.element !== null || type === JSON_ROW) ? "\n " : "") +
-        jsonTextOf(type!, value!),
+        jsonTextOf(type!, value!, zoneUs),
       (items) => parse(`[${items.join(", ")}]`),
     );
   const object = (types: readonly SqlType[]): Start =>
     collecting(
-      (args) => pairOf(types, args, 0),
+      (args, _index, zoneUs) => pairOf(types, args, 0, zoneUs),
       (pairs) => parse(`{ ${pairs.join(", ")} }`),
     );
   return [
@@ -110,7 +110,8 @@ function jsonAggregates({ name, parse }: SqlType): Overload<Start>[] {
   ];
 }
 
-const ORDERED = "int2 int4 int8 oid float4 float8 numeric text bpchar date timestamp timestamptz interval anyarray";
+const ORDERED =
+  "int2 int4 int8 oid float4 float8 numeric text bpchar date timestamp timestamptz interval anyarray anyenum";
 
 export const AGGREGATES: readonly Overload<Start>[] = [
   aggregate("count", "-> int8", counting),

@@ -28,9 +28,9 @@ function presence(keyOf: (value: Value) => string | null, array: Items, wanted: 
 }
 
 function arrayToString(types: readonly SqlType[]): Call {
-  return ([array, separator, forNull = null]) => {
+  return ([array, separator, forNull = null], { zoneUs }) => {
     if (array === null || separator === null) return null;
-    const texts = (array as Items).map((item) => (item === null ? forNull : types[0]!.element!.format(item)));
+    const texts = (array as Items).map((item) => (item === null ? forNull : types[0]!.element!.format(item, zoneUs)));
     return joined(texts.filter((text) => text !== null) as string[], separator as string);
   };
 }
@@ -84,6 +84,15 @@ export const ARRAYS: readonly Overload[] = [
   ),
   generic("array_to_string", "anyarray text -> text", arrayToString, STABLE),
   generic("array_to_string", "anyarray text text -> text", arrayToString, { ...STABLE, ...TAKES_NULL }),
+  generic(
+    "enum_range",
+    "anyenum -> anyarray",
+    ([type]) =>
+      () =>
+        type!.enumeration!.labels.map(({ label }) => label),
+    { ...STABLE, ...TAKES_NULL },
+  ),
+  missing("enum_range", "anyenum anyenum"),
   // Those of ranges and of multiranges.
   missing("@>", "other any", "other any"),
   missing("<@", "any other", "any other"),

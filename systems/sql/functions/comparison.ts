@@ -6,7 +6,7 @@ import { generic, type Overload, STABLE } from "./overload.ts";
 /** Postgres compares any two types of a family without a cast. */
 const FAMILIES: readonly string[] = [
   ...["int2 int4 int8", "float4 float8", "text name", "date timestamp timestamptz"],
-  ...["bool", "oid", "numeric", "bpchar", "char", "bytea", "uuid", "interval", "jsonb", "anyarray"],
+  ...["bool", "oid", "numeric", "bpchar", "char", "bytea", "uuid", "interval", "jsonb", "anyarray", "anyenum"],
 ];
 
 const TESTS: { readonly [operator: string]: (order: number) => boolean } = {

@@ -11,6 +11,8 @@ export type Environment = {
   readonly user: string;
   readonly database: string;
   readonly backendPid: number;
+  /** How far the time zone is ahead of UTC. */
+  readonly zoneUs: number;
 };
 
 export type Volatility = "immutable" | "stable" | "volatile";
@@ -23,6 +25,7 @@ const PSEUDO_TYPES = [
   "anyelement",
   "anyarray",
   "anynonarray",
+  "anyenum",
   "anycompatible",
   "anycompatiblearray",
 ] as const;

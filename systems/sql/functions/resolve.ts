@@ -1,7 +1,7 @@
 /** Chooses among overloads, by the rules in https://www.postgresql.org/docs/15/typeconv-func.html. */
 import { SqlError } from "../errors.ts";
 import { chooseCommonType, isImplicit } from "../types/casts.ts";
-import { arrayOf, type SqlType, TYPES } from "../types/index.ts";
+import { arrayOf, isSameType, type SqlType, TYPES } from "../types/index.ts";
 import type { Parameter, Signature } from "./overload.ts";
 
 function parameterAt({ parameters }: Signature, index: number): Parameter {
@@ -18,8 +18,9 @@ function elementOf(signature: Signature, types: readonly SqlType[]): SqlType | n
     if (type.element === null ? wantsArray : parameter === "anynonarray") return null;
     elements.push(wantsArray ? type.element! : type);
   }
+  if (signature.parameters.includes("anyenum") && elements[0]?.category !== "E") return null;
   if (!signature.parameters.includes("anycompatiblearray")) {
-    return elements.every((type) => type === elements[0]) ? (elements[0] ?? TYPES.unknown) : null;
+    return elements.every((type) => isSameType(type, elements[0]!)) ? (elements[0] ?? TYPES.unknown) : null;
   }
   const common = chooseCommonType(elements);
   if (Array.isArray(common) || common.element !== null) return null;

@@ -83,14 +83,14 @@ function inHex(convert: (input: string) => string): (input: string, format: stri
   };
 }
 
-function textsOf(types: readonly SqlType[], args: readonly Value[]): string[] {
+function textsOf(types: readonly SqlType[], args: readonly Value[], zoneUs: number): string[] {
   checkSize(sizeOfValue(args));
-  return args.flatMap((value, index) => (value === null ? [] : [types[index]!.format(value)]));
+  return args.flatMap((value, index) => (value === null ? [] : [types[index]!.format(value, zoneUs)]));
 }
 
 function concatenation(types: readonly SqlType[]): Call {
   const casts = types.map((type) => castOf(type, TYPES.text, "explicit")!);
-  return (args) => joined(args.map((value, index) => casts[index]!(value) as string));
+  return (args, { zoneUs }) => joined(args.map((value, index) => casts[index]!(value, zoneUs) as string));
 }
 
 /** Catalogue queries use regular expressions that are plain text with optional anchors. */
@@ -136,11 +136,20 @@ export const TEXT: readonly Overload[] = [
   ]),
   generic("||", "text anynonarray -> text", concatenation, STABLE),
   generic("||", "anynonarray text -> text", concatenation, STABLE),
-  generic("concat", "any... -> text", (types) => (args) => joined(textsOf(types, args)), { ...STABLE, ...TAKES_NULL }),
+  generic(
+    "concat",
+    "any... -> text",
+    (types) =>
+      (args, { zoneUs }) =>
+        joined(textsOf(types, args, zoneUs)),
+    { ...STABLE, ...TAKES_NULL },
+  ),
   generic(
     "concat_ws",
     "text any... -> text",
-    (types) => (args) => (args[0] === null ? null : joined(textsOf(types, args).slice(1), args[0] as string)),
+    (types) =>
+      (args, { zoneUs }) =>
+        args[0] === null ? null : joined(textsOf(types, args, zoneUs).slice(1), args[0] as string),
     { ...STABLE, ...TAKES_NULL },
   ),
   define("like_escape", "text text -> text", likeEscape),

@@ -5,7 +5,8 @@ import { Decimal } from "../types/decimal.ts";
 import { unitOf } from "../types/interval.ts";
 import { checkTimestamp, isInfinite, midnightOf, timestampOfDate } from "../types/timestamps.ts";
 import type { Interval } from "../types/type.ts";
-import { define, missing, type Overload, STABLE } from "./overload.ts";
+import { define, missing, type Overload } from "./overload.ts";
+import { defineForTimestamps } from "./time.ts";
 
 function nameOf(field: string): string {
   return unitOf(field.toLowerCase())?.name ?? field.toLowerCase();
@@ -92,14 +93,9 @@ function truncated(field: string, us: bigint): bigint {
 }
 
 export const TIME_FIELDS: readonly Overload[] = [
-  ...["timestamp", "timestamptz"].flatMap((type) => {
-    const traits = type === "timestamptz" ? STABLE : {};
-    return [
-      define("extract", `text ${type} -> numeric`, timestampField, traits),
-      define("date_part", `text ${type} -> float8`, (field, us) => asFloat(timestampField(field, us)), traits),
-      define("date_trunc", `text ${type} -> ${type}`, truncated, traits),
-    ];
-  }),
+  defineForTimestamps("extract", "text timestamp -> numeric", timestampField),
+  defineForTimestamps("date_part", "text timestamp -> float8", (field, us) => asFloat(timestampField(field, us))),
+  defineForTimestamps("date_trunc", "text timestamp -> timestamp", truncated),
   define("extract", "text date -> numeric", dateField),
   define("date_part", "text date -> float8", (field, days) => asFloat(timestampField(field, timestampOfDate(days)))),
   define("extract", "text interval -> numeric", intervalField),

@@ -8,13 +8,16 @@ import {
   checkDate,
   checkTimestamp,
   dateOfTimestamp,
+  instantOf,
   isInfinite,
+  localOf,
   midnightOf,
   timestampOfDate,
 } from "../types/timestamps.ts";
 import { divisionByZero, type Interval, unchanged } from "../types/type.ts";
-import { TYPES } from "../types/index.ts";
-import { define, missing, type Overload, STABLE } from "./overload.ts";
+import { type SqlType, TYPES, type Value } from "../types/index.ts";
+import { offsetOfInterval, offsetOfZone } from "../types/zones.ts";
+import { type Call, define, generic, missing, type Overload, STABLE } from "./overload.ts";
 
 export function addIntervals(a: Interval, b: Interval): Interval {
   return intervalOf(a.months + b.months, a.days + b.days, a.us + b.us);
@@ -75,23 +78,38 @@ function timestampOfSeconds(seconds: number): bigint {
   return checkTimestamp(BigInt(roundToEven(since2000 * 1e6)) + BINARY_EPOCH_US);
 }
 
-function atZone(zone: string, us: bigint): bigint {
-  if (!/^(utc|gmt|etc\/utc|z)$/i.test(zone)) throw new UnsupportedError("time zones other than UTC");
-  return us;
+function offsetOf(zone: string | Interval): number {
+  const offsetUs = typeof zone !== "string" ? offsetOfInterval(zone) : /^z$/i.test(zone) ? 0 : offsetOfZone(zone);
+  if (offsetUs === null) throw new UnsupportedError("time zones without a fixed offset");
+  return offsetUs;
+}
+
+/** Defines a function of a timestamp, and its twin for timestamptz, which works on the session's local time. */
+export function defineForTimestamps(name: string, signature: string, compute: (...args: never[]) => Value): Overload[] {
+  const zoned = signature.replaceAll("timestamp", "timestamptz");
+  const bind =
+    (types: readonly SqlType[]): Call =>
+    (args, { zoneUs }) => {
+      const offsetUs = /^epoch$/i.test(typeof args[0] === "string" ? args[0] : "") ? 0 : zoneUs;
+      const local = args.map((value, at) =>
+        types[at] === TYPES.timestamptz ? localOf(value as bigint, offsetUs) : value,
+      );
+      const result = compute(...(local as never[]));
+      return typeof result === "bigint" ? instantOf(result, offsetUs) : result;
+    };
+  return [...define(name, signature, compute), ...generic(name, zoned, bind, STABLE)];
 }
 
 export const TIME: readonly Overload[] = [
-  ...["timestamp", "timestamptz"].flatMap((type) => {
-    const traits = type === "timestamptz" ? STABLE : {};
-    return [
-      define("+", `${type} interval -> ${type}`, shifted, traits),
-      define("+", `interval ${type} -> ${type}`, (interval, us) => shifted(us, interval), traits),
-      define("-", `${type} interval -> ${type}`, (us, interval) => shifted(us, negated(interval)), traits),
-      define("-", `${type} ${type} -> interval`, between),
-      define("date", `${type} -> date`, dateOfTimestamp, traits),
-      missing("timezone", `interval ${type}`),
-    ];
-  }),
+  defineForTimestamps("+", "timestamp interval -> timestamp", shifted),
+  defineForTimestamps("+", "interval timestamp -> timestamp", (interval, us) => shifted(us, interval)),
+  defineForTimestamps("-", "timestamp interval -> timestamp", (us, interval) => shifted(us, negated(interval))),
+  defineForTimestamps("date", "timestamp -> date", dateOfTimestamp),
+  ...["timestamp", "timestamptz"].map((type) => define("-", `${type} ${type} -> interval`, between)),
+  ...["text", "interval"].flatMap((type) => [
+    define("timezone", `${type} timestamp -> timestamptz`, (zone, us) => instantOf(us, offsetOf(zone))),
+    define("timezone", `${type} timestamptz -> timestamp`, (zone, us) => localOf(us, offsetOf(zone))),
+  ]),
   define("+", "date interval -> timestamp", (date, interval) => shifted(timestampOfDate(date), interval)),
   define("+", "interval date -> timestamp", (interval, date) => shifted(timestampOfDate(date), interval)),
   define("-", "date interval -> timestamp", (date, interval) => shifted(timestampOfDate(date), negated(interval))),
@@ -108,7 +126,5 @@ export const TIME: readonly Overload[] = [
   define("date", "date -> date", unchanged),
   define("date", "text -> date", TYPES.date.parse, STABLE),
   define("to_timestamp", "float8 -> timestamptz", timestampOfSeconds),
-  define("timezone", "text timestamp -> timestamptz", atZone),
-  define("timezone", "text timestamptz -> timestamp", atZone),
   missing("to_timestamp", "text text"),
 ].flat();

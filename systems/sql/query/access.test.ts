@@ -79,6 +79,22 @@ test("a statement reads only what an index lets it read", () =>
     expect(found).toEqual(cases.map((one) => one.slice(0, 2)));
   }));
 
+test.each([
+  { memoryBytesMax: 1 << 20, level: "read committed", isHashed: true },
+  { memoryBytesMax: 1 << 20, level: "serializable", isHashed: false },
+  { memoryBytesMax: 2_000, level: "read committed", isHashed: false },
+])("a long join changes from lookups to a hash table if it may: %j", ({ memoryBytesMax, level, isHashed }) =>
+  withSql(
+    async (stage) => {
+      await stage.sql("create table t (id int primary key); insert into t select generate_series(1, 40)");
+      const join = "select count(*), sum(id) from generate_series(1, 600) n left join t on id = n % 50 and id <> 7";
+      expect(await stage.sql(join)).toEqual([["600", `${12 * (820 - 7)}`]]);
+      expect((await counting(stage)(`begin isolation level ${level}; ${join}`)) < 400).toBe(isHashed);
+    },
+    { limits: { memoryBytesMax } },
+  ),
+);
+
 const QUERIES = Number(process.env["SEEDBED_SQL_QUERIES"] ?? 40);
 
 test(

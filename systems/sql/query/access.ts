@@ -1,7 +1,7 @@
 /** Chooses the index for reading a table. There are no statistics: the index that the conditions narrow most wins. */
 import { compareBytes } from "../../kit/byte-string.ts";
 import type { Index } from "../catalog/table.ts";
-import type { Batches, Found } from "../execution.ts";
+import type { Batches, Found, Outline } from "../execution.ts";
 import { bindCondition } from "../expressions/bind.ts";
 import { conjunctsOf } from "../expressions/conditionals.ts";
 import {
@@ -15,7 +15,7 @@ import {
 import { namespaceOf, type Relation, type SortKey } from "../expressions/scope.ts";
 import { keyPart } from "../storage/keys.ts";
 import { scanTable } from "../storage/scan.ts";
-import { TYPES, type Value } from "../types/index.ts";
+import { isSameType, TYPES, type Value } from "../types/index.ts";
 
 const MIRRORED: { readonly [operator: string]: string } = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
 
@@ -27,6 +27,9 @@ export type Path = {
   readonly isOrdered: boolean;
   /** Whether it looks up values of other relations of its level. */
   readonly isLookup: boolean;
+  /** Whether it only tests columns for being equal to single values. */
+  readonly isEquality: boolean;
+  readonly outline: Outline;
   /** The rows are a superset of those that meet the conditions. */
   scan(frame: Frame, wanted?: number): Batches<Found>;
 };
@@ -55,7 +58,7 @@ export function comparisonsOf(
 function positionIn(relation: Relation, { column, type }: Expression): number {
   if (column?.relation !== relation) return -1;
   const stored = relation.table!.columns[column.index]!.type;
-  return stored === type || (stored === TYPES.varchar && type === TYPES.text) ? column.index : -1;
+  return isSameType(stored, type) || (stored === TYPES.varchar && type === TYPES.text) ? column.index : -1;
 }
 
 /** Whether every row that meets the conditions is in the index. */
@@ -87,6 +90,10 @@ function directionOf(relation: Relation, index: Index, fixed: readonly number[],
     return isNullsFirst === isBackward || relation.table!.columns[column]!.isNotNull;
   });
   return order.length > 0 && fits ? { isBackward } : null;
+}
+
+function nameOf({ table, name }: Relation): string {
+  return name === table!.name ? name : `${table!.name} ${name}`;
 }
 
 function pathOf(relation: Relation, index: Index, comparisons: readonly Comparison[], order: readonly SortKey[]): Path {
@@ -145,6 +152,11 @@ function pathOf(relation: Relation, index: Index, comparisons: readonly Comparis
   return {
     score,
     isOrdered: direction !== null,
+    isEquality: fixed.length === tests.length,
+    outline: {
+      text: `Index Scan ${direction?.isBackward ? "Backward " : ""}using ${index.name} on ${nameOf(relation)}`,
+      details: { "Index Key": [...new Set(tests.map(({ left }) => left))] },
+    },
     isLookup: operands.some((operand) => relationsUsed(operand, relation.scope).length > 0),
     scan(frame, wanted) {
       const values = evaluateAll(operands, frame);
@@ -166,6 +178,8 @@ export function choosePath(
     score: 0,
     isOrdered: false,
     isLookup: false,
+    isEquality: false,
+    outline: { text: `Seq Scan on ${nameOf(relation)}` },
     scan: (frame) => scanTable(frame.execution, table, null),
   };
   for (const index of table.readableIndexes) {

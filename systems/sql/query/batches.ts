@@ -31,6 +31,17 @@ export class Memory {
     this.execution.charge(bytes);
   }
 
+  /** Charges nothing, and returns false, if the statement would exceed its limit. */
+  tryCharge(bytes: number): boolean {
+    try {
+      this.charge(bytes);
+      return true;
+    } catch {
+      this.charge(-bytes);
+      return false;
+    }
+  }
+
   release(): void {
     if (this.bytes !== 0) this.charge(-this.bytes);
   }

@@ -1,7 +1,7 @@
 /** Binds a FROM clause: its relations, the names that they make visible, and the conditions of its joins. */
 import type { Alias, JoinExpr, Node, RangeFunction, RangeSubselect, RangeVar, SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
-import type { Batches, Found, ResultColumn, Row } from "../execution.ts";
+import type { Batches, Found, Outline, ResultColumn, Row } from "../execution.ts";
 import { bindCondition, bindExpression } from "../expressions/bind.ts";
 import { typed, unify } from "../expressions/coerce.ts";
 import { conjunctsOf } from "../expressions/conditionals.ts";
@@ -66,6 +66,8 @@ type Derived = {
   /** What its rows depend on. */
   readonly references?: readonly Expression[];
   readonly kind?: "virtual" | "whole-virtual" | "subquery" | "value";
+  /** Default: a scan of its name. */
+  readonly outline?: Outline;
   rows(frame: Frame, wanted?: number): Batches<Row>;
 };
 
@@ -77,7 +79,8 @@ export function fromRows(scope: Scope, alias: Alias | undefined, derived: Derive
     derived.kind ?? "rows",
   );
   const needs = (derived.references ?? []).flatMap((reference) => relationsUsed(reference, scope));
-  return fromLeaf({ relation, needs, scan: (frame, wanted) => unstored(derived.rows(frame, wanted)) });
+  const { outline = { text: `Scan on ${name}` } } = derived;
+  return fromLeaf({ relation, needs, outline, scan: (frame, wanted) => unstored(derived.rows(frame, wanted)) });
 }
 
 export function fromTable(node: RangeVar, scope: Scope): From {
@@ -123,6 +126,7 @@ function bindSubselect(node: RangeSubselect, scope: Scope, earlier: Namespace): 
   return fromRows(scope, node.alias, {
     name: "",
     kind: "subquery",
+    outline: { text: `Subquery Scan on ${node.alias.aliasname}`, inputs: [query.outline] },
     columns,
     references: [...query.scope.outerReferences],
     rows,

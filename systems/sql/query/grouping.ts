@@ -51,8 +51,8 @@ function operandsOf({ order, inputs }: AggregateCall): Expression[] {
 }
 
 function start({ aggregate, inputs, order, isDistinct, name }: AggregateCall, memory: Memory): State {
-  const accumulator = aggregate.start();
   const { execution } = memory;
+  const accumulator = aggregate.start(execution.environment.zoneUs);
   const keepsInputs = name.endsWith("_agg");
   if (order.length === 0 && !isDistinct) {
     return {

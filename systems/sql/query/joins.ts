@@ -1,9 +1,12 @@
-/** Plans the order of a FROM clause's relations, and joins them by index lookups or hash tables. */
-import type { Batches, Found } from "../execution.ts";
-import { checkCount, type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
+/** Plans the order of a FROM clause's relations, and how each is joined. */
+import type { Outline } from "../execution.ts";
+import { checkCount, type Expression, type Frame, relationsUsed } from "../expressions/expression.ts";
 import type { Relation, Scope, SortKey } from "../expressions/scope.ts";
-import { choosePath, comparisonsOf, type Path, SCORES } from "./access.ts";
-import { batchesOf, filtered, keyOfRow, type Memory, passes, sizeOfRow } from "./batches.ts";
+import { choosePath, type Path, SCORES } from "./access.ts";
+import { batchesOf, filtered, passes } from "./batches.ts";
+import { attach, chain, hashJoin, lookupJoin, optionalStep, type Step, withRecord } from "./join-steps.ts";
+
+export { withRecord };
 
 export type Leaf = {
   readonly relation: Relation;
@@ -11,22 +14,20 @@ export type Leaf = {
   readonly needs: readonly Relation[];
   /** Null for a table. */
   readonly scan: Path["scan"] | null;
+  readonly outline?: Outline;
 };
 
 /** An inner join of its items. An item that is a group is the optional side of an outer join. */
 export type Group = { readonly items: readonly (Leaf | Group)[]; readonly conditions: readonly Expression[] };
 
-/** Extends a frame with the rows of more relations. */
-type Extend = (frame: Frame) => Batches<Frame>;
-/** Called once for each run, so that it can keep a hash table. */
-type Step = (memory: Memory, wanted?: number) => Extend;
-
-type Source = { readonly isOrdered: boolean; readonly open: Step };
+type Source = { readonly isOrdered: boolean; readonly open: Step; readonly outline: Outline };
 
 /** Subqueries, functions and WITH queries are assumed to be small, and they have no index for lookups. */
 const DERIVED_SCORE = SCORES.unique / 2;
 /** A relation that a condition connects with the earlier ones goes before any cross product. */
 const CONNECTED_SCORE = SCORES.unique * 10;
+
+const RESULT: Outline = { text: "Result" };
 
 export function leavesOf(item: Leaf | Group): Leaf[] {
   return "items" in item ? item.items.flatMap(leavesOf) : [item];
@@ -40,82 +41,6 @@ function needsOf(item: Leaf | Group, scope: Scope): readonly Relation[] {
     ...item.conditions.flatMap((test) => relationsUsed(test, scope)),
   ];
   return used.filter((relation) => !own.includes(relation));
-}
-
-export function withRecord(frame: Frame, position: number, found: Found | undefined): Frame {
-  const records = frame.records.slice();
-  records[position] = found;
-  return { execution: frame.execution, outer: frame.outer, records };
-}
-
-async function* attach(frame: Frame, { position }: Relation, rows: Batches<Found>): Batches<Frame> {
-  for await (const batch of rows) yield batch.map((found) => withRecord(frame, position, found));
-}
-
-/** Reads the relation once, and finds the partners of each frame by the equalities among the conditions. */
-function hashStep(
-  relation: Relation,
-  scan: Path["scan"],
-  conditions: readonly Expression[],
-  known: ReadonlySet<Relation>,
-): Step {
-  const { scope, position } = relation;
-  const isLocal = (test: Expression) =>
-    test.volatility !== "volatile" && relationsUsed(test, scope).every((used) => used === relation);
-  const local = conditions.filter(isLocal);
-  const others = conditions.filter((test) => !isLocal(test));
-  const pairs = comparisonsOf(relation, others, known).filter(({ operator, isList }) => operator === "=" && !isList);
-  const keyOf = async (sides: readonly Expression[], frame: Frame) => {
-    const values = await evaluateAll(sides, frame);
-    return values.includes(null) ? null : keyOfRow(sides, values);
-  };
-  const [inner, outer] = [pairs.map(({ left }) => left), pairs.map(({ right }) => right)];
-  const build = async (frame: Frame, memory: Memory) => {
-    const buckets = new Map<string | null, Found[]>();
-    for await (const batch of filtered(attach(frame, relation, scan(frame)), local)) {
-      for (const joined of batch) {
-        const key = await keyOf(inner, joined);
-        if (key === null) continue;
-        memory.charge(sizeOfRow(joined.records[position]!.row) + key.length);
-        if (!buckets.has(key)) buckets.set(key, []);
-        buckets.get(key)!.push(joined.records[position]!);
-      }
-    }
-    return buckets;
-  };
-  return (memory) => {
-    let buckets: Map<string | null, Found[]> | undefined;
-    return async function* (frame) {
-      buckets ??= await build(frame, memory);
-      const partners = buckets.size === 0 ? undefined : buckets.get(await keyOf(outer, frame));
-      if (partners !== undefined)
-        yield* filtered(attach(frame, relation, batchesOf(partners, frame.execution)), others);
-    };
-  };
-}
-
-function optionalStep({ open }: Source, conditions: readonly Expression[]): Step {
-  return (memory) => {
-    const extend = open(memory);
-    async function* padded(frame: Frame): Batches<Frame> {
-      let isMatched = false;
-      for await (const batch of extend(frame)) {
-        isMatched = true;
-        yield batch;
-      }
-      if (!isMatched) yield [frame];
-    }
-    return (frame) => filtered(padded(frame), conditions);
-  };
-}
-
-async function* chain(frames: Batches<Frame>, extend: Extend): Batches<Frame> {
-  for await (const batch of frames) {
-    for (const frame of batch) {
-      await frame.execution.checkpoint();
-      yield* extend(frame);
-    }
-  }
 }
 
 /** Cheap conditions first, so that subqueries and side effects happen for as few rows as possible. */
@@ -148,6 +73,7 @@ export function planGroup(
   if (gate.length > 0 || items.size === 0)
     steps.push(() => (frame) => filtered(batchesOf([frame], frame.execution), gate));
   let isOrdered = false;
+  let outline: Outline | null = null;
 
   while (items.size > 0) {
     const isFirst = outside === null && known.size === 0;
@@ -169,27 +95,40 @@ export function planGroup(
     for (const { relation } of leavesOf(item)) known.add(relation);
     const conditions = takeReady();
     if ("items" in item) {
-      steps.push(optionalStep(planGroup(scope, item, [], before), conditions));
+      const side = planGroup(scope, item, [], before);
+      steps.push(optionalStep(side.open, conditions));
+      outline = { text: "Left Join", details: { Filter: conditions }, inputs: [outline ?? RESULT, side.outline] };
       continue;
     }
     const scan = item.scan ?? path!.scan;
     if (isFirst) isOrdered = path?.isOrdered ?? false;
     // A sort reads everything, however few rows the query returns.
     const isLimited = isFirst && (order.length === 0 || isOrdered);
-    if (isFirst || path?.isLookup || item.needs.length > 0)
+    const read = item.outline ?? path!.outline;
+    if (isFirst || item.needs.length > 0) {
       steps.push(
         (_memory, wanted) => (frame) =>
           filtered(attach(frame, item.relation, scan(frame, isLimited ? wanted : undefined)), conditions),
       );
-    else steps.push(hashStep(item.relation, scan, conditions, before));
+      const own: Outline = { ...read, details: { ...read.details, Filter: conditions } };
+      outline = outline === null ? own : { text: "Nested Loop", inputs: [outline, own] };
+      continue;
+    }
+    const { step, ...join } = path?.isLookup
+      ? lookupJoin(item.relation, path, conditions, before)
+      : hashJoin(item.relation, scan, conditions, before);
+    steps.push(step);
+    outline = { ...join, inputs: outline === null ? [read] : [outline, read] };
   }
 
-  if (steps.length === 1) return { isOrdered, open: steps[0]! };
+  if (outline === null || gate.length > 0)
+    outline = { ...RESULT, details: { "One-Time Filter": gate }, inputs: outline ? [outline] : [] };
+  if (steps.length === 1) return { isOrdered, outline, open: steps[0]! };
   const open: Step = (memory, wanted) => {
     const [first, ...rest] = steps.map((step) => step(memory, wanted));
     return (frame) => rest.reduce(chain, first!(frame));
   };
-  return { isOrdered, open };
+  return { isOrdered, outline, open };
 }
 
 /**

@@ -27,6 +27,7 @@ export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[
       return result;
     },
     subqueryNames: new Map(),
+    outlines: [],
     failure: undefined,
     assignedParameters: [],
     writeCommand: null,

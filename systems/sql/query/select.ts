@@ -4,7 +4,7 @@
  */
 import type { SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
-import type { Batches } from "../execution.ts";
+import type { Batches, Outline } from "../execution.ts";
 import { bindCondition } from "../expressions/bind.ts";
 import { readsSet } from "../expressions/calls.ts";
 import { type Expression, type Frame, frameBelow } from "../expressions/expression.ts";
@@ -145,5 +145,19 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
     const at = hasKeys && output.volatility === "volatile" ? keys.indexOf(output) : -1;
     return at < 0 ? output : { ...output, evaluate: (frame) => frame.keys![at]! };
   };
-  return { scope, columns: list.columns, outputs: list.outputs.map(kept), frames };
+  let { outline } = source;
+  const above = (isUsed: boolean, text: string, details: Outline["details"] = {}): void => {
+    if (isUsed) outline = { text, details, inputs: [outline] };
+  };
+  above(needsOneRow, "Limit");
+  above(isGrouped, groups.length > 0 ? "HashAggregate" : "Aggregate", { "Group Key": groups, Filter: having });
+  above(windows.length > 0, "WindowAgg");
+  above(sets !== null && !expandsLast, "ProjectSet");
+  above(isSorted, "Sort", { "Sort Key": sortKeys });
+  above(distinctKeys !== null, "Unique");
+  above(expandsLast, "ProjectSet");
+  above(locks.length > 0, "LockRows");
+  above(limits !== null, "Limit");
+  scope.binder.outlines.push(outline);
+  return { scope, columns: list.columns, outputs: list.outputs.map(kept), outline, frames };
 }

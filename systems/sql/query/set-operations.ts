@@ -49,6 +49,7 @@ export function bindUnion(node: SelectStmt, scope: Scope): From {
   const outputs = sides.map((_, side) => columns.map(({ operands }) => operands[side]!));
   return fromRows(scope, undefined, {
     name: "",
+    outline: { text: "Append", inputs: [left.outline, right.outline] },
     columns: columns.map(({ type, modifier }, index) => ({ name: left.columns[index]!.name, type, modifier })),
     async *rows(frame) {
       yield* rowsOf(left, outputs[0]!, frame);

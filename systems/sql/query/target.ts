@@ -2,7 +2,7 @@
 import type { Node, RangeVar } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
-import type { Batches, Execution, Found } from "../execution.ts";
+import type { Batches, Execution, Found, Outline } from "../execution.ts";
 import { type Frame, frameBelow, frameOf } from "../expressions/expression.ts";
 import type { Scope } from "../expressions/scope.ts";
 import { Memory } from "./batches.ts";
@@ -11,6 +11,7 @@ import { leavesOf, planGroup, recheck, withRecord } from "./joins.ts";
 
 export type Target = {
   readonly table: Table;
+  readonly outline: Outline;
   /** For SET and RETURNING. */
   readonly scope: Scope;
   /** The first record of each frame is a row of the table in the snapshot. A join may give a row several times. */
@@ -35,10 +36,11 @@ export function planTarget(parent: Scope, { relation, from = [], where }: Clause
     throw new SqlError("42P10", `invalid reference to FROM-clause entry for table "${target.name}"`, { hint });
   }
   const group = withWhere(joined, where, scope);
-  const { open } = planGroup(scope, group, []);
+  const { open, outline } = planGroup(scope, group, []);
   return {
     table: target.table!,
     scope,
+    outline,
     matches: (execution) => open(new Memory(execution))(frameBelow(frameOf(execution))),
     recheck: (frame, found) => recheck(group, withRecord(frame, 0, found)),
   };

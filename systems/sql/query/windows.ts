@@ -26,7 +26,7 @@ async function compute(entries: Entry[], call: WindowCall, { execution }: Memory
   const compare = comparatorOf(keys);
   await sort(entries, (a, b) => compare(a.keys, b.keys), execution);
   for (const members of runsOf(entries, comparatorOf(partition))) {
-    const accumulator = aggregate?.start();
+    const accumulator = aggregate?.start(execution.environment.zoneUs);
     let [rows, ranks] = [0, 0];
     for (const peers of runsOf(members, compare)) {
       for await (const batch of batchesOf(peers, execution)) {

@@ -1,9 +1,10 @@
 /** One session, in the steps of Postgres's protocol. Except for `cancel` and `terminate`, a call must wait for the one before it. */
 import type { Channel, Timer } from "../../../sim/host.ts";
 import { Cancellation, TransactionRetryError } from "../../transactions/index.ts";
+import { FIRST_ID } from "../catalog/database.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { StatementRecord } from "../records.ts";
-import { type SqlType, TYPES, typeByOid } from "../types/index.ts";
+import { type SqlType, TYPES, typeByOid, withAnyLabel } from "../types/index.ts";
 import type { Block } from "./block.ts";
 import { type BackendOptions, Context, type Shared } from "./context.ts";
 import { reportFailure } from "./failures.ts";
@@ -184,8 +185,9 @@ export class Backend {
     try {
       const { tables } = block.start();
       await openTables(statement, tables, this.context.waiting(signal));
-      const compiled = compile(statement, tables, declared);
-      return { statement, compiled, parameterTypes: compiled.plan.parameterTypes, columns: compiled.plan.columns };
+      const compiled = compile(statement, tables, declared, this.context.settings.zoneUs());
+      const { parameterTypes, columns } = compiled.plan;
+      return { statement, compiled, parameterTypes: parameterTypes.map(withAnyLabel), columns };
     } catch (error) {
       this.#record(block, statement.sql, startUs, null, { error });
       throw error;
@@ -226,8 +228,9 @@ export class Backend {
   }
 }
 
+/** An enumeration is inferred from its place in the statement. */
 function declaredType(oid: number): SqlType | null {
-  if (oid === 0 || oid === TYPES.unknown.oid) return null;
+  if (oid === 0 || oid >= FIRST_ID || oid === TYPES.unknown.oid) return null;
   const type = typeByOid(oid);
   if (type === null) throw new UnsupportedError(`the type with OID ${oid}`);
   return type;

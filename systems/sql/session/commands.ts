@@ -25,6 +25,9 @@ export type Command = {
   run(context: Context): Outcome | Promise<Outcome>;
 };
 
+/** The bits of these fields of an interval. */
+const HOUR_TO_MINUTE = "3072";
+
 /** Null for any other statement. */
 export function commandOf(node: Node): Command | null {
   if ("TransactionStmt" in node) return transactionCommand(node.TransactionStmt);
@@ -96,7 +99,13 @@ function setModes(context: Context, modes: readonly Node[], prefix: "" | "defaul
 }
 
 function textOf(node: Node): string {
-  if (!("A_Const" in node)) throw new UnsupportedError("SET with an interval");
+  if ("TypeCast" in node) {
+    const [text, [fields]] = [textOf(node.TypeCast.arg!), node.TypeCast.typeName!.typmods ?? []];
+    if (fields === undefined || (textOf(fields) === HOUR_TO_MINUTE && /^[-+]?\d+:\d\d$/.test(text)))
+      return `INTERVAL '${text}'`;
+    throw new UnsupportedError("this interval as a time zone");
+  }
+  if (!("A_Const" in node)) throw new SqlError("42601", "SET takes only constants");
   const { sval, fval, ival }: A_Const = node.A_Const;
   return sval === undefined ? (fval?.fval ?? String(ival?.ival ?? 0)) : (sval.sval ?? "");
 }
@@ -143,6 +152,7 @@ function discard(context: Context, { target }: DiscardStmt): Outcome {
   context.settings.resetAll();
   context.portals.deallocateAll();
   context.locker.unlockAll();
+  context.drawn.clear();
   return { tag: "DISCARD ALL" };
 }
 

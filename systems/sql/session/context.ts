@@ -3,6 +3,7 @@ import type { Access } from "../../../checkers/lost-updates/record.ts";
 import type { Channel, Host } from "../../../sim/host.ts";
 import type { Cancellation, Session as Locker, TransactionClient, Waiting } from "../../transactions/index.ts";
 import type { Database } from "../catalog/database.ts";
+import type { Sequence } from "../catalog/definition.ts";
 import { SqlError } from "../errors.ts";
 import type { Execution } from "../execution.ts";
 import type { Environment } from "../functions/index.ts";
@@ -61,6 +62,9 @@ export class Context {
   isScript = false;
   /** Counts the changes of session-level advisory locks, which no rollback undoes. */
   advisoryChanges = 0;
+  /** The latest value from each sequence, by its id, and the id of the sequence that was used last. */
+  readonly drawn: Map<number, bigint> = new Map();
+  lastSequence = 0;
   #checkpoints = 0;
   #turnUs = -1;
 
@@ -110,7 +114,19 @@ export class Context {
     const { user = "postgres", database = user } = this.options;
     const clockUs = (): bigint => BigInt(clock.wallUs());
     const transactionUs = this.open().startUs;
-    return { transactionUs, statementUs: clockUs(), clockUs, random, user, database, backendPid: this.id };
+    const zoneUs = this.settings.zoneUs();
+    return { transactionUs, statementUs: clockUs(), clockUs, random, user, database, backendPid: this.id, zoneUs };
+  }
+
+  requireWritable(command: string): void {
+    if (this.open().isReadOnly) throw new SqlError("25006", `cannot execute ${command} in a read-only transaction`);
+  }
+
+  async nextValue(sequence: Sequence): Promise<bigint> {
+    const value = await this.shared.database.nextValue(sequence);
+    this.drawn.set(sequence.id, value);
+    this.lastSequence = sequence.id;
+    return value;
   }
 
   /** Throws if the statement is cancelled. From time to time it lets sockets, timers and other sessions run. */

@@ -1,6 +1,7 @@
 /** The run-time parameters that SET and SHOW know, and the values that each accepts. */
 import { bytesOfText } from "../../kit/byte-string.ts";
 import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
+import { readZone } from "../types/zones.ts";
 
 export type Parameter = {
   /** As SHOW spells it. */
@@ -69,8 +70,6 @@ const readIsolation = oneOf(["read uncommitted", "read committed", "repeatable r
 /** SQL_ASCII means that text is not converted. */
 const readEncoding: Read = (text, name) =>
   /^sql_?ascii$/i.test(text) ? "SQL_ASCII" : only(/^'?(utf[-_]?8|unicode)'?$/i, "UTF8")(text, name);
-const readZone: Read = (text, name) =>
-  only(/^(etc\/)?(utc|gmt)$/i, text.toUpperCase().replace("ETC", "Etc"))(text, name);
 const readDateStyle = only(/^(iso|mdy|us|iso, *(mdy|us)|(mdy|us), *iso)$/i, "ISO, MDY");
 
 const fixed = (name: string, initial: string, isReported = false): Parameter => ({ name, initial, isReported });

@@ -2,42 +2,60 @@
 import type { Waiting } from "../../transactions/index.ts";
 import { type OpenTables, usesOf } from "../catalog/open-tables.ts";
 import type { Catalog } from "../expressions/scope.ts";
-import { planStatement, relationsOf } from "../plan.ts";
+import { namesIn, planStatement } from "../plan.ts";
 import { catalogueFunctionOf } from "../system-tables/functions.ts";
 import { systemTableOf } from "../system-tables/tables.ts";
 import type { SqlType } from "../types/index.ts";
 import { sessionFunctionOf } from "./functions.ts";
+import { sequenceFunctionOf, sequenceTableOf } from "./sequences.ts";
 import type { Compiled, Statement } from "./statements.ts";
 
 /** The types of the first parameters, with null for one to infer. Null if the statement may have no parameters. */
 export type Declared = readonly (SqlType | null)[] | null;
 
-export function catalogOf(tables: OpenTables): Catalog {
+export function catalogOf(tables: OpenTables, zoneUs: number): Catalog {
   return {
+    zoneUs,
+    type: (name) => tables.enumeration(name),
     table: (name) => tables.table(name),
-    virtualTable: systemTableOf,
-    routine: (name, types) => sessionFunctionOf(name, types) ?? catalogueFunctionOf(name, types),
+    virtualTable: (name) => systemTableOf(name) ?? sequenceTableOf(name, tables),
+    routine: (name, types) =>
+      sessionFunctionOf(name, types) ?? sequenceFunctionOf(name, types) ?? catalogueFunctionOf(name, types),
   };
 }
 
-/** Returns a promise only if the transaction lacks a lock. */
+/** Returns a promise only if the transaction lacks a lock, or the statement names an enumeration. */
 export function openTables(statement: Statement, tables: OpenTables, waiting: Waiting): Promise<void> | undefined {
-  statement.uses ??= usesOf(statement.node, relationsOf(statement.node)).filter(
-    ({ relation }) => systemTableOf(relation) === null,
-  );
-  return tables.hasOpened(statement.uses) ? undefined : tables.open(statement.uses, waiting);
+  if (statement.uses === null) {
+    const { relations, enums } = namesIn(statement.node);
+    statement.uses = usesOf(statement.node, relations).filter(({ relation }) => systemTableOf(relation) === null);
+    statement.enums = enums;
+  }
+  const { uses, enums } = statement;
+  if (enums.length > 0) return tables.open(uses, waiting).then(() => tables.readEnums(enums, waiting.signal));
+  return tables.hasOpened(uses) ? undefined : tables.open(uses, waiting);
 }
 
 export function isCurrent(compiled: Compiled, { uses }: Statement, tables: OpenTables): boolean {
   return uses!.every(({ relation }, i) => tables.find(relation) === compiled.tables[i]);
 }
 
+export function isValid(compiled: Compiled, statement: Statement, tables: OpenTables, zoneUs: number): boolean {
+  if (compiled.zoneUs !== zoneUs || !isCurrent(compiled, statement, tables)) return false;
+  return statement.enums.every((name, i) => tables.enumeration(name) === compiled.enums[i]);
+}
+
 /** The statement's tables must be open. */
-export function compile(statement: Statement, tables: OpenTables, types: Declared): Compiled {
+export function compile(statement: Statement, tables: OpenTables, types: Declared, zoneUs: number): Compiled {
   const declared = types?.map((type) => type?.oid ?? 0).join() ?? "none";
   const known = statement.compiled;
-  if (known?.declared === declared && isCurrent(known, statement, tables)) return known;
-  const plan = planStatement(statement.node, catalogOf(tables), types);
-  statement.compiled = { plan, declared, tables: statement.uses!.map(({ relation }) => tables.find(relation)) };
+  if (known?.declared === declared && isValid(known, statement, tables, zoneUs)) return known;
+  statement.compiled = {
+    plan: planStatement(statement.node, catalogOf(tables, zoneUs), types),
+    declared,
+    zoneUs,
+    tables: statement.uses!.map(({ relation }) => tables.find(relation)),
+    enums: statement.enums.map((name) => tables.enumeration(name)),
+  };
   return statement.compiled;
 }

@@ -2,13 +2,13 @@
 import type { RowAccess } from "../../../checkers/lost-updates/record.ts";
 import { Cancellation, TransactionRetryError, type Waiting } from "../../transactions/index.ts";
 import { runDdl } from "../ddl/index.ts";
-import { LimitError, SqlError } from "../errors.ts";
-import type { Cursor, ResultColumn, Row } from "../execution.ts";
+import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
+import type { CopyChannel, Cursor, ResultColumn, Row } from "../execution.ts";
 import type { Plan } from "../plan.ts";
-import { sizeOfValue } from "../types/index.ts";
+import { hasLabels, sizeOfValue } from "../types/index.ts";
 import type { Started } from "./block.ts";
 import type { Context, SessionExecution } from "./context.ts";
-import { catalogOf, compile, isCurrent, openTables } from "./planning.ts";
+import { catalogOf, compile, isValid, openTables } from "./planning.ts";
 import type { Portal } from "./portals.ts";
 import type { Statement } from "./statements.ts";
 
@@ -18,6 +18,8 @@ export type Sink = {
   columns?(columns: readonly ResultColumn[]): void;
   /** The statement waits for the promise. */
   rows(rows: readonly Row[], columns: readonly ResultColumn[], isBinary: readonly boolean[]): Promise<void> | void;
+  /** Absent without a socket. */
+  readonly copy?: CopyChannel;
   /** The tag of an empty query is "". */
   end(tag: string): void;
 };
@@ -33,6 +35,7 @@ export class Run {
   readonly #context: Context;
   readonly #portal: Portal;
   #isStarted = false;
+  #isCopying = false;
   #cursor: Cursor | null = null;
   /** Rows that were computed and not yet handed out. */
   #rows: readonly Row[] = [];
@@ -89,13 +92,13 @@ export class Run {
     for (let attempts = 1; ; attempts++) {
       const savepoint = transaction.isolation === "read-committed" ? transaction.savepoint() : null;
       try {
-        if (ddlTag !== null) return await this.#define(statement, ddlTag, this.#execution(started, waiting));
+        if (ddlTag !== null) return await this.#define(statement, ddlTag, this.#execution(started, waiting, sink));
         const opening = openTables(statement, tables, waiting);
         if (opening !== undefined) await opening;
         const plan = this.#plan(statement, started);
-        const execution = this.#execution(started, waiting);
+        const execution = this.#execution(started, waiting, sink);
         plan.check(execution);
-        if (plan.writeCommand !== null) this.#requireWritable(plan.writeCommand);
+        if (plan.writeCommand !== null) context.requireWritable(plan.writeCommand);
         this.#cursor = plan.run(execution);
         if (columns !== null) sink.columns?.(columns);
         // A restart does not describe them again.
@@ -106,7 +109,7 @@ export class Run {
       } catch (error) {
         const isRestartable = error instanceof TransactionRetryError && error.reason === "conflict";
         if (!isRestartable || savepoint === null || attempts === ATTEMPTS_MAX) throw error;
-        if (context.advisoryChanges !== advisoryChanges) throw error;
+        if (context.advisoryChanges !== advisoryChanges || this.#isCopying) throw error;
         context.shared.host.mark("sql.statement-restarted");
         transaction.rollbackTo(savepoint);
         tables.forget();
@@ -115,25 +118,25 @@ export class Run {
   }
 
   async #define({ node }: Statement, tag: string, execution: SessionExecution): Promise<void> {
-    this.#requireWritable(tag);
-    await runDdl(node, execution, catalogOf(execution.tables));
+    const context = this.#context;
+    if (tag === "VACUUM" && (context.open().isExplicit || context.isScript))
+      throw new SqlError("25001", "VACUUM cannot run inside a transaction block");
+    context.requireWritable(tag);
+    await runDdl(node, execution, { ...catalogOf(execution.tables, execution.environment.zoneUs), isDefining: true });
     this.#tag = tag;
   }
 
   #plan(statement: Statement, { tables }: Started): Plan {
     const { prepared } = this.#portal;
-    if (!isCurrent(prepared.compiled!, statement, tables)) {
-      const compiled = compile(statement, tables, prepared.parameterTypes);
-      if (shapeOf(compiled.plan.columns) !== shapeOf(prepared.columns))
+    const zoneUs = this.#context.settings.zoneUs();
+    if (!isValid(prepared.compiled!, statement, tables, zoneUs)) {
+      const declared = prepared.parameterTypes.map((type) => (hasLabels(type) ? null : type));
+      const compiled = compile(statement, tables, declared, zoneUs);
+      if (shapeOf(compiled.plan) !== shapeOf(prepared))
         throw new SqlError("0A000", "cached plan must not change result type", { routine: "RevalidateCachedQuery" });
       prepared.compiled = compiled;
     }
     return prepared.compiled!.plan;
-  }
-
-  #requireWritable(command: string): void {
-    if (this.#context.open().isReadOnly)
-      throw new SqlError("25006", `cannot execute ${command} in a read-only transaction`);
   }
 
   /** A write must not stay half done in a suspended portal. */
@@ -146,7 +149,7 @@ export class Run {
     this.#rows = all;
   }
 
-  #execution({ transaction, tables }: Started, waiting: Waiting): SessionExecution {
+  #execution({ transaction, tables }: Started, waiting: Waiting, sink: Sink): SessionExecution {
     const context = this.#context;
     const { signal } = this;
     const { memoryBytesMax } = context.shared.limits;
@@ -167,6 +170,12 @@ export class Run {
           throw new LimitError(`the statement needs more than ${memoryBytesMax} bytes of memory`);
       },
       notice: (code, message) => context.notice("NOTICE", code, message),
+      nextValue: (sequence) => context.nextValue(sequence),
+      copy: () => {
+        if (sink.copy === undefined) throw new UnsupportedError("COPY without a client's connection");
+        this.#isCopying = true;
+        return sink.copy;
+      },
       onAccess: context.shared.accesses.hasSubscribers ? (access) => this.#publish(access) : undefined,
     };
   }
@@ -179,6 +188,7 @@ export class Run {
   }
 }
 
-function shapeOf(columns: readonly ResultColumn[] | null): string {
-  return JSON.stringify(columns?.map(({ name, type, modifier }) => [name, type.oid, modifier]));
+function shapeOf({ columns, parameterTypes }: Pick<Plan, "columns" | "parameterTypes">): string {
+  const results = columns?.map(({ name, type, modifier }) => [name, type.oid, modifier]);
+  return JSON.stringify([results, parameterTypes.map(({ oid }) => oid)]);
 }

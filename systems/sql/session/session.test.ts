@@ -53,7 +53,7 @@ test("other statements and settings are refused by name, and published", () =>
   withSql(async ({ sql, refused }) => {
     const features = {
       "/* a */ create or replace view v as select 1": "CREATE OR REPLACE VIEW",
-      "-- a\ncopy t from stdin": "COPY",
+      "-- a\nlisten t": "LISTEN",
       "set work_mem = 1": "the setting work_mem",
       "set timezone = 'CET'": "TimeZone = CET",
     };

@@ -73,7 +73,8 @@ async function runWith(backend: Backend, sql: string, texts: readonly (string | 
   await backend.prepare("", sql, []);
   const prepared = backend.prepared("");
   checkParameterCount(prepared, "", texts.length);
-  const parameters = texts.map((text, i) => (text === null ? null : prepared.parameterTypes[i]!.parse(text)));
+  const zoneUs = backend.context.settings.zoneUs();
+  const parameters = texts.map((text, i) => (text === null ? null : prepared.parameterTypes[i]!.parse(text, zoneUs)));
   backend.context.portals.bind("", { prepared, parameters, isBinary: [], run: null }, 0);
   sink.end((await backend.execute("", Infinity, sink))!);
   await backend.sync();

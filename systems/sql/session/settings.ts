@@ -1,5 +1,6 @@
 /** The values of one session's parameters. Changes are transactional, so a state is never modified. */
 import { LimitError, SqlError } from "../errors.ts";
+import { offsetOfZone } from "../types/zones.ts";
 import { millisecondsOf, PARAMETERS, parameterOf } from "./parameters.ts";
 
 export type Assignments = readonly (readonly [name: string, value: string])[];
@@ -41,6 +42,12 @@ export class Settings {
     const text = this.get(name);
     // Every statement reads these, mostly with their default values.
     return text === "0" ? 0 : text === "1s" ? 1_000_000 : 1_000 * millisecondsOf(text);
+  }
+
+  /** How far the time zone is ahead of UTC. */
+  zoneUs(): number {
+    const name = this.get("TimeZone");
+    return name === "UTC" ? 0 : offsetOfZone(name)!;
   }
 
   /** Null restores the default. */

@@ -2,6 +2,7 @@
 import type { Node, ParamRef, RawStmt } from "libpg-query";
 import { bytesOfText, textOfBytes } from "../../kit/byte-string.ts";
 import { utf8Length } from "../../kit/text.ts";
+import type { RelationName } from "../catalog/definition.ts";
 import type { TableUse } from "../catalog/open-tables.ts";
 import type { Table } from "../catalog/table.ts";
 import { ddlTagOf } from "../ddl/index.ts";
@@ -9,13 +10,20 @@ import { LimitError, UnsupportedError } from "../errors.ts";
 import type { SqlLimits } from "../limits.ts";
 import type { Plan } from "../plan.ts";
 import { kindOf } from "../syntax.ts";
+import type { SqlType } from "../types/index.ts";
 import { type Command, commandOf } from "./commands.ts";
 
 /** Postgres's parser. Throws SqlError. */
 export type Parse = (sql: string) => readonly RawStmt[];
 
-/** A plan is valid while the names in its statement refer to the same tables. */
-export type Compiled = { readonly plan: Plan; readonly tables: readonly (Table | null)[]; readonly declared: string };
+/** A plan is valid while the names in its statement refer to the same tables and types, and in one time zone. */
+export type Compiled = {
+  readonly plan: Plan;
+  readonly tables: readonly (Table | null)[];
+  readonly enums: readonly (SqlType | null)[];
+  readonly zoneUs: number;
+  readonly declared: string;
+};
 
 export type Statement = {
   readonly sql: string;
@@ -27,6 +35,8 @@ export type Statement = {
   readonly ddlTag: string | null;
   /** The tables to lock, once they are known. */
   uses: readonly TableUse[] | null;
+  /** The enumerations that it names, once `uses` is known. */
+  enums: readonly RelationName[];
   /** The latest plan that any session has made. */
   compiled: Compiled | null;
 };
@@ -37,7 +47,7 @@ const PARAMETERS_MAX = 65_535;
 const CACHE_LENGTH_MAX = 1 << 17;
 const CACHED_LENGTH_MAX = 1 << 13;
 
-const QUERIES: readonly string[] = ["SelectStmt", "InsertStmt", "UpdateStmt", "DeleteStmt"];
+const QUERIES: readonly string[] = ["SelectStmt", "InsertStmt", "UpdateStmt", "DeleteStmt", "CopyStmt", "ExplainStmt"];
 const KEYWORDS = /(CREATE|ALTER|DROP) (OR REPLACE )?(MATERIALIZED |FOREIGN |EVENT )?\w+|\w+/;
 
 /** Refuses any other statement by its first words. */
@@ -88,6 +98,7 @@ export class Statements {
       command: commandOf(stmt!),
       ddlTag: ddlTagOf(stmt!),
       uses: null,
+      enums: [],
       compiled: null,
     }));
   }

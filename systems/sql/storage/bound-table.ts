@@ -66,7 +66,10 @@ export function bindTable(table: Table, scope: Scope): BoundTable {
 /** Null if the index is partial and leaves the row out. Index expressions are immutable, so they never wait. */
 export function entryOf(execution: Execution, bound: BoundIndex, row: Row, rowSuffix: Bytes): Entry | null {
   const { index, keys, predicate } = bound;
-  const frame = frameOf(execution, row);
+  const { environment } = execution;
+  // Earlier versions took casts between timestamp and timestamptz for immutable, and their entries are in UTC.
+  const inUtc = environment.zoneUs === 0 ? execution : { ...execution, environment: { ...environment, zoneUs: 0 } };
+  const frame = frameOf(inUtc, row);
   if (predicate !== null && predicate.evaluate(frame) !== true) return null;
   let key = index.prefix;
   let isUnique = index.isUnique;

@@ -1,24 +1,23 @@
 /** Verifies that every index agrees with its table in the statement's snapshot. */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { listTables } from "../catalog/listing.ts";
-import type { Table } from "../catalog/table.ts";
+import { enumIn, type Table } from "../catalog/table.ts";
 import type { Execution } from "../execution.ts";
 import type { Catalog } from "../expressions/scope.ts";
 import { rootScope } from "../query/root-scope.ts";
 import { type BoundIndex, bindTable, describeKey, entryOf } from "./bound-table.ts";
 import { scanTable } from "./scan.ts";
 
+/** Index expressions and checks use neither other tables nor the functions of a session. */
+export function catalogOfTable(table: Table): Catalog {
+  return { table: () => table, virtualTable: () => null, type: (name) => enumIn(table, name), routine: () => null };
+}
+
 /** One line for each kind of problem that an index has. It takes no locks, and its memory use is constant. */
 export async function checkIndexes(execution: Execution): Promise<string[]> {
-  // Index expressions use neither tables nor the functions of a session.
-  const catalog: Catalog = {
-    table: (name) => execution.tables.table(name),
-    virtualTable: () => null,
-    routine: () => null,
-  };
   const problems: string[] = [];
   for (const table of await listTables(execution)) {
-    for (const bound of bindTable({ ...table, checks: [] }, rootScope(catalog)).indexes) {
+    for (const bound of bindTable({ ...table, checks: [] }, rootScope(catalogOfTable(table))).indexes) {
       const found = await checkIndex(execution, table, bound);
       problems.push(...found.map((problem) => `index "${bound.index.name}" of table "${table.name}" ${problem}`));
     }

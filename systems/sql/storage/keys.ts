@@ -6,7 +6,7 @@
  *     sql/d <index> <values>             an entry of a unique index without nulls; its value is the end of the row's key
  *     sql/d <index> <values> <row's key> any other entry, with the same value
  *     sql/m <table> <row id>             the key of a row whose primary key has changed
- *     sql/n <schema> 00 <name>           the definition of a relation; its lock is the table lock
+ *     sql/n <schema> 00 <name>           the definition of a relation or a type; its lock is the table lock
  *     sql/s <schema>                     a schema other than public
  */
 import { type Bytes, bytesOfText } from "../../kit/byte-string.ts";

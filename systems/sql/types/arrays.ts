@@ -90,9 +90,9 @@ export function defineArray(element: SqlType): SqlType {
     category: "A",
     element,
     isComparable: element.isComparable,
-    parse: (text) => splitLiteral(text).map((item) => (item === null ? null : element.parse(item))),
-    format: (values) =>
-      `{${values.map((value) => (value === null ? "NULL" : quoted(element.format(value)))).join(",")}}`,
+    parse: (text, zoneUs) => splitLiteral(text).map((item) => (item === null ? null : element.parse(item, zoneUs))),
+    format: (values, zoneUs) =>
+      `{${values.map((value) => (value === null ? "NULL" : quoted(element.format(value, zoneUs)))).join(",")}}`,
     decode: (bytes) => decodeArray(bytes, element),
     encode: (values) => encodeArray(values, element),
     compare(a, b) {

@@ -6,16 +6,16 @@ import { kindOfJson } from "./json.ts";
 import { toInt2, toInt4, toInt8 } from "./numbers.ts";
 import { TYPES } from "./registry.ts";
 import { withoutPadding } from "./strings.ts";
-import { dateOfTimestamp, timestampOfDate } from "./timestamps.ts";
-import { type Jsonb, type SqlType, unchanged, type Value } from "./type.ts";
+import { dateOfTimestamp, instantOf, localOf, timestampOfDate } from "./timestamps.ts";
+import { isSameType, type Jsonb, type SqlType, unchanged, type Value } from "./type.ts";
 
 /** Never gets null. */
-export type Cast = (value: Value) => Value;
+export type Cast = (value: Value, zoneUs?: number) => Value;
 type CastContext = "implicit" | "assignment" | "explicit";
 
 const RANK = { implicit: 0, assignment: 1, explicit: 2 } as const;
 
-type Entry = readonly [context: CastContext, from: string, to: string, cast: (value: never) => Value];
+type Entry = readonly [context: CastContext, from: string, to: string, cast: (value: never, zoneUs?: number) => Value];
 
 function wholeOf(value: Decimal): bigint {
   if (value.special === null) return value.round(0).unscaled;
@@ -81,10 +81,12 @@ const ENTRIES: readonly Entry[] = [
   ["assignment", "text varchar bpchar", "char", TYPES.char.parse],
   ["explicit", "int4", "char", refuseCharCode],
   ["explicit", "char", "int4", refuseCharCode],
-  ["implicit", "date", "timestamp timestamptz", timestampOfDate],
-  ["implicit", "timestamp", "timestamptz", unchanged],
-  ["assignment", "timestamptz", "timestamp", unchanged],
-  ["assignment", "timestamp timestamptz", "date", dateOfTimestamp],
+  ["implicit", "date", "timestamp", timestampOfDate],
+  ["implicit", "date", "timestamptz", (days: number, zoneUs) => instantOf(timestampOfDate(days), zoneUs)],
+  ["implicit", "timestamp", "timestamptz", instantOf],
+  ["assignment", "timestamptz", "timestamp", localOf],
+  ["assignment", "timestamp", "date", dateOfTimestamp],
+  ["assignment", "timestamptz", "date", (us: bigint, zoneUs) => dateOfTimestamp(localOf(us, zoneUs))],
   ["assignment", "json", "jsonb", TYPES.jsonb.parse],
   ["assignment", "jsonb", "json", TYPES.jsonb.format],
   ...[TYPES.bool, TYPES.int2, TYPES.int4, TYPES.int8, TYPES.float4, TYPES.float8, TYPES.numeric].map(
@@ -100,25 +102,25 @@ const CASTS: ReadonlyMap<string, Entry> = new Map(
 
 export function eachElement(cast: Cast | null): Cast | null {
   if (cast === null || cast === unchanged) return cast;
-  return (values) => (values as readonly Value[]).map((value) => (value === null ? null : cast(value)));
+  return (values, zoneUs) => (values as readonly Value[]).map((value) => (value === null ? null : cast(value, zoneUs)));
 }
 
 /** Null if the context allows no such cast. It is `unchanged` if both types have the same values. */
 export function castOf(from: SqlType, to: SqlType, context: CastContext): Cast | null {
-  if (from === to) return unchanged;
+  if (isSameType(from, to)) return unchanged;
   if (from === TYPES.unknown) return to.parse as Cast;
-  const entry = CASTS.get(`${from.name} ${to.name}`);
+  const entry = from.category === "E" || to.category === "E" ? undefined : CASTS.get(`${from.name} ${to.name}`);
   if (entry !== undefined) return RANK[entry[0]] <= RANK[context] ? (entry[3] as Cast) : null;
   if (from.element !== null && to.element !== null) return eachElement(castOf(from.element, to.element, context));
   const isThroughText = to.category === "S" ? context !== "implicit" : from.category === "S" && context === "explicit";
-  return isThroughText ? (value) => to.parse(from.format(value)) : null;
+  return isThroughText ? (value, zoneUs) => to.parse(from.format(value, zoneUs), zoneUs) : null;
 }
 
 /** Whether Postgres marks a cast as stable, not immutable, since it reads settings such as the time zone. */
 export function isStableCast(from: SqlType, to: SqlType): boolean {
   if (from.element !== null && to.element !== null) return isStableCast(from.element, to.element);
   if (from.category === "D" && to.category === "D") return (from === TYPES.timestamptz) !== (to === TYPES.timestamptz);
-  return "DTA".includes(from.category) || "DTA".includes(to.category);
+  return "DTAE".includes(from.category) || "DTAE".includes(to.category);
 }
 
 export function isImplicit(from: SqlType, to: SqlType): boolean {

@@ -1,9 +1,11 @@
 /** Type names and constants in parse trees, and type modifiers such as the 10 of varchar(10), coded as in Postgres. */
 import type { A_Const, Node, TypeName } from "libpg-query";
+import type { RelationName } from "../catalog/definition.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
 import { type Cast, eachElement } from "./casts.ts";
 import { Decimal, divide, magnitude, powerOfTen } from "./decimal.ts";
+import { enumNameOf } from "./enums.ts";
 import { arrayOf, TYPES, typeByName } from "./registry.ts";
 import { lengthOfText, sliceText, withoutPadding } from "./strings.ts";
 import { BINARY_EPOCH_US, isInfinite } from "./timestamps.ts";
@@ -28,12 +30,19 @@ export function constantOf(node: A_Const): { type: SqlType; value: Value } {
   return { type: TYPES.int8, value: value.unscaled };
 }
 
-export function typeOfName(node: TypeName): { type: SqlType; modifier: number } {
+export function typeOfName(
+  node: TypeName,
+  findEnum: (name: RelationName) => SqlType | null,
+): { type: SqlType; modifier: number } {
   refuseOtherFields("a type name", node, ["names", "typmods", "typemod", "arrayBounds"]);
   const name = namesOf(node.names)
     .join(".")
     .replace(/^pg_catalog\./, "");
-  const type = typeByName(name);
+  const own = enumNameOf(node);
+  const type = own === null ? typeByName(name) : findEnum(own);
+  // Without a schema, it may be a type that only Postgres has.
+  if (type === null && own !== null && own.name !== name && own.schema !== "information_schema")
+    throw new SqlError("42704", `type "${name}" does not exist`);
   if (type === null) throw new UnsupportedError(`type ${name}`);
   const modifier = node.typmods === undefined ? -1 : modifierOf(type, node.typmods);
   return { type: node.arrayBounds === undefined ? type : arrayOf(type), modifier };

@@ -58,7 +58,7 @@ export function typeByName(typeName: string): SqlType | null {
 
 export function arrayOf(type: SqlType): SqlType {
   if (type.element !== null) throw new UnsupportedError("multidimensional arrays");
-  const array = typeByOid(type.arrayOid);
+  const array = type.array ?? typeByOid(type.arrayOid);
   if (array === null) throw new UnsupportedError(`arrays of ${type.displayName}`);
   return array;
 }

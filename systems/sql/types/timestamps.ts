@@ -1,4 +1,4 @@
-/** date, timestamp and timestamptz. The time zone is UTC, so the last two have the same values. */
+/** date, timestamp and timestamptz. The last is an instant, which is shown in a zone with a fixed offset. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { integerKey, viewOf } from "./binary.ts";
 import { civilOf, DAY_US, dayOfTimestamp, daysInMonth, daysOf, formatClock, padded, timeOfDay } from "./calendar.ts";
@@ -43,6 +43,21 @@ export function dateOfTimestamp(us: bigint): number {
   return isInfinite(us) ? Number(us) * Infinity : dayOfTimestamp(us);
 }
 
+/** The local time of an instant. */
+export function localOf(us: bigint, zoneUs = 0): bigint {
+  return zoneUs === 0 || isInfinite(us) ? us : us + BigInt(zoneUs);
+}
+
+export function instantOf(localUs: bigint, zoneUs = 0): bigint {
+  return zoneUs === 0 || isInfinite(localUs) ? localUs : checkTimestamp(localUs - BigInt(zoneUs));
+}
+
+/** Such as "+02" or "-03:30". */
+export function formatOffset(zoneUs: number): string {
+  if (zoneUs === 0) return "+00";
+  return (zoneUs < 0 ? "-" : "+") + formatClock(BigInt(Math.abs(zoneUs))).replace(/(:00)+$/, "");
+}
+
 const ISO_8601 = new RegExp(
   String.raw`^(\d{4,9})-(\d\d?)-(\d\d?)(?:(?: +|T)(\d\d?):(\d\d?)(?::(\d\d?)(\.\d{1,20})?)?)?` +
     String.raw`(?: *(?:Z|UTC|GMT|(?<=:.*|\d |\d(?=\+))([+-])(\d\d)(?::?(\d\d)|:(\d\d):(\d\d))?))?(?: +(BC|AD))?$`,
@@ -55,7 +70,8 @@ const NAMED_DAYS: ReadonlyMap<string, number> = new Map([
 ]);
 const INPUT_LENGTH_MAX = 256;
 
-function parseMoment(input: string, type: string): { days: number; us: number; offsetUs: number } {
+/** The offset is `zoneUs` unless the text has one. */
+function parseMoment(input: string, type: string, zoneUs = 0): { days: number; us: number; offsetUs: number } {
   const text = trim(input);
   if (text.length > INPUT_LENGTH_MAX) throw invalidInput(type, input, "22007");
   const match = ISO_8601.exec(text);
@@ -77,7 +93,8 @@ function parseMoment(input: string, type: string): { days: number; us: number; o
     throw new SqlError("22009", `time zone displacement out of range: "${input}"`);
   }
   const offsetUs = (field(9) * 3600 + offsetMinutes * 60 + field(12)) * (match[8] === "-" ? -1e6 : 1e6);
-  return { days: daysOf(year, month, day), us, offsetUs };
+  const hasOffset = match[8] !== undefined || /Z|UTC|GMT/i.test(text);
+  return { days: daysOf(year, month, day), us, offsetUs: hasOffset ? offsetUs : zoneUs };
 }
 
 function formatDay(days: number, time: string): string {
@@ -116,12 +133,17 @@ function timestampForms(type: string, hasZone: boolean): Omit<Definition<bigint>
     key: integerKey,
     store: String,
     load: BigInt,
-    parse(text) {
-      const { days, us, offsetUs } = parseMoment(text, type);
+    parse(text, zoneUs) {
+      const { days, us, offsetUs } = parseMoment(text, type, hasZone ? zoneUs : 0);
       if (!Number.isFinite(days)) return midnightOf(days);
+      if (Number.isNaN(offsetUs))
+        throw new UnsupportedError("a time without an offset in a table's definition, unless the time zone is UTC");
       return checkTimestamp(midnightOf(days) + BigInt(hasZone ? us - offsetUs : us));
     },
-    format: (us) => formatDay(dateOfTimestamp(us), ` ${formatClock(timeOfDay(us))}${hasZone ? "+00" : ""}`),
+    format(value, zoneUs = 0) {
+      const us = hasZone ? localOf(value, zoneUs) : value;
+      return formatDay(dateOfTimestamp(us), ` ${formatClock(timeOfDay(us))}${hasZone ? formatOffset(zoneUs) : ""}`);
+    },
     decode(bytes) {
       const us = viewOf(bytes, 8).getBigInt64(0);
       return us === INT8_MAX ? INFINITE_US : us < -INT8_MAX ? -INFINITE_US : checkTimestamp(us + BINARY_EPOCH_US);

@@ -1,5 +1,6 @@
 /** What a SQL type is, and the parts that types share. */
 import { arrayOfBytes, type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
+import type { EnumDefinition } from "../catalog/definition.ts";
 import { LimitError, SqlError } from "../errors.ts";
 import type { Decimal } from "./decimal.ts";
 
@@ -10,7 +11,7 @@ export type Jsonb = { readonly root: Json };
 
 /**
  * A number is an int2, int4, oid, float or date (days since 1970). A bigint is an int8 or a timestamp (microseconds
- * since 1970). A string is a text, json, uuid or bytea (a byte string).
+ * since 1970). A string is a text, json, uuid, bytea (a byte string) or the label of an enumeration.
  */
 export type Value = null | boolean | number | bigint | string | Decimal | Interval | Jsonb | readonly Value[];
 
@@ -31,8 +32,12 @@ export type SqlType<T = Value> = {
   /** False if Postgres has no equality and order for the type. */
   readonly isComparable: boolean;
   readonly element: SqlType | null;
-  parse(text: string): T;
-  format(value: T): string;
+  /** Only an enumeration has these two. */
+  readonly enumeration?: EnumDefinition;
+  readonly array?: SqlType;
+  /** `zoneUs` is how far the session's time zone is ahead of UTC. Default: 0. */
+  parse(text: string, zoneUs?: number): T;
+  format(value: T, zoneUs?: number): string;
   /** The binary form on the wire. */
   decode(bytes: Uint8Array): T;
   encode(value: T): Uint8Array;
@@ -67,6 +72,11 @@ export function defineType<T extends Value>(type: Definition<T>): SqlType {
     store: type.store ?? ((value: T) => bytesOfArray(type.encode(value))),
     load: type.load ?? ((bytes) => type.decode(arrayOfBytes(bytes))),
   };
+}
+
+/** Each table that uses an enumeration has its own object for it. */
+export function isSameType(a: SqlType, b: SqlType): boolean {
+  return a === b || (a.oid === b.oid && (a.element ?? a).category === "E");
 }
 
 /** The most characters in a computed text, and the most bytes in a computed array or JSON value. */

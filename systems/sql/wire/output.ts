@@ -9,7 +9,16 @@ export type Severity = "FATAL" | "ERROR" | "WARNING" | "NOTICE";
 const BYTES_FIRST = 1_024;
 /** A larger buffer is not kept after its write. */
 const BYTES_KEPT = 1 << 18;
-const FIELDS = { detail: "D", hint: "H", schema: "s", table: "t", column: "c", constraint: "n", routine: "R" } as const;
+const FIELDS = {
+  detail: "D",
+  hint: "H",
+  where: "W",
+  schema: "s",
+  table: "t",
+  column: "c",
+  constraint: "n",
+  routine: "R",
+} as const;
 
 export class Output {
   length = 0;
@@ -79,7 +88,7 @@ export class Output {
     this.end();
   }
 
-  row(row: Row, columns: readonly ResultColumn[], isBinary: readonly boolean[]): void {
+  row(row: Row, columns: readonly ResultColumn[], isBinary: readonly boolean[], zoneUs = 0): void {
     this.begin("D").i16(columns.length);
     for (let i = 0; i < columns.length; i++) {
       const value = row[i] ?? null;
@@ -87,7 +96,7 @@ export class Output {
       if (value === null) continue;
       const { type } = columns[i]!;
       if (isBinary[i] === true) this.#append(type.encode(value));
-      else this.raw(type.format(value));
+      else this.raw(type.format(value, zoneUs));
       setU32(this.#bytes, start - 4, this.length - start);
     }
     this.end();

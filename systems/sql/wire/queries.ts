@@ -4,6 +4,7 @@ import type { Backend } from "../session/backend.ts";
 import { checkParameterCount } from "../session/portals.ts";
 import type { Sink } from "../session/run.ts";
 import { textOfWire, type Value } from "../types/index.ts";
+import { copyChannelOf } from "./copy.ts";
 import { type Message, protocolError } from "./input.ts";
 import { BATCH_BYTES, type Link } from "./link.ts";
 
@@ -24,7 +25,7 @@ const OTHERS = "Hdcf";
 /** Serves until the client says goodbye. Throws what ends the connection otherwise. */
 export async function serveQueries(link: Link, session: Backend, messageBytesMax: number): Promise<void> {
   const { output } = link;
-  const client = { link, session, sink: sinkOf(link) };
+  const client = { link, session, sink: { ...sinkOf(link, session), copy: copyChannelOf(link, messageBytesMax) } };
   const ready = (): void => {
     for (const [name, value] of session.context.settings.takeChanges()) output.begin("S").text(name).text(value).end();
     output.begin("Z").letter(session.rest()).end();
@@ -54,12 +55,13 @@ export async function serveQueries(link: Link, session: Backend, messageBytesMax
   }
 }
 
-function sinkOf(link: Link): Sink {
+function sinkOf(link: Link, { context }: Backend): Sink {
   const { output } = link;
   return {
     rows: async (rows, columns, isBinary) => {
+      const zoneUs = context.settings.zoneUs();
       for (const row of rows) {
-        output.row(row, columns, isBinary);
+        output.row(row, columns, isBinary, zoneUs);
         if (output.length < BATCH_BYTES) continue;
         link.flush();
         await link.drained();
@@ -97,7 +99,7 @@ function bind({ link, session }: Client, message: Message): void {
     if (value === null) return null;
     bytes += value.length;
     const type = parameterTypes[i]!;
-    return isBinary[i] ? type.decode(value) : type.parse(textOfWire(value));
+    return isBinary[i] ? type.decode(value) : type.parse(textOfWire(value), session.context.settings.zoneUs());
   });
   const isResultBinary = columns === null ? [] : formatsOf(resultFormats, columns.length, "result");
   session.context.portals.bind(portal, { prepared, parameters, isBinary: isResultBinary, run: null }, bytes);

@@ -29,17 +29,15 @@ export function bindDefault(column: Column, { binder }: Scope): Expression {
       "default expression",
     );
   }
-  if (sequence === null) return constant(type, null);
-  return expressionOf({
-    type,
+  if (sequence === null || column.isSequenceUnused) return constant(type, null);
+  const next = expressionOf({
+    type: TYPES.int8,
     label: `nextval ${sequence.id}`,
     isAsync: true,
     volatility: "volatile",
-    async evaluate({ execution }) {
-      const value = await execution.tables.database.nextValue(sequence);
-      return type === TYPES.int8 ? value : Number(value);
-    },
+    evaluate: ({ execution }) => execution.nextValue(sequence),
   });
+  return assign(next, column, "default expression");
 }
 
 function isCastParameter({ label, operands }: Expression): boolean {

@@ -13,15 +13,22 @@ export function planDelete(node: DeleteStmt, parent: Scope): Statement {
   const target = planTarget(parent, { relation: node.relation!, from: node.usingClause, where: node.whereClause });
   const { table, scope } = target;
   const returning = bindReturning(node.returningClause, scope);
-  return writeStatement("DELETE", bindWritten(table, scope), scope, returning, async (execution, writer, report) => {
-    for await (const matches of target.matches(execution)) {
-      const rows = matches.map(({ records }) => records[0] as StoredRow);
-      if (rows.length > 1) await writer.lockAhead(rows, true);
-      for (const [at, found] of rows.entries()) {
-        let frame: Frame | null = matches[at]!;
-        const applies = async (version: StoredRow) => (frame = await target.recheck(matches[at]!, version)) !== null;
-        if (await writer.delete(found, applies)) await report(frame);
+  return writeStatement(
+    "DELETE",
+    bindWritten(table, scope),
+    target.outline,
+    scope,
+    returning,
+    async (execution, writer, report) => {
+      for await (const matches of target.matches(execution)) {
+        const rows = matches.map(({ records }) => records[0] as StoredRow);
+        if (rows.length > 1) await writer.lockAhead(rows, true);
+        for (const [at, found] of rows.entries()) {
+          let frame: Frame | null = matches[at]!;
+          const applies = async (version: StoredRow) => (frame = await target.recheck(matches[at]!, version)) !== null;
+          if (await writer.delete(found, applies)) await report(frame);
+        }
       }
-    }
-  });
+    },
+  );
 }

@@ -2,7 +2,7 @@
 import type { InsertStmt, Node, SelectStmt } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
-import type { Batches, Execution, Row, Statement } from "../execution.ts";
+import type { Batches, Execution, Outline, Row, Statement } from "../execution.ts";
 import { bindExpression } from "../expressions/bind.ts";
 import { type Expression, evaluateAll, type Frame, frameBelow, frameOf } from "../expressions/expression.ts";
 import type { Scope } from "../expressions/scope.ts";
@@ -33,9 +33,9 @@ export function planInsert(node: InsertStmt, parent: Scope): Statement {
   const scope = parent.child();
   scope.addTable(table, alias);
   const returning = bindReturning(node.returningClause, scope);
-  return writeStatement("INSERT 0", bound, scope, returning, async (execution, writer, report) => {
+  return writeStatement("INSERT 0", bound, source.outline, scope, returning, async (execution, writer, report) => {
     const outer = frameOf(execution);
-    for await (const batch of source(execution)) {
+    for await (const batch of source.rows(execution)) {
       const computed: Row[] = [];
       // Computed row by row, a small batch that fails uses up no more sequence values than in Postgres.
       if (batch.length >= BULK_ROWS_MIN) {
@@ -81,14 +81,17 @@ function bindSource(
   node: SelectStmt | undefined,
   complete: Complete,
   parent: Scope,
-): (execution: Execution) => Batches<Pending> {
+): { readonly outline: Outline; rows(execution: Execution): Batches<Pending> } {
   const isPlain = Object.keys(node ?? {}).every((field) => ["valuesLists", "limitOption", "op"].includes(field));
   if (node !== undefined && !(isPlain && node.valuesLists !== undefined)) {
     const query = parent.binder.plan(node, parent);
     const expressions = complete(query.outputs);
-    return async function* (execution) {
-      for await (const frames of query.frames(frameOf(execution)))
-        yield frames.map((frame) => ({ expressions, frame }));
+    return {
+      outline: query.outline,
+      async *rows(execution) {
+        for await (const frames of query.frames(frameOf(execution)))
+          yield frames.map((frame) => ({ expressions, frame }));
+      },
     };
   }
   const scope = parent.child();
@@ -98,11 +101,14 @@ function bindSource(
     if (items.length !== lists[0]!.length) throw new SqlError("42601", "VALUES lists must all be the same length");
     return complete(given);
   });
-  return (execution) => {
-    const frame = frameBelow(frameOf(execution));
-    return batchesOf(
-      rows.map((expressions) => ({ expressions, frame })),
-      execution,
-    );
+  return {
+    outline: { text: "Values" },
+    rows(execution) {
+      const frame = frameBelow(frameOf(execution));
+      return batchesOf(
+        rows.map((expressions) => ({ expressions, frame })),
+        execution,
+      );
+    },
   };
 }

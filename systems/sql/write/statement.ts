@@ -1,7 +1,7 @@
 /** What INSERT, UPDATE and DELETE share: RETURNING, the count of rows, and the foreign keys at the end. */
 import type { ReturningClause } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
-import type { Execution, Row, Statement } from "../execution.ts";
+import type { Execution, Outline, Row, Statement } from "../execution.ts";
 import { evaluateAll, type Frame } from "../expressions/expression.ts";
 import { Scope } from "../expressions/scope.ts";
 import { bindTargets } from "../expressions/targets.ts";
@@ -33,6 +33,7 @@ export function bindWritten(table: Table, { binder }: Scope): BoundTable {
 export function writeStatement(
   tag: string,
   bound: BoundTable,
+  input: Outline,
   scope: Scope,
   returning: Returning,
   body: Body,
@@ -42,8 +43,14 @@ export function writeStatement(
     if (!cascaded.has(table)) cascaded.set(table, bindWritten(table, scope));
     return cascaded.get(table)!;
   };
+  const outline = {
+    text: `${tag[0]}${tag.split(" ")[0]!.slice(1).toLowerCase()} on ${bound.table.name}`,
+    inputs: [input],
+  };
+  scope.binder.outlines.push(outline);
   return {
     columns: returning?.columns ?? null,
+    outline,
     run(execution) {
       const rows: Row[] = [];
       let count = 0;

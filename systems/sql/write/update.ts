@@ -24,20 +24,27 @@ export function planUpdate(node: UpdateStmt, parent: Scope): Statement {
   const { table, scope } = target;
   const returning = bindReturning(node.returningClause, scope);
   const assignments = bindAssignments(table, node.targetList!, scope);
-  return writeStatement("UPDATE", bindWritten(table, scope), scope, returning, async (execution, writer, report) => {
-    for await (const matches of target.matches(execution)) {
-      const rows = matches.map(({ records }) => records[0] as StoredRow);
-      if (rows.length > 1 && !assignments.touchesKey) await writer.lockAhead(rows, false);
-      for (const [at, found] of rows.entries()) {
-        let frame: Frame | null = matches[at]!;
-        const written = await writer.update(found, async (version) => {
-          if (version !== found) frame = await target.recheck(matches[at]!, version);
-          return frame && assignments.apply(frame);
-        });
-        if (written === null) continue;
-        if (execution.onAccess) reportUpdate(execution, scope, assignments.assigned, frame.records[0]!, written.row);
-        await report(withRecord(frame, 0, written));
+  return writeStatement(
+    "UPDATE",
+    bindWritten(table, scope),
+    target.outline,
+    scope,
+    returning,
+    async (execution, writer, report) => {
+      for await (const matches of target.matches(execution)) {
+        const rows = matches.map(({ records }) => records[0] as StoredRow);
+        if (rows.length > 1 && !assignments.touchesKey) await writer.lockAhead(rows, false);
+        for (const [at, found] of rows.entries()) {
+          let frame: Frame | null = matches[at]!;
+          const written = await writer.update(found, async (version) => {
+            if (version !== found) frame = await target.recheck(matches[at]!, version);
+            return frame && assignments.apply(frame);
+          });
+          if (written === null) continue;
+          if (execution.onAccess) reportUpdate(execution, scope, assignments.assigned, frame.records[0]!, written.row);
+          await report(withRecord(frame, 0, written));
+        }
       }
-    }
-  });
+    },
+  );
 }

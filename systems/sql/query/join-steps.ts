@@ -1,0 +1,204 @@
+/** Joins one more relation to a stream of frames, by a hash table or by index lookups. */
+import type { Batches, Execution, Found, Outline, Row } from "../execution.ts";
+import { type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
+import type { Relation } from "../expressions/scope.ts";
+import { scanTable } from "../storage/scan.ts";
+import { comparisonsOf, type Path } from "./access.ts";
+import { batchesOf, filtered, keyOfRow, type Memory, passes, sizeOfRow } from "./batches.ts";
+
+/** Extends a frame with the rows of more relations. `atOnce` does the same without waiting, or returns null. */
+type Extend = ((frame: Frame) => Batches<Frame>) & { readonly atOnce?: (frame: Frame) => Frame[] | null };
+/** Called once for each run, so that it can keep a hash table. */
+export type Step = (memory: Memory, wanted?: number) => Extend;
+type Join = Outline & { readonly step: Step };
+type Buckets = Map<string | null, Found[]>;
+
+const BATCH_SIZE = 256;
+/** After this many lookups, a join also reads the table, at the rate of rows that cost about as much as a lookup. */
+const LOOKUPS_BEFORE_HASH = 256;
+const ROWS_PER_LOOKUP = 8;
+/** A larger hash table is dropped, and the lookups go on. */
+const OPTIONAL_HASH_BYTES_MAX = 32 << 20;
+
+export function withRecord(frame: Frame, position: number, found: Found | undefined): Frame {
+  const records = frame.records.slice();
+  records[position] = found;
+  return { execution: frame.execution, outer: frame.outer, records };
+}
+
+export async function* attach(frame: Frame, { position }: Relation, rows: Batches<Found>): Batches<Frame> {
+  for await (const batch of rows) yield batch.map((found) => withRecord(frame, position, found));
+}
+
+function keyOf(sides: readonly Expression[], values: Row): string | null {
+  return values.includes(null) ? null : keyOfRow(sides, values);
+}
+
+/** Whether they can be evaluated before the consumer asks. */
+function isPlain(expressions: readonly Expression[]): boolean {
+  return expressions.every(({ isAsync, volatility }) => !isAsync && volatility !== "volatile");
+}
+
+/** The equalities among the conditions, and how a hash table on them is filled and searched. */
+function hashing(
+  relation: Relation,
+  conditions: readonly Expression[],
+  known: ReadonlySet<Relation>,
+  isKey: (inner: Expression, outer: Expression) => boolean,
+) {
+  const { position } = relation;
+  const pairs = comparisonsOf(relation, conditions, known).filter(
+    ({ operator, isList, left, right }) => operator === "=" && !isList && isKey(left, right),
+  );
+  const [inner, outer] = [pairs.map(({ left }) => left), pairs.map(({ right }) => right)];
+  const isQuick = isPlain(conditions);
+  return {
+    inner,
+    /** Returns the bytes that it takes. */
+    add(buckets: Buckets, found: Found, values: Row): number {
+      const key = keyOf(inner, values);
+      if (key === null) return 0;
+      if (buckets.get(key)?.push(found) === undefined) buckets.set(key, [found]);
+      return sizeOfRow(found.row) + key.length;
+    },
+    async *probe(buckets: Buckets, frame: Frame): Batches<Frame> {
+      const partners = buckets.size === 0 ? undefined : buckets.get(keyOf(outer, await evaluateAll(outer, frame)));
+      if (partners !== undefined)
+        yield* filtered(attach(frame, relation, batchesOf(partners, frame.execution)), conditions);
+    },
+    probeAtOnce(buckets: Buckets | null, frame: Frame): Frame[] | null {
+      if (buckets === null || !isQuick) return null;
+      const partners = buckets.size === 0 ? [] : (buckets.get(keyOf(outer, evaluateAll(outer, frame) as Row)) ?? []);
+      if (partners.length > BATCH_SIZE) return null;
+      return partners.map((found) => withRecord(frame, position, found)).filter((one) => passes(conditions, one));
+    },
+  };
+}
+
+/** Reads the relation once, within the statement's memory, and finds the partners of each frame by the equalities. */
+export function hashJoin(
+  relation: Relation,
+  scan: Path["scan"],
+  conditions: readonly Expression[],
+  known: ReadonlySet<Relation>,
+): Join {
+  const isLocal = (test: Expression) =>
+    test.volatility !== "volatile" && relationsUsed(test, relation.scope).every((used) => used === relation);
+  const [local, others] = [conditions.filter(isLocal), conditions.filter((test) => !isLocal(test))];
+  const { inner, add, probe, probeAtOnce } = hashing(relation, others, known, () => true);
+  const build = async (frame: Frame, memory: Memory) => {
+    const buckets: Buckets = new Map();
+    for await (const batch of filtered(attach(frame, relation, scan(frame)), local)) {
+      for (const joined of batch) {
+        const values = evaluateAll(inner, joined);
+        memory.charge(
+          add(buckets, joined.records[relation.position]!, values instanceof Promise ? await values : values),
+        );
+      }
+    }
+    return buckets;
+  };
+  const step: Step = (memory) => {
+    let buckets: Buckets | null = null;
+    async function* extend(frame: Frame): Batches<Frame> {
+      yield* probe((buckets ??= await build(frame, memory)), frame);
+    }
+    return Object.assign(extend, { atOnce: (frame: Frame) => probeAtOnce(buckets, frame) });
+  };
+  return {
+    step,
+    text: inner.length > 0 ? "Hash Join" : "Nested Loop",
+    details: { "Hash Key": inner, "Join Filter": others, "Inner Filter": local },
+  };
+}
+
+/**
+ * Looks the partners up in an index. Without statistics it cannot know that a hash table is cheaper, so a long join
+ * builds one on the side, and changes to it if it gets complete. A serializable transaction must not read more than it needs.
+ */
+export function lookupJoin(
+  relation: Relation,
+  { scan, isEquality }: Path,
+  conditions: readonly Expression[],
+  known: ReadonlySet<Relation>,
+): Join {
+  const isKey = (own: Expression, other: Expression) =>
+    own.column !== undefined && relationsUsed(other, relation.scope).length > 0;
+  const { inner, add, probe, probeAtOnce } = hashing(relation, conditions, known, isKey);
+  const mayHash = isEquality && inner.length > 0 && isPlain(conditions);
+  async function* fill(execution: Execution, memory: Memory): AsyncGenerator<number, Buckets | null> {
+    const buckets: Buckets = new Map();
+    let bytes = 0;
+    for await (const rows of scanTable(execution, relation.table!, null)) {
+      let added = 0;
+      for (const found of rows)
+        added += add(
+          buckets,
+          found,
+          inner.map(({ column }) => found.row[column!.index]!),
+        );
+      if (bytes + added > OPTIONAL_HASH_BYTES_MAX || !memory.tryCharge(added)) {
+        memory.charge(-bytes);
+        return null;
+      }
+      bytes += added;
+      yield rows.length;
+    }
+    return buckets;
+  }
+  const step: Step = (memory) => {
+    const { execution } = memory;
+    let filling = mayHash && execution.transaction.isolation !== "serializable" ? fill(execution, memory) : null;
+    let buckets: Buckets | null = null;
+    let credit = -LOOKUPS_BEFORE_HASH * ROWS_PER_LOOKUP;
+    const lookUp = (frame: Frame) => filtered(attach(frame, relation, scan(frame)), conditions);
+    async function* advance(frame: Frame): Batches<Frame> {
+      const { done, value } = await filling!.next();
+      if (done) [filling, buckets] = [null, value];
+      else credit -= value;
+      yield* lookUp(frame);
+    }
+    const extend = (frame: Frame) => {
+      if (buckets !== null) return probe(buckets, frame);
+      return filling !== null && (credit += ROWS_PER_LOOKUP) > 0 ? advance(frame) : lookUp(frame);
+    };
+    return Object.assign(extend, { atOnce: (frame: Frame) => probeAtOnce(buckets, frame) });
+  };
+  return { step, text: mayHash ? "Lookup or Hash Join" : "Lookup Join", details: { "Join Filter": conditions } };
+}
+
+export function optionalStep(open: Step, conditions: readonly Expression[]): Step {
+  const isQuick = isPlain(conditions);
+  return (memory) => {
+    const extend = open(memory);
+    async function* padded(frame: Frame): Batches<Frame> {
+      let isMatched = false;
+      for await (const batch of extend(frame)) {
+        isMatched = true;
+        yield batch;
+      }
+      if (!isMatched) yield [frame];
+    }
+    const atOnce = (frame: Frame): Frame[] | null => {
+      const joined = (isQuick && extend.atOnce?.(frame)) || null;
+      return joined && (joined.length === 0 ? [frame] : joined).filter((one) => passes(conditions, one));
+    };
+    return Object.assign((frame: Frame) => filtered(padded(frame), conditions), { atOnce });
+  };
+}
+
+export async function* chain(frames: Batches<Frame>, extend: Extend): Batches<Frame> {
+  for await (const batch of frames) {
+    let joined: Frame[] = [];
+    for (const frame of batch) {
+      const ready = extend.atOnce?.(frame) ?? null;
+      if (ready !== null && joined.push(...ready) < BATCH_SIZE) continue;
+      await frame.execution.checkpoint();
+      if (joined.length > 0) yield joined;
+      joined = [];
+      if (ready === null) yield* extend(frame);
+    }
+    if (joined.length > 0) yield joined;
+    await batch[0]!.execution.checkpoint();
+  }
+}

@@ -1,0 +1,71 @@
+/** nextval and the other functions of sequences, and a sequence as a table with one row. */
+import type { RangeVar } from "libpg-query";
+import { nameOf, type OpenTables, TABLE_LOCKS } from "../catalog/open-tables.ts";
+import { parseName } from "../catalog/sequence-names.ts";
+import { requireSequence, restarted, stateOf, storeSequence } from "../catalog/sequences.ts";
+import { SqlError } from "../errors.ts";
+import type { VirtualTable } from "../expressions/scope.ts";
+import { routine, routineLookup } from "../system-tables/routines.ts";
+import { TYPES, type Value } from "../types/index.ts";
+import type { SessionExecution } from "./context.ts";
+
+type Call = (values: Value[], execution: SessionExecution) => Promise<Value> | Value;
+
+const nextval: Call = async ([name], execution) => {
+  execution.context.requireWritable("nextval()");
+  const { sequence } = await requireSequence(execution, parseName(name as string), TABLE_LOCKS.write);
+  return execution.nextValue(sequence);
+};
+
+const currval: Call = async ([name], execution) => {
+  const { sequence } = await requireSequence(execution, parseName(name as string), TABLE_LOCKS.read);
+  return execution.context.drawn.get(sequence.id) ?? undrawn(`currval of sequence "${sequence.name}"`);
+};
+
+const lastval: Call = (_, { context }) => context.drawn.get(context.lastSequence) ?? undrawn("lastval");
+
+function undrawn(what: string): never {
+  throw new SqlError("55000", `${what} is not yet defined in this session`);
+}
+
+/** Unlike in Postgres it changes the definition, since other front ends must give up the values that they hold. */
+const setval: Call = async (values, execution) => {
+  const [name, value, isCalled = true] = values as [string, bigint, boolean?];
+  execution.context.requireWritable("setval()");
+  const found = await requireSequence(execution, parseName(name), TABLE_LOCKS.freeze);
+  const { id, min, max } = found.sequence;
+  if (value < BigInt(min) || value > BigInt(max))
+    throw new SqlError(
+      "22003",
+      `setval: value ${value} is out of bounds for sequence "${found.name}" (${min}..${max})`,
+    );
+  storeSequence(execution, found, await restarted(execution, found.sequence, { value, isCalled }));
+  if (isCalled) execution.context.drawn.set(id, value);
+  return value;
+};
+
+const define = (name: string, signature: string, call: Call) =>
+  routine(name, `${signature} -> int8`, call as Parameters<typeof routine>[2]);
+
+export const sequenceFunctionOf: ReturnType<typeof routineLookup> = routineLookup([
+  define("nextval", "text", nextval),
+  define("currval", "text", currval),
+  define("lastval", "", lastval),
+  define("setval", "text int8", setval),
+  define("setval", "text int8 bool", setval),
+]);
+
+export function sequenceTableOf(relation: RangeVar, tables: OpenTables): VirtualTable | null {
+  if (tables.find(relation) !== null || tables.entryOfSequence(nameOf(relation)) === null) return null;
+  return {
+    columns: [
+      { name: "last_value", type: TYPES.int8 },
+      { name: "is_called", type: TYPES.bool },
+    ],
+    async rows(execution) {
+      const { sequence } = await requireSequence(execution, nameOf(relation), TABLE_LOCKS.read);
+      const { value, isCalled } = await stateOf(execution, sequence);
+      return [[value, isCalled]];
+    },
+  };
+}
