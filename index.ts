@@ -66,6 +66,7 @@ export {
   scenario,
   type Specification,
   type RunEnd,
+  type Upgrade,
   type Watch,
   type WatchOptions,
 } from "./run/scenario.ts";

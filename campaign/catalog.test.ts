@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LISTED } from "../scenarios/index.ts";
 import { type Selection, selectScenarios } from "./catalog.ts";
 import { UsageError } from "../runtime/errors.ts";
@@ -73,7 +73,9 @@ test("a folder, and a file that is gone, are told apart", async () => {
 });
 
 test("every listed scenario is where the list says, under its name and title", async () => {
-  const all = await selectScenarios({ arguments: [], isAll: true });
+  expect(await selectScenarios({ arguments: [], isAll: true, grep: "-upgrade$" })).toEqual([]);
+  vi.stubEnv("SEEDBED_OLD_BUILD", ".");
+  const all = await selectScenarios({ arguments: [], isAll: true }).finally(() => vi.unstubAllEnvs());
   expect(all.map(({ scenario }) => [scenario.name, scenario.title, scenario.default !== false])).toEqual(
     LISTED.map(({ name, title, default: isDefault }) => [name, title, isDefault]),
   );

@@ -45,7 +45,7 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
   const pattern = selection.grep === undefined ? null : grepPattern(selection.grep);
   const isWanted = ({ name }: { readonly name: string }): boolean => pattern === null || pattern.test(name);
   if (selection.arguments.length === 0) {
-    const listed = LISTED.filter((each) => selection.isAll === true || each.default);
+    const listed = LISTED.filter((each) => isIncluded(each, selection.isAll === true));
     for (const entry of await load(listed.filter(isWanted))) add(entry);
   }
   for (const argument of selection.arguments) {
@@ -65,6 +65,10 @@ export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
   requirePackages(guests.length === 1 ? guests[0]!.name : "This campaign", names, [
     path.join(toolRoot(), PROGRAMS_FOLDER),
   ]);
+}
+
+function isIncluded({ default: isDefault, variable }: Listed, isAll: boolean): boolean {
+  return isDefault || (isAll && (variable === undefined || Boolean(process.env[variable])));
 }
 
 function load(listed: readonly Listed[]): Promise<readonly Cataloged[]> {
@@ -91,7 +95,7 @@ async function resolveArgument(argument: string, isAll: boolean): Promise<readon
   if (/\.[cm]?[jt]s$/.test(argument)) return loadFile(argument);
   if (/[*?]/.test(argument)) {
     const pattern = globPattern(argument);
-    const matching = LISTED.filter((each) => pattern.test(each.name) && (isAll || each.default));
+    const matching = LISTED.filter((each) => pattern.test(each.name) && isIncluded(each, isAll));
     if (matching.length > 0) return load(matching);
     throw new UsageError(`No default scenario matches ${quoted(argument)}. ${known()}`);
   }

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import type { ScenarioRef } from "./catalog.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { isRealServer } from "../runtime/undecided.ts";
+import { isRealServer, REVISION } from "../runtime/undecided.ts";
 import { readTextFile } from "./document.ts";
 import { demandDocument, parseJson } from "../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "./formats.ts";
@@ -211,9 +211,10 @@ export function editedParts(repro: Repro): string[] {
 /** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
 export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
   const all = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
-  const changed = all.filter((name) => !isRealServer(name));
+  const hasVersion = (name: string): boolean => isRealServer(name) || name.startsWith(REVISION);
+  const changed = all.filter((name) => !hasVersion(name));
   const lines = all
-    .filter(isRealServer)
+    .filter(hasVersion)
     .map((name) => `the failure was recorded with ${name} ${programs[name]}, and this is ${now[name]}`);
   if (changed.length === 0) return lines;
   const have = changed.length === 1 ? "the program has" : "programs have";

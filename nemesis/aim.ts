@@ -66,9 +66,9 @@ export class Aim {
     const covered: string[] = [];
     let room = this.budget.downMax - nodes.filter((node) => this.#stage.stateOf(node) !== "up").length;
     for (const host of hosts) {
-      // A paused host that is killed takes no more room than it did.
+      // A host that is paused or down takes no more room than it did.
       const takesRoom =
-        familyOf(fault.kind) === "process" && nodes.includes(host) && this.#stage.stateOf(host) !== "paused";
+        familyOf(fault.kind) === "process" && nodes.includes(host) && this.#stage.stateOf(host) === "up";
       if (takesRoom && room <= 0) continue;
       if (this.budget.charge(fault, [host]).length === 0) continue;
       if (takesRoom) room--;
@@ -108,6 +108,7 @@ export class Aim {
   #canStrike(fault: Fault, host: string): boolean {
     const { strikesWhen } = KINDS[fault.kind];
     if (strikesWhen !== undefined && !strikesWhen.includes(this.#stage.stateOf(host))) return false;
+    if (fault.kind === "upgrade") return this.#stage.versionOf?.(host) === (fault.to === "old" ? "new" : "old");
     const lane = laneOf(fault.kind, host);
     return lane === null || !this.#lanes.has(lane);
   }

@@ -5,7 +5,7 @@ import { KNOWN_KINDS } from "./kinds/registry.ts";
 import { parsePlan } from "./parse-plan.ts";
 
 const OPTIONS = {
-  kinds: KNOWN_KINDS,
+  kinds: KNOWN_KINDS.filter((kind) => kind !== "upgrade"),
   nodes: ["n1", "n2", "n3"],
   clients: ["c1", "c2"],
   groups: [],

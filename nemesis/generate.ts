@@ -11,6 +11,7 @@ import { type Episodes, withEpisode } from "./episodes.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
+import { drawRollout, type Versions } from "./rollout.ts";
 import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
 export type GenerateOptions = {
@@ -41,6 +42,8 @@ export type GenerateOptions = {
   readonly episodes?: Episodes;
   /** Fits the faults to a program's timeouts. No plan is empty then, and a long phase has no more faults. */
   readonly timing?: Timing;
+  /** For the kind `upgrade`. Default: every node has two versions, and none is rolled back. */
+  readonly versions?: Versions;
 };
 
 type Compound = { readonly first: FaultKind; readonly second: FaultKind; readonly perMille: number };
@@ -90,6 +93,17 @@ const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 
 /** Generates a swarm plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
+  return withRollout(random, drawSwarm(random, options), options);
+}
+
+/** Adds the upgrades that every plan needs if the kinds include them. */
+export function withRollout(random: Random, plan: Plan, options: GenerateOptions): Plan {
+  if (!options.kinds.includes("upgrade")) return plan;
+  const rollout = drawRollout(random.fork("rollout"), contextOf(options), options.kinds, options.versions);
+  return { format: 1, faults: inOrder([...plan.faults, ...rollout]) };
+}
+
+function drawSwarm(random: Random, options: GenerateOptions): Plan {
   const { episodes, timing } = options;
   if (timing === undefined && random.fork("calm").chance(CALM_PER_MILLION)) return { format: 1, faults: [] };
   const context = contextOf(options);

@@ -31,6 +31,7 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   stop: { hosts: ["n1"] },
   "group-crash": { groups: ["rack"], how: "power-loss" },
   "reader-stall": { hosts: ["n1"] },
+  upgrade: { hosts: ["n1"] },
   "clock-step": { hosts: ["n1"], byUs: 1_000_000 },
   "clock-drift": { hosts: ["n1"], driftPpm: 200 },
   "clock-strobe": { hosts: ["n1"], byUs: 1_000_000, periodUs: 10 },

@@ -9,6 +9,7 @@ import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at
 import { checkFields, KNOWN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan, When } from "./plan.ts";
 import { fieldsOf, planSchema } from "./plan-schema.ts";
+import type { Versions } from "./rollout.ts";
 import { nearest } from "./suggest.ts";
 import { BUILT_IN_TARGETS, RANDOM_TARGETS } from "./targets.ts";
 
@@ -20,6 +21,8 @@ export type PlanContext = {
   readonly targets: readonly string[];
   /** The kinds that the scenario can execute. */
   readonly kinds: readonly FaultKind[];
+  /** What upgrades may do. Default: anything. */
+  readonly versions?: Versions;
   /** The scenario's name, for error messages. */
   readonly scenario?: string;
   /** The declared bound on drift; 200 if absent. clock-drift stays within it. */
@@ -77,6 +80,7 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
 const DRIFT_PPM_MAX = 200;
 
 const SEE = "docs/plan.md lists the kinds and their fields.";
+const SEE_UPGRADES = "docs/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
 
 function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complain): never {
@@ -106,9 +110,11 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
     complain(
       `${path}.kind`,
       `${scenario} cannot execute ${JSON.stringify(fault.kind)}.`,
-      context.kinds.length === 0
-        ? "It allows no faults: its faults.kinds is empty."
-        : `It executes ${list(context.kinds)}.`,
+      fault.kind === "upgrade" && context.versions === undefined
+        ? `Its hosts have only one version. ${SEE_UPGRADES}`
+        : context.kinds.length === 0
+          ? "It allows no faults: its faults.kinds is empty."
+          : `It executes ${list(context.kinds)}.`,
     );
   }
   if ((fault.atUs === undefined) === (fault.when === undefined)) {
@@ -117,6 +123,7 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
   }
   checkNames(fault, path, context, complain);
   checkAim(fault, path, complain);
+  checkVersions(fault, path, context, complain);
   const complainOf = (field: string, what: string, next = SEE): never =>
     complain(field === "" ? path : `${path}.${field}`, what, next);
   checkFields(fault.kind, fault, complainOf, { driftPpmMax: context.driftPpmMax ?? DRIFT_PPM_MAX });
@@ -214,6 +221,17 @@ function checkAim(fault: Fault, path: string, complain: Complain): void {
   } else if (!hasHosts && familyOf(fault.kind) !== "network") {
     complain(path, 'needs "hosts" or "groups".', SEE);
   }
+}
+
+function checkVersions(fault: Fault, path: string, { hosts, versions }: PlanContext, complain: Complain): void {
+  if (fault.kind !== "upgrade" || versions === undefined) return;
+  if (fault.to === "old" && !versions.allowsRollbacks)
+    complain(`${path}.to`, "the scenario does not allow rollbacks.", "Add allowsRollbacks: true to its upgrade.");
+  fault.hosts?.forEach((entry, i) => {
+    if (versions.nodes.includes(entry) || !(hosts.includes(entry) || entry === "clients")) return;
+    const next = `The hosts with two versions are ${list(versions.nodes)}.`;
+    complain(`${path}.hosts[${i}]`, `${show(entry)} cannot be upgraded: it has only one version.`, next);
+  });
 }
 
 function list(words: readonly string[]): string {

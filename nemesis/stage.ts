@@ -3,7 +3,7 @@ import type { Control } from "../sim/control.ts";
 import { scale } from "../sim/hash.ts";
 import type { PlainData } from "../sim/host.ts";
 import { type ActiveFault, type Incarnation, PURPOSE } from "../sim/kernel.ts";
-import type { MachineState } from "../sim/machine.ts";
+import type { MachineState, ProgramVersion } from "../sim/machine.ts";
 import { injectedFaults } from "./injected.ts";
 import type { Field, Hosts, Where } from "./kinds/record.ts";
 import { strikeFault } from "./kinds/registry.ts";
@@ -16,6 +16,8 @@ export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
   stateOf(host: string): MachineState;
+  /** The version that the host's next boot runs; null if it has only one. Absent on a stage without upgrades. */
+  versionOf?(host: string): ProgramVersion | null;
   groupMembers(group: string): readonly string[];
   /** The random picks of the fault with this index in the plan. They are the same at every call. */
   picker(index: number): Pick;
@@ -41,6 +43,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     nowUs: () => world.nowUs,
     schedule: (atUs, callback) => void world.schedule(atUs, callback),
     stateOf: (host) => control.stateOf(host),
+    versionOf: (host) => control.host(host).installedVersion,
     groupMembers: (group) => control.group(group).map((machine) => machine.name),
     picker: (index) => {
       const consumer = world.consumer(`nemesis/${index}`);

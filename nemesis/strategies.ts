@@ -3,7 +3,7 @@
  * Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../sim/random.ts";
-import { contextOf, type GenerateOptions, generatePlan } from "./generate.ts";
+import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
@@ -19,7 +19,7 @@ const DRAW: { readonly [name in Strategy]: Draw } = {
   /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
   pct: drawPct,
   /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
-  jepsen: drawJepsen,
+  jepsen: (random, options) => withRollout(random, drawJepsen(random, options), options),
 };
 
 export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // the keys that the type lists
@@ -38,7 +38,7 @@ function drawJepsen(random: Random, options: GenerateOptions): Plan {
   const { startUs, endUs } = context;
   const beatUs = Math.max(1, Math.floor((endUs - startUs) / BEATS));
   const usual = JEPSEN_KINDS.filter((kind) => options.kinds.includes(kind));
-  const kinds = usual.length > 0 ? usual : options.kinds;
+  const kinds = usual.length > 0 ? usual : options.kinds.filter((kind) => kind !== "upgrade");
   if (kinds.length === 0) return { format: 1, faults: [] };
   const faults = Array.from({ length: BEATS / 2 }, (_, i): Fault => {
     const draws = random.fork(`jepsen/${i}`);

@@ -42,13 +42,11 @@ function guard<A extends readonly unknown[], R>(
 
 /** The same scenario, guarded. */
 export function guarded(scenario: Scenario): Scenario {
-  const { node, client, operations, watch, specification } = scenario;
+  const { node, upgrade, client, operations, watch, specification } = scenario;
   return {
     ...scenario,
-    node: guard("node()", node, (program, part) => {
-      answers.requireFunction(program, part, "a program, which is a function of a host (node: () => program)");
-      return program;
-    }),
+    node: guardedProgram("node", node),
+    ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
     client: guard("client()", client, answers.requireClient),
     operations: guard("operations()", operations, (list, part, [, { clients }]) =>
       answers.requireOperations(list, part, clients.length),
@@ -70,6 +68,13 @@ export function guarded(scenario: Scenario): Scenario {
     ...guardedPlanning(scenario),
     ...guardedWorld(scenario),
   };
+}
+
+function guardedProgram(field: string, ask: Scenario["node"]): Scenario["node"] {
+  return guard(`${field}()`, ask, (program, part) => {
+    answers.requireFunction(program, part, `a program, which is a function of a host (${field}: () => program)`);
+    return program;
+  });
 }
 
 function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario): Partial<Scenario> {

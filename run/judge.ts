@@ -44,6 +44,8 @@ type Evidence = {
   readonly trouble: Trouble | null;
   /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
   readonly idlePlan: string | null;
+  /** The scenario is an upgrade test, and no host was upgraded. */
+  readonly lacksUpgrade?: boolean;
   /** A single run needs a successful write. A campaign requires one of all its runs together. */
   readonly mustWrite?: boolean;
   /** The only property that counts where nothing fails; null for all of them. */
@@ -124,7 +126,7 @@ function troubled({ property, lines }: Trouble): NamedVerdict {
   return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
 }
 
-/** What makes a pass vacuous: no property at all, no successful write, or a plan without effect. */
+/** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or no upgrade. */
 function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
   const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
   const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
@@ -139,6 +141,9 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
       : []),
     ...(unwritten === null ? [] : [unknown("write-succeeded", unwritten + firstThrown(thrown))]),
     ...(idlePlan === null ? [] : [unknown(PLAN_PROPERTY, idlePlan)]),
+    ...(evidence.lacksUpgrade === true
+      ? [unknown("upgraded", 'no host was upgraded, so only the old version ran: the plan needs an "upgrade" fault')]
+      : []),
   ];
 }
 

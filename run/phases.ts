@@ -34,6 +34,7 @@ import { followStates, type StateVisit } from "./states.ts";
 import { trafficDecoder } from "./traffic/traffic.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
+import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./upgrade.ts";
 import type { RunValidation, ValidateRun } from "./validation.ts";
 import { Workload } from "./workload.ts";
 
@@ -241,11 +242,13 @@ export class Run {
 
   #addHosts(): void {
     const { nodes, clients } = this.#context;
+    const { upgrade } = this.#scenario;
     const groups = groupsOf(this.#scenario, this.#context);
     for (const name of nodes) {
       const program = this.#scenario.node(name, this.#context);
+      const oldProgram = hasOldVersion(upgrade, name) ? upgrade!.from(name, this.#context) : undefined;
       // The disk's options are read when the machine is made.
-      asked("disk()", () => this.#control.addHost({ name, program, groups: groups[name] ?? [] }));
+      asked("disk()", () => this.#control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
     clients.forEach((name, place) => {
       this.#control.addHost({
@@ -282,8 +285,12 @@ export class Run {
   }
 
   async #healAndProveLiveness(): Promise<void> {
-    const faultsEndUs = this.#control.nowUs;
+    const isUpgrading = wasUpgraded(this.#nemesis.stats());
+    // First, so that a host that is down does not boot the old version again.
+    if (isUpgrading) installNewVersion(this.#control);
     this.#nemesis.healAll({ keepDown: this.#chooseOutsiders() });
+    if (isUpgrading) await finishUpgrade(this.#control, (timeUs) => this.#runUntil(timeUs).then(() => this.#goesOn));
+    const faultsEndUs = this.#control.nowUs;
     await this.#keepSilence();
     if (!this.#goesOn) return;
     this.#healedUs = this.#control.nowUs;
@@ -399,7 +406,8 @@ export class Run {
   /** With `healing: core`, a random majority of nodes without lasting harm must do alone; the others stay down. */
   #chooseOutsiders(): string[] {
     const { nodes, settings } = this.#context;
-    if (settings.healing !== "core" || this.#scenario.plan !== undefined) return [];
+    const { plan, upgrade } = this.#scenario;
+    if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
     const consumer = this.#control.world.consumer("healing");
     const harmed = new Set(this.#nemesis.harmedNodes());
     const ranked = nodes
@@ -455,6 +463,7 @@ export class Run {
       isSpecificationAlone: this.#isSpecificationAlone,
       trouble,
       idlePlan: this.#idlePlan(),
+      lacksUpgrade: this.#scenario.upgrade !== undefined && !wasUpgraded(this.#nemesis.stats()),
       soleProperty: this.#soleProperty,
       soughtProperty: this.#soughtProperty,
       thrown: this.#workload.thrown(),

@@ -19,6 +19,7 @@ import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./under-guards.ts";
 import type { ResolvedInput, RunInput } from "./result.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
+import { versionsOf } from "./upgrade.ts";
 
 /** Time before the first fault: the cluster forms, sessions open. */
 export const SETUP_US = 600_000;
@@ -128,6 +129,7 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
     groups: [...new Set(Object.values(groupsOf(scenario, context)).flat())],
     targets: scenario.targets ?? [],
     kinds: scenario.faults.kinds,
+    ...versionsOf(scenario, context),
     scenario: scenario.name,
   };
 }
@@ -137,8 +139,11 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
     throw new UsageError(`strategy: there is no ${quoted(strategy)} (known are ${STRATEGIES.join(", ")}).`);
   const random = new Random(seed, "plan");
   if (scenario.plan !== undefined) return scenario.plan(random, context);
-  if (!context.settings.hasFaults) return { format: 1, faults: [] };
+  const { hasFaults } = context.settings;
+  if (!hasFaults && !scenario.faults.kinds.includes("upgrade")) return { format: 1, faults: [] };
   const options = faultOptions(scenario, context);
+  // Without an upgrade the run could not pass.
+  if (!hasFaults) return drawFaults("swarm", random, { ...options, kinds: ["upgrade"] });
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
   return drawFaults(strategy, random, { ...options, intensityPerMille });
@@ -154,6 +159,7 @@ export function faultOptions(
   const endUs = chaosEndUs(settings);
   return {
     kinds: scenario.faults.kinds,
+    ...versionsOf(scenario, context),
     nodes: context.nodes,
     clients: context.clients,
     groups: planContext(scenario, context).groups,

@@ -7,6 +7,7 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../ne
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX, US_MAX } from "./setting-rules.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
+import { requireUpgrade, upgradeSchema } from "./upgrade-schema.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
 const SEE = "docs/scenarios.md lists the fields.";
@@ -81,6 +82,7 @@ const scenarioSchema = z.strictObject({
   settings: z.record(text, setting).optional(),
   nodeNames: z.array(z.string()).min(1).max(HOSTS_MAX).optional(),
   node: anyFunction,
+  upgrade: upgradeSchema.optional(),
   client: anyFunction,
   operations: anyFunction,
   livenessOperations: anyFunction.optional(),
@@ -202,6 +204,8 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
       const kind = valueAt(definition, [...path, "kind"]);
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
     }
+    case "upgrade":
+      return Object.keys(upgradeSchema.shape);
     case "floors":
       return ["operationsMin", "catchUpUsMax", "mustTest", "writes", "gap"];
     case "limits":
@@ -252,6 +256,7 @@ function requireSense(scenario: Shape, complain: Complain): void {
     complain(`nodeNames[${i}]`, `${showValue(name)} cannot name a node, or names two.`, NODE_NAMES);
   });
   for (const [name, spec] of Object.entries(scenario.settings ?? {})) requireSetting(name, spec, complain);
+  requireUpgrade(scenario, complain);
 }
 
 function requireSetting(name: string, spec: SettingShape, complain: Complain): void {

@@ -184,6 +184,16 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly timing?: (settings: Settings<S>) => Timing;
 };
 
+/** Makes a scenario an upgrade test: nodes begin on an old version, and end on that of `node` (docs/upgrades.md). */
+export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
+  /** Returns the program that a node runs until it is upgraded. */
+  readonly from: (name: string, context: ScenarioContext<S>) => Program;
+  /** Those of `nodeNames` that have an old version. Default: all nodes. */
+  readonly nodes?: readonly string[];
+  /** Whether an upgraded node may return to the old version during the chaos phase. Default: false. */
+  readonly allowsRollbacks?: boolean;
+};
+
 /** The minimum amount of work that a run must do to pass. */
 export type Floors = {
   /** The number of `ok` operations required. Below it, an otherwise valid run is unknown. */
@@ -227,6 +237,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly nodeNames?: readonly string[];
   /** Returns the program that a node runs at every boot. */
   readonly node: (name: string, context: ScenarioContext<S>) => Program;
+  readonly upgrade?: Upgrade<S>;
   /** Creates a client. Called whenever a client's host boots. */
   readonly client: (host: Host, context: ScenarioContext<S>) => Client;
   /** Generates the workload. Operations not started by the end of the chaos phase are skipped, except in catch-up. */

@@ -40,6 +40,12 @@ export function underGuards(given: Scenario, seed: string): Scenario {
     const globals = globalsOf(`${name} of scenario ${scenario.name}`, seed, name);
     guarded[name] = (...args: unknown[]) => runAs(globals, () => real.apply(scenario, args));
   }
+  const { upgrade } = scenario;
+  if (upgrade !== undefined) {
+    const globals = globalsOf(`upgrade.from of scenario ${scenario.name}`, seed, "upgrade.from");
+    const from: Scenario["node"] = (name, context) => runAs(globals, () => upgrade.from(name, context));
+    guarded["upgrade"] = { ...upgrade, from };
+  }
   const checks = scenario.checks.map((check) => {
     const globals = globalsOf(`check ${check.name} of scenario ${scenario.name}`, seed, `check/${check.name}`);
     return {

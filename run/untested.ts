@@ -50,8 +50,12 @@ function reasonsOf(scenario: Scenario, { hasFaults, history, exits, faults, wind
     ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),
   );
   const gap = scenario.floors?.gap?.(history) ?? null;
+  const upgradeUs = Math.min(...windows.filter(({ kind }) => kind === "upgrade").map(({ startUs }) => startUs));
+  const isEarly =
+    Number.isFinite(upgradeUs) && !history.some(({ type, timeUs }) => type === "ok" && timeUs <= upgradeUs);
   return [
     ...(gap === null ? [] : [gap]),
+    ...(isEarly ? ["no operation completed before the first upgrade"] : []),
     ...looping.map(([host]) => `${host} crashed in a loop`),
     ...(isCalm ? ["no fault had an effect"] : []),
     ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),

@@ -40,6 +40,9 @@ export function isRealServer(program: string): boolean {
   return Object.values<string>(REAL_SERVERS).includes(program);
 }
 
+/** With a git revision: the name under which results record its commit, among their programs. */
+export const REVISION = "revision ";
+
 /** The mark, and the message in the trace, of a statement that waits for a lock of a real server. */
 export const LOCK_WAIT = "lock wait";
 

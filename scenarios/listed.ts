@@ -8,9 +8,14 @@ export type Listing = {
   readonly default: boolean;
 };
 
+/** Names the older build of Seedbed from which the scenarios of upgrades begin. */
+export const OLD_BUILD = "SEEDBED_OLD_BUILD";
+
 export type Listed = Listing & {
   /** The optional packages that its guests import. */
   readonly packages?: readonly string[];
+  /** An environment variable that it needs. `--all` leaves the scenario out unless that is set. */
+  readonly variable?: string;
   readonly load: () => Promise<Scenario>;
 };
 

@@ -39,6 +39,8 @@ export type ControlOptions = WorldOptions & {
 export type HostSpec = {
   readonly name: string;
   readonly program: Program;
+  /** The host boots this in place of `program` until `Machine.install` selects the new version. */
+  readonly oldProgram?: Program | undefined;
   /** The groups, such as racks or zones, that this host belongs to. A group's members can fail together. */
   readonly groups?: readonly string[];
   /** If false, the process is never restarted automatically. */
@@ -123,6 +125,7 @@ export class Control {
       index,
       name: spec.name,
       program: spec.program,
+      oldProgram: spec.oldProgram,
       groups: spec.groups ?? [],
       clock,
       disk: new HostDisk(this.world, spec.name, this.#options.disk),

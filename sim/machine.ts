@@ -16,10 +16,14 @@ import type { World } from "./world.ts";
 
 export type MachineState = "down" | "up" | "paused";
 
+/** One of the two versions of a program in an upgrade test. */
+export type ProgramVersion = "old" | "new";
+
 export type MachineParts = {
   readonly index: number;
   readonly name: string;
   readonly program: Program;
+  readonly oldProgram?: Program | undefined;
   readonly groups: readonly string[];
   readonly clock: HostClock;
   readonly disk: HostDisk;
@@ -65,6 +69,8 @@ export class Machine {
   /** The last boot that received SIGTERM. */
   #askedBoot = 0;
   #parked: Parked[] = [];
+  #installed: ProgramVersion | null;
+  #booted: ProgramVersion | null = null;
 
   constructor(parts: MachineParts) {
     this.#parts = parts;
@@ -73,6 +79,7 @@ export class Machine {
     this.groups = parts.groups;
     this.clock = parts.clock;
     this.disk = parts.disk;
+    this.#installed = parts.oldProgram === undefined ? null : "old";
     parts.network.addHost(parts.index, parts.name);
   }
 
@@ -90,10 +97,30 @@ export class Machine {
     return this.#incarnation;
   }
 
+  /** The version that the next boot runs. Null for a machine with one program. */
+  get installedVersion(): ProgramVersion | null {
+    return this.#installed;
+  }
+
+  /** The version of the running process. Null if the machine is down, or has one program. */
+  get runningVersion(): ProgramVersion | null {
+    return this.#incarnation === null ? null : this.#booted;
+  }
+
+  /** Selects the version for later boots; a running process is not affected. Throws RangeError without an old program. */
+  install(version: ProgramVersion): void {
+    if (this.#installed === null) throw new RangeError(`the host ${JSON.stringify(this.name)} has only one version`);
+    this.#installed = version;
+    this.#parts.world.trace("host.upgrade", this.name, { to: version });
+  }
+
   /** Boots a new incarnation as an event of its own; does nothing when the machine is up. */
   boot(isClusterFirst: boolean): void {
     if (this.#incarnation !== null) return;
-    const { world, network, clock, program } = this.#parts;
+    const { world, network, clock } = this.#parts;
+    const version = this.#installed;
+    const program = version === "old" ? this.#parts.oldProgram! : this.#parts.program;
+    this.#booted = version;
     const number = ++this.#boots;
     clock.boot(world.nowUs);
     const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst });
@@ -104,7 +131,7 @@ export class Machine {
       this.end("kill", reason);
       this.#parts.onExit(reason, this.#askedBoot === number);
     });
-    world.trace("host.boot", this.name, { incarnation: number, isClusterFirst });
+    world.trace("host.boot", this.name, { incarnation: number, isClusterFirst, ...(version && { version }) });
     this.#parts.onChange("up");
     world.at(world.nowUs, { owner: incarnation, kind: BOOT, a: () => program(face) });
   }

@@ -111,5 +111,11 @@ function drawFaults({ settings }: WholeInput, { scenario, random }: MutationCont
 
 function withFaults(input: WholeInput, faults: readonly Fault[]): WholeInput {
   const isTooMany = faults.length > Math.max(FAULTS_MAX, input.plan.faults.length);
-  return isTooMany ? input : { ...input, plan: { format: 1, faults } };
+  // A run of an upgrade test cannot pass without one.
+  const losesUpgrade = hasUpgrade(input.plan.faults) && !hasUpgrade(faults);
+  return isTooMany || losesUpgrade ? input : { ...input, plan: { format: 1, faults } };
+}
+
+function hasUpgrade(faults: readonly Fault[]): boolean {
+  return faults.some((fault) => fault.kind === "upgrade" && fault.to !== "old");
 }

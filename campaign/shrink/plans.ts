@@ -68,6 +68,7 @@ export function aimedAnew(plan: Plan): Plan {
 export function milderFaults(fault: Fault): readonly Fault[] {
   const milder: Fault[] = [];
   const { forUs } = fault;
+  if (fault.kind === "upgrade" && (fault.how ?? "stop") !== "stop") milder.push({ ...fault, how: "stop" });
   for (const share of [8, 2]) {
     const shorterUs = roundedDown(forUs / share);
     if (shorterUs > 0 && shorterUs < forUs) milder.push({ ...fault, forUs: shorterUs });

@@ -1,7 +1,7 @@
 /** Faults of processes and machines. Their heal: the host boots again, or goes on. */
 import { z } from "zod";
 import type { ActiveFault } from "../../sim/kernel.ts";
-import type { Machine } from "../../sim/machine.ts";
+import type { Machine, ProgramVersion } from "../../sim/machine.ts";
 import { drawCrashed } from "./draw-targets.ts";
 import { names, type OnHosts, onHosts, shared, type CommonFields } from "./fields.ts";
 import type { Executor, Field, RecordsOf } from "./record.ts";
@@ -14,6 +14,7 @@ export type ProcessFaults = {
   stop: OnHosts;
   "reader-stall": OnHosts;
   "group-crash": { readonly groups: readonly string[]; readonly how: "kill" | "power-loss" };
+  upgrade: OnHosts & { readonly to?: ProgramVersion; readonly how?: "stop" | "kill" | "power-loss" };
 };
 
 const ofHosts = {
@@ -104,6 +105,33 @@ export const processKinds: RecordsOf<ProcessFaults> = {
       return () => {
         for (const end of ends) end();
       };
+    },
+  },
+
+  upgrade: {
+    ...ofHosts,
+    does: "Ends the process, and restarts the host on the other version of its program, with the same disk.",
+    effective: "the host's version changed",
+    isOptIn: true,
+    strikesWhen: ["up", "paused", "down"],
+    fields: () => ({
+      ...onHosts,
+      to: z.enum(["new", "old"]).exactOptional(),
+      how: z.enum(["stop", "kill", "power-loss"]).exactOptional(),
+    }),
+    frequency: { perMille: 1_000, minUs: 20_000, maxUs: 800_000 },
+    // Every plan needs one, so rollout.ts draws them instead of the swarm's coin.
+    isPossible: () => false,
+    draw: () => ({ hosts: ["one"] }),
+    directed: () => ({ hosts: ["all"], forUs: 400_000 }),
+    strike: (fault, where, active, field) => {
+      const { to = "new", how = "stop" } = fault;
+      for (const machine of where.hosts.map((name) => field.control.host(name))) {
+        machine.install(to);
+        // Whatever took it down also boots it.
+        if (machine.state === "down") field.control.world.effect(active);
+      }
+      return how === "stop" ? stop(where.hosts, active, field) : takeDown(how)(fault, where, active, field);
     },
   },
 };

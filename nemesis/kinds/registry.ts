@@ -40,8 +40,13 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
 
 export const KNOWN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
 
-/** All kinds but those that need an outside service. Scenarios list these, so a kind that is added here changes their plans. */
-export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => !(kind in outsideKinds));
+/**
+ * All kinds but those that need an outside service or a second version. Scenarios list these, so a kind that is added
+ * here changes their plans.
+ */
+export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
+  (kind) => !(kind in outsideKinds) && kind !== "upgrade",
+);
 
 /** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */
 export const FAULT_KINDS: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => KINDS[kind].isOptIn !== true);

@@ -31,6 +31,7 @@ import { responderOf } from "./outside/responder.ts";
 import { isReal, realServerOf } from "./real-servers.ts";
 import { Supervisor } from "./supervisor.ts";
 import { templateOf } from "./template.ts";
+import { Upgrade, withAbsoluteUpgrade } from "./upgrade.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 import { writeFloors } from "./writes.ts";
 
@@ -66,10 +67,13 @@ export function application(definition: Application): Scenario {
   const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
   const findsLostUpdates = whole.findsLostUpdates ?? Object.values(whole.hosts).some(hasOwnEngine);
   const channels = findsLostUpdates ? [ACCESS] : [];
+  const upgrade = whole.upgrade === undefined ? null : new Upgrade(whole.upgrade, layout, setup);
+  const initial = upgrade?.old ?? { layout, setup };
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context)) {
-      const supervisor = new Supervisor(layout, setup, { servers: channels }, templateOf(layout, setup));
+      const template = templateOf(initial.layout, initial.setup);
+      const supervisor = new Supervisor(layout, initial.setup, { servers: channels }, template);
       states.set(context, { supervisor, busyClients: new Set(), executions: { current: new Map(), count: 0 } });
     }
     return states.get(context)!;
@@ -99,7 +103,11 @@ export function application(definition: Application): Scenario {
     },
     network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } }),
     nodeNames: layout.nodes.map((node) => node.name),
-    node: (node, context) => stateOf(context).supervisor.programOf(layout.nodes.find((each) => each.name === node)!),
+    node: (name, context) => {
+      const node = layout.nodes.find((each) => each.name === name)!;
+      return stateOf(context).supervisor.programOf(node, layout.dns, upgrade?.migrationsOf(node));
+    },
+    ...(upgrade && { upgrade: upgrade.ofScenario((context) => stateOf(context).supervisor) }),
     client: (host, context) => {
       identifyFlows(host, flows);
       return client(host, stateOf(context));
@@ -107,7 +115,7 @@ export function application(definition: Application): Scenario {
     operations: (random, context) => drawOperations(whole, layout, flows, random, context, startupUs),
     livenessOperations: (process) => (process === 0 ? afterHealing(whole, layout, flows) : []),
     faults: {
-      kinds,
+      kinds: upgrade === null || kinds.includes("upgrade") ? kinds : [...kinds, "upgrade"],
       killsClients: true,
       intensityPerMille: hasServers ? 1_000 : 2_000,
       // Emulators sync every write; a program may never touch its disk.
@@ -163,7 +171,7 @@ function checksOf({ requests = {}, invariants = [], checks = [] }: Application, 
 }
 
 function withAbsolutePaths(definition: Application, folder: string): Application {
-  const { hosts, setup, client, flows } = definition;
+  const { hosts, setup, upgrade, client, flows } = definition;
   const placed = Object.entries(hosts).map(([name, host]) => [
     name,
     isServer(host)
@@ -180,6 +188,7 @@ function withAbsolutePaths(definition: Application, folder: string): Application
     ...(setup === undefined
       ? {}
       : { setup: setup.map((step) => withFile(step, (file) => path.resolve(folder, file))) }),
+    ...(upgrade && { upgrade: withAbsoluteUpgrade(upgrade, (file) => path.resolve(folder, file)) }),
     ...(flows === undefined ? {} : { flows: path.resolve(folder, flows) }),
     ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
   };

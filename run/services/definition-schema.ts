@@ -10,7 +10,7 @@ import { isNodeName, NODE_NAMES } from "../node-names.ts";
 import { needsDisk } from "../undecided.ts";
 import {
   type Application,
-  fileOf,
+  type Complain,
   hasOwnEngine,
   isOutside,
   isServer,
@@ -18,12 +18,11 @@ import {
   REPLICAS_MAX,
   routeOf,
   SERVERS,
-  type ServerHost,
-  sqlServerOf,
-  sqliteHostOf,
 } from "./definition.ts";
 import { CALL_PATTERN } from "./outside/call.ts";
+import { requireQueries } from "./definition-queries.ts";
 import { isReal } from "./real-servers.ts";
+import { requireUpgrade } from "./upgrade.ts";
 
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
@@ -102,18 +101,23 @@ const invariant = z.strictObject({
   on: text.optional(),
   holds: anyFunction.optional(),
 });
+const steps = z.array(
+  z.custom(
+    (given) => (typeof given === "object" ? given !== null : text.safeParse(given).success),
+    "expected a file name or { entry }",
+  ),
+);
+const upgrade = z.strictObject({
+  from: z.record(z.string(), z.unknown()),
+  migrations: steps.optional(),
+  allowsRollbacks: z.boolean().optional(),
+});
 const application = z.strictObject({
   name: text,
   title: text.optional(),
   hosts: z.record(z.string(), z.looseObject({})),
-  setup: z
-    .array(
-      z.custom(
-        (given) => (typeof given === "object" ? given !== null : text.safeParse(given).success),
-        "expected a file name or { entry }",
-      ),
-    )
-    .optional(),
+  setup: steps.optional(),
+  upgrade: z.looseObject({}).optional(),
   requests: z.record(text, z.looseObject({})).optional(),
   flows: text.optional(),
   episodes: z.boolean().optional(),
@@ -134,8 +138,6 @@ const application = z.strictObject({
   startup: duration.optional(),
   settle: duration.optional(),
 });
-
-type Complain = (path: string, what: string, next?: string) => never;
 
 /** Throws TypeError for the first mistake, with its place and what to do. */
 export function requireApplication(definition: Application): void {
@@ -159,6 +161,9 @@ export function requireApplication(definition: Application): void {
   for (const [key, host] of Object.entries(definition.hosts))
     conform(isOutside(host) ? outside : isServer(host) ? server : program, ["hosts", key]);
   for (const [i, each] of (definition.setup ?? []).entries()) if (typeof each !== "string") conform(step, ["setup", i]);
+  if (definition.upgrade !== undefined) conform(upgrade, ["upgrade"]);
+  for (const [i, each] of (definition.upgrade?.migrations ?? []).entries())
+    if (typeof each !== "string") conform(step, ["upgrade", "migrations", i]);
   for (const key of Object.keys(definition.requests ?? {})) conform(request, ["requests", key]);
   for (const [i, { mongodb }] of (definition.invariants ?? []).entries()) {
     conform(invariant, ["invariants", i]);
@@ -168,6 +173,7 @@ export function requireApplication(definition: Application): void {
   requireRequests(definition, complain);
   requireEpisodes(definition, complain);
   requireQueries(definition, complain);
+  requireUpgrade(definition, complain);
 }
 
 function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, complain: Complain): void {
@@ -254,42 +260,4 @@ function requireEpisodes(
     complain("flows", "no program has a port to send them to.", "Add port: 3000 to its host.");
   if (episodes === true && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))
     complain("episodes", "needs flows, or requests without a client file.");
-}
-
-function requireQueries({ hosts, invariants = [], setup = [] }: Application, complain: Complain): void {
-  const kindOf = (name: string): string | undefined => (hosts[name] as ServerHost | undefined)?.server;
-  const demand = (path: string, kind: string): void => {
-    if (Object.keys(hosts).every((name) => kindOf(name) !== kind))
-      complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
-  };
-  for (const [i, each] of setup.entries()) {
-    if (!fileOf(each).endsWith(".sql")) continue;
-    if (typeof each !== "string") complain(`setup[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
-    if (sqliteHostOf(hosts)?.[0] === Object.keys(hosts).find((name) => !isServer(hosts[name]!))) continue;
-    demand("setup", sqlServerOf(hosts)?.[1].server ?? "postgres");
-  }
-  invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
-    const path = `invariants[${i}]`;
-    const server = sqlServerOf(hosts, on)?.[1];
-    const kinds = [
-      ...(sql === undefined ? [] : [server?.server ?? "postgres"]),
-      ...(mongodb === undefined ? [] : ["mongodb"]),
-      ...(redis === undefined ? [] : ["redis"]),
-    ];
-    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis or calls.");
-    if (sql !== undefined && mongodb !== undefined) complain(path, "cannot have both sql and mongodb.");
-    if (calls !== undefined && !Object.values(hosts).some(isOutside))
-      complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
-    if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
-    const sqlite = sql === undefined ? undefined : sqliteHostOf(hosts, on)?.[0];
-    if (sqlite !== undefined && inDatabase !== undefined)
-      complain(path, "has inDatabase, which does not apply to SQLite.");
-    for (const kind of kinds.slice(sqlite === undefined ? 0 : 1)) demand(path, kind);
-    if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
-    if (inDatabase !== undefined && mongodb === undefined && (sql === undefined || !isReal(server!)))
-      complain(path, 'has inDatabase, which applies only to MongoDB, MySQL and a Postgres with engine: "installed".');
-    if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
-    if (on !== undefined && on !== sqlite && !kinds.includes(kindOf(on) ?? ""))
-      complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);
-  });
 }

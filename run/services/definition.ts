@@ -1,7 +1,7 @@
 /** The short form of a scenario, for an application of unmodified programs and their servers (docs/services.md). */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
-import type { PostgresEngine } from "../../runtime/guests/index.ts";
+import type { OldVersion, PostgresEngine } from "../../runtime/guests/index.ts";
 import type { Check } from "../scenario.ts";
 import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
 
@@ -129,6 +129,16 @@ export type Invariant = {
  */
 export type SetupStep = string | Pick<ProgramHost, "entry" | "argv" | "env" | "preload">;
 
+/** Makes an application's scenario an upgrade test (docs/upgrades.md). */
+export type ApplicationUpgrade = {
+  /** The version on which each of these programs begins, by the name of its host. */
+  readonly from: { readonly [host: string]: OldVersion };
+  /** Steps of the new version to run once, in order, before its first program starts. */
+  readonly migrations?: readonly SetupStep[];
+  /** Whether an upgraded program may return to the old version. Migrations are not undone. Default: false. */
+  readonly allowsRollbacks?: boolean;
+};
+
 export type Application = {
   readonly name: string;
   readonly title?: string;
@@ -138,6 +148,7 @@ export type Application = {
    * `files` of the first program.
    */
   readonly setup?: readonly SetupStep[];
+  readonly upgrade?: ApplicationUpgrade;
   /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
   readonly requests?: { readonly [request: string]: Request };
   /** A file of flows: requests that refer to earlier responses, such as those behind a login (docs/flows.md). */
@@ -182,6 +193,9 @@ export type Application = {
 
 /** The public type `Application`. Programs may read its `setup` as file names. */
 export type ApplicationOfFiles = Omit<Application, "setup"> & { readonly setup?: readonly string[] };
+
+/** Throws a TypeError about a field of the definition. `next` says what to do. */
+export type Complain = (path: string, what: string, next?: string) => never;
 
 export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
   return "server" in host;

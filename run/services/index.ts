@@ -3,6 +3,7 @@ export { application } from "./application.ts";
 export type {
   Application as ApplicationWithSteps,
   ApplicationOfFiles as Application,
+  ApplicationUpgrade,
   FinalState,
   Invariant,
   ProgramHost,

@@ -5,7 +5,7 @@
  */
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards.ts";
-import { etcd, type GuestOptions, guest, postgres, redisServer } from "../../runtime/guests/index.ts";
+import { type GuestOptions, guest } from "../../runtime/guests/index.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
@@ -30,8 +30,7 @@ import { withLogins } from "./mongodb.ts";
 import { OutsideService } from "./outside/service.ts";
 import { databaseFor, runScript } from "./mysql-query.ts";
 import { askPostgres } from "./postgres-query.ts";
-import { realServerOf } from "./real-servers.ts";
-import { smtpServer } from "./smtp.ts";
+import { serverOf } from "./server-program.ts";
 import { loginOf, queriesOf } from "./sql-script.ts";
 import { executeOnSqlite } from "./sqlite.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
@@ -44,14 +43,6 @@ const START_US_MAX = 30_000_000;
 const SETUP_BYTES_MAX = 4 * MIB;
 /** Begins the part of a migration that undoes it, in the files of dbmate, goose and node-pg-migrate. */
 const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose down|\+migrate down|down migration)\b/im;
-/** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
-const REDIS_FLAGS = {
-  appendonly: "yes",
-  appendfsync: "always",
-  "aof-load-corrupt-tail-max-size": "1000000",
-  "any-login": "yes",
-  "log-expiries": "yes",
-};
 
 /** One for each run. File names are absolute. */
 export class Supervisor {
@@ -74,6 +65,9 @@ export class Supervisor {
   readonly #programChannels: readonly string[];
   readonly #template: Template | undefined;
   #setupDone: number;
+  #migrationsDone = 0;
+  /** The node that runs the next migration of an upgrade, until it boots again. */
+  #migrator: string | null = null;
 
   /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
   constructor(
@@ -110,7 +104,12 @@ export class Supervisor {
       .join(", ");
   }
 
-  programOf(node: Node, dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns): Program {
+  /** `migrations` is given for the version to which a program is upgraded. */
+  programOf(
+    node: Node,
+    dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns,
+    migrations?: readonly SetupStep[],
+  ): Program {
     const { definition, name } = node;
     if (isServer(definition)) {
       const { folder, programs = {} } = this.#template ?? {};
@@ -127,21 +126,33 @@ export class Supervisor {
     const channels = this.#programChannels;
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
     const main = guest(entry, { ...options, ...placeOf(entry, definition) });
-    const isFirst = this.#layout.programs[0] === node;
-    const steps = isFirst
-      ? this.#setup.map((step, i) =>
-          i < (this.#template?.steps ?? 0) ? undefined : this.#stepOf(step, definition, dns),
-        )
-      : [];
+    const first = this.#layout.programs[0]!;
+    const steps =
+      first.name === name
+        ? this.#setup.map((step, i) =>
+            i < (this.#template?.steps ?? 0) ? undefined : this.#stepOf(step, definition, dns),
+          )
+        : [];
+    const upgradeSteps = migrations?.map((step) => this.#stepOf(step, first.definition as ProgramHost, dns));
+    const mayMigrate = (sqliteHostOf(this.#layout.hosts)?.[0] ?? node.group) === node.group;
     const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
     const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
     const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
     return (host) => {
       this.disks.set(name, systemCallsOf(host.disk).fileSystem);
+      if (this.#migrator === name) this.#migrator = null;
+      // The invariants wait for the new version, which may migrate the data as it starts.
+      if (migrations !== undefined) this.#ready.delete(name);
       const start = (): void | Promise<void> => {
         const step = steps[this.#setupDone];
         if (step !== undefined && areReady(servers)) return step(this.#supervised(host, node, true));
         if (this.#setupDone < this.#setup.length || !areReady(awaited)) return void host.timers.after(POLL_US, start);
+        const migration = upgradeSteps?.[this.#migrationsDone];
+        if (migration !== undefined) {
+          if (this.#migrator !== null || !mayMigrate) return void host.timers.after(POLL_US, start);
+          this.#migrator = name;
+          return migration(this.#supervised(host, node, true));
+        }
         if (node.port === null) this.#ready.add(name);
         return main(this.#supervised(host, node, false));
       };
@@ -243,11 +254,12 @@ export class Supervisor {
       exit: (reason) => {
         if (isStopping) return host.exit(reason);
         if (isSetup && reason === "process.exit(0)") {
-          this.#setupDone++;
+          if (this.#migrator === node.name) this.#migrationsDone++;
+          else this.#setupDone++;
           syncDatabases(this.disks.get(node.name)!);
           return host.exit(SETUP_DONE);
         }
-        const what = isSetup ? "The setup" : node.name;
+        const what = this.#migrator === node.name ? "A migration" : isSetup ? "The setup" : node.name;
         const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
         if (this.onEnd !== null && mustRun) this.onEnd(node.name, reason);
         else host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
@@ -278,16 +290,4 @@ function endStep(host: Host, file: string, answer: object): void {
 
 function scriptIn(file: string): string {
   return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
-}
-
-function serverOf(definition: ServerHost, channels: readonly string[], image?: string): Program {
-  const { server, engine, argv = [] } = definition;
-  const real = realServerOf(definition);
-  if (real !== undefined) return real.program(argv, image);
-  if (engine === "seedbed") return postgres({ engine, argv, channels });
-  if (server === "postgres") return postgres({ argv });
-  if (server === "smtp") return smtpServer(argv);
-  if (server === "etcd") return etcd({ argv });
-  const flags = Object.entries(REDIS_FLAGS).flatMap(([name, value]) => [`--${name}`, value]);
-  return guest(redisServer, { argv: [...flags, ...argv] });
 }

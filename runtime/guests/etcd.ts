@@ -23,11 +23,15 @@ export type EtcdGuestOptions = GuestOptions & {
  * An etcd member that serves clients on port 2379. Pass further flags of `seedbed serve etcd` in `argv`. Throws
  * UsageError without `@grpc/grpc-js`.
  */
-export function etcd({ members, ...options }: EtcdGuestOptions = {}): Program {
+export function etcd(options: EtcdGuestOptions = {}): Program {
+  return etcdFrom(fileURLToPath(etcdServer), options);
+}
+
+/** The same for the guest program `entry`, which may belong to another build of Seedbed. */
+export function etcdFrom(entry: string, { members, ...options }: EtcdGuestOptions): Program {
   if (members !== undefined && !(Array.isArray(members) && members.every((name) => typeof name === "string")))
     throw new UsageError(`etcd(): members must be a list of host names, not ${quoted(members)}.`);
   requireOptions(options);
-  const entry = fileURLToPath(etcdServer);
   runAs(null, () => requirePackages("etcd()", ["@grpc/grpc-js"], firstBasesOf(entry)));
   const program = programOf(entry);
   return (host) => {

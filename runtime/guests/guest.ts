@@ -9,6 +9,7 @@ import { requireOptions } from "./options.ts";
 import { programOf } from "./project/program.ts";
 import { bootGuest } from "./realm.ts";
 import { type Terminated, withTls } from "./tls-terminator.ts";
+import { locateOld, type OldVersion, requireVersion, withAbsoluteVersion } from "./versions/old-version.ts";
 
 const WITH_TLS: ReadonlyMap<string, Terminated> = new Map([
   [fileURLToPath(redisServer), "any"],
@@ -17,11 +18,18 @@ const WITH_TLS: ReadonlyMap<string, Terminated> = new Map([
 
 /**
  * Returns a `Program` that runs the file `entry` and its packages on a simulated host, as `node ENTRY` would. A relative
- * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be loaded.
+ * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be loaded. With
+ * `version`, it runs that version of the program instead, under the same paths (docs/upgrades.md).
  */
-export function guest(entry: string | URL, options: GuestOptions = {}): Program {
+export function guest(entry: string | URL, given: GuestOptions & { readonly version?: OldVersion } = {}): Program {
+  const { version, ...options } = given;
   requireOptions(options);
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
+  if (version !== undefined) {
+    requireVersion(version, "version");
+    const old = locateOld(withAbsoluteVersion(version, entryOf), { ...options, entry: file, root: rootOf(options) });
+    return old.identified(guest(old.entry, { ...options, ...(old.root && { root: old.root }) }));
+  }
   const program = programOf(file, rootOf(options));
   const tls = WITH_TLS.get(file);
   return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, options, "service");

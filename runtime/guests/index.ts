@@ -2,6 +2,7 @@
 export type { GuestOptions } from "./boot.ts";
 export { GuestError } from "./errors.ts";
 export { guest, guestClient } from "./guest.ts";
+export type { OldVersion } from "./versions/old-version.ts";
 export { redisServer } from "./emulators.ts";
 export { comesToRest } from "./rest.ts";
 export { type PostgresEngine, type PostgresGuestOptions, postgres } from "./postgres.ts";

@@ -14,7 +14,7 @@ const BACKOFF_US = { step: 200_000, max: 2_000_000 };
 const READY_US_MAX = 15_000_000;
 
 /** Restarts a member later each time that it exits. One with a damaged disk does so at every boot, and boots are costly. */
-function withBackoff(program: Program): Program {
+export function withBackoff(program: Program): Program {
   let delayUs = 0;
   return (host) => {
     const exit = (reason: string): void => {

@@ -1,5 +1,5 @@
 /** The scenarios of unmodified Node programs. */
-import { type Listed, type Listing, listingIn } from "../listed.ts";
+import { type Listed, type Listing, listingIn, OLD_BUILD } from "../listed.ts";
 
 export const SCENARIOS: readonly Listed[] = [
   {
@@ -90,6 +90,14 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     packages: ["@grpc/grpc-js", "etcd3"],
     load: async () => (await import("./etcd.ts")).guestEtcd,
+  },
+  {
+    name: "guest-etcd-upgrade",
+    title: `guest-etcd, upgraded from the older Seedbed in $${OLD_BUILD}`,
+    default: false,
+    packages: ["@grpc/grpc-js", "etcd3"],
+    variable: OLD_BUILD,
+    load: async () => (await import("./etcd-upgrade.ts")).guestEtcdUpgrade,
   },
 ];
 

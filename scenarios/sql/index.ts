@@ -1,5 +1,5 @@
 /** The scenarios of the SQL layer. */
-import { type Listed, type Listing, listingIn } from "../listed.ts";
+import { type Listed, type Listing, listingIn, OLD_BUILD } from "../listed.ts";
 
 export const SCENARIOS: readonly Listed[] = [
   {
@@ -61,6 +61,14 @@ export const SCENARIOS: readonly Listed[] = [
     default: false,
     packages: ["pg"],
     load: async () => (await import("./servers.ts")).sqlJoined,
+  },
+  {
+    name: "sql-upgrade",
+    title: `sql-served, upgraded from the older Seedbed in $${OLD_BUILD}`,
+    default: false,
+    packages: ["pg"],
+    variable: OLD_BUILD,
+    load: async () => (await import("./upgrade.ts")).sqlUpgrade,
   },
 ];
 

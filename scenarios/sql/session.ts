@@ -13,6 +13,8 @@ export type Deployment = {
   readonly servers: readonly string[];
   /** The store is in the front end's process, so no lock is lost while a connection lives. */
   readonly isSingleNode: boolean;
+  /** The servers are shut down and restarted, also in a run without other faults. */
+  readonly isUpgraded?: boolean;
 };
 
 export type Terms = {
@@ -46,7 +48,8 @@ const UNKNOWN = "sql: the outcome of a commit is unknown";
 
 export const SESSION_PATHS: readonly string[] = [...Object.values(CODES), UNKNOWN, RECOVERED];
 
-const isLost = (code: string): boolean => code.startsWith("08") || code === "25P03";
+const SHUTDOWN = "57P01";
+const isLost = (code: string): boolean => code.startsWith("08") || code === "25P03" || code === SHUTDOWN;
 
 export class Session {
   /** Nothing but the workload disturbs the run. */
@@ -60,7 +63,7 @@ export class Session {
   #hasCancelled = false;
 
   constructor(host: Host, { settings }: SqlContext, deployment: Deployment) {
-    this.isCalm = deployment.isSingleNode && !settings.hasFaults;
+    this.isCalm = deployment.isSingleNode && !settings.hasFaults && deployment.isUpgraded !== true;
     this.#host = host;
     this.#settings = settings;
     this.#deployment = deployment;
@@ -163,12 +166,13 @@ export class Session {
     // COMMIT must roll back a failed transaction too. The error may have come before BEGIN took effect.
     if (isLost(code)) this.close();
     else await this.#send(this.#host.random.pick(["ROLLBACK", "COMMIT"])).catch(() => this.close());
-    const isUnknown = course.mayCommit && (code === "40003" || code.startsWith("08"));
+    const isUnknown = course.mayCommit && (code === "40003" || code === SHUTDOWN || code.startsWith("08"));
     if (isUnknown) this.#host.reachable(UNKNOWN);
     return { type: isUnknown ? "info" : "fail", error: code };
   }
 
   #explains(code: string, { level, interruption, mayCommit }: Course): boolean {
+    if (code === SHUTDOWN) return this.#deployment.isUpgraded === true;
     if (isLost(code)) return !this.isCalm || interruption === "close" || interruption === "stall";
     if (code === "40001") return level !== "read-committed" || !this.#deployment.isSingleNode;
     if (code === "40003") return mayCommit && !this.isCalm;

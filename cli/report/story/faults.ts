@@ -108,8 +108,10 @@ function faultText({ timeUs, data }: TraceRecord, { trace, result }: RunOutcome)
   const quarantined = trace.filter((record) => record.action === "nemesis.quarantine" && record.timeUs === timeUs);
   const quarantine =
     quarantined.length === 0 ? "" : `; Seedbed quarantined ${listed(quarantined.map(({ host }) => host!))} for it`;
-  const { shape } = result.input.plan!.faults[Number(fault)] as { readonly shape?: string };
-  return `the ${kind}${shape === undefined ? "" : ` (${shape})`}${where} ${when}${effectsText(effects)}${quarantine}`;
+  const planned = result.input.plan!.faults[Number(fault)]!;
+  const isRollback = planned.kind === "upgrade" && planned.to === "old";
+  const form = planned.kind === "upgrade" ? planned.how : (planned as { readonly shape?: string }).shape;
+  return `the ${isRollback ? "rollback" : kind}${form === undefined ? "" : ` (${form})`}${where} ${when}${effectsText(effects)}${quarantine}`;
 }
 
 function effectsText(effects: readonly TraceRecord[]): string {

@@ -4,7 +4,7 @@ import type { Exchange } from "./exchanges.ts";
 
 /** A fault this soon after a request may have cut its work short. */
 const NEAR_US = 1_000_000;
-const CRASHES = ["kill", "stop", "power-loss"];
+const CRASHES = ["kill", "stop", "power-loss", "upgrade"];
 
 export type FaultWindow = { readonly strike: TraceRecord; readonly endUs: number };
 

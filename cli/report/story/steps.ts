@@ -27,7 +27,7 @@ export type Step = {
   readonly sent: Sent[];
 };
 
-const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop)|disk\.harm|nemesis\.quarantine)$/;
+const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop|upgrade)|disk\.harm|nemesis\.quarantine)$/;
 
 /** The steps up to and with the record `end`, and the reader, which knows the state of each host at that point. */
 export function stepsOf(

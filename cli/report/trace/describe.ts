@@ -31,7 +31,11 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
     `completes ${operation(data)}${data["value"] === null && data["result"] === undefined ? " -> null" : ""}`,
   "client.fail": (data) => `fails ${operation(data)}`,
   "client.info": (data) => `has no known outcome for ${operation(data)}`,
-  "host.boot": ({ incarnation }) => (incarnation === 1 ? "boots" : `restarts (boot ${incarnation})`),
+  "host.boot": ({ incarnation, version }) => {
+    const on = version === undefined ? "" : ` on the ${version} version`;
+    return incarnation === 1 ? `boots${on}` : `restarts${on} (boot ${incarnation})`;
+  },
+  "host.upgrade": ({ to }) => (to === "old" ? "is rolled back" : "is upgraded"),
   "host.kill": ({ reason }) => `is killed${because(reason)}`,
   "host.power-loss": ({ reason }) => `loses power${because(reason)}`,
   "host.pause": () => "is paused",

@@ -69,7 +69,7 @@ function inspect(given: string, givenRoot: string | undefined, resolver: Resolve
 }
 
 /** The root of the workspace, or else the directory of the nearest package.json. */
-function topOf(folder: string): string | null {
+export function topOf(folder: string): string | null {
   const nearest = manifestFolder(folder);
   const isWorkspace = (each: string): boolean =>
     manifestOf(each).workspaces !== undefined || fs.existsSync(path.join(each, "pnpm-workspace.yaml"));

@@ -1,0 +1,17 @@
+/** The servers of an older build of Seedbed, from which built-in scenarios upgrade. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { runAs } from "../../guards.ts";
+import { VersionError } from "./revision.ts";
+
+/** The guest program of a system, in the package or clone that the environment variable names. Throws VersionError. */
+export function oldServer(variable: string, system: string): string {
+  return runAs(null, () => {
+    const folder = process.env[variable];
+    if (!folder) throw new VersionError(`Set ${variable} to the directory of an older Seedbed (docs/upgrades.md).`);
+    const names = [`dist/systems/${system}/node/guest.js`, `systems/${system}/node/guest.ts`];
+    const found = names.map((name) => path.resolve(folder, name)).find((file) => fs.existsSync(file));
+    if (found === undefined) throw new VersionError(`${variable}: ${folder} has neither ${names.join(" nor ")}.`);
+    return found;
+  });
+}

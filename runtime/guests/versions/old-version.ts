@@ -1,0 +1,117 @@
+/**
+ * The old version of a guest, in a second directory or at a git revision. It gets the paths of the current version, so
+ * both find their data in the same place, also by way of `__dirname`.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Program } from "../../../sim/host.ts";
+import { quoted } from "../../errors.ts";
+import { runAs } from "../../guards.ts";
+import { REVISION } from "../../undecided.ts";
+import { programOf, topOf } from "../project/program.ts";
+import { isWithin, realOrNull } from "../project/project.ts";
+import { providePackages } from "./packages.ts";
+import { exportRevision, link, VersionError } from "./revision.ts";
+
+/** Exactly one of `revision` and `directory`. Paths are relative to the calling file. */
+export type OldVersion = {
+  /** A commit, tag or branch of the git repository that holds the program. */
+  readonly revision?: string;
+  /** The old copy of the program's `root`; by default, of the directory with its package.json. */
+  readonly directory?: string;
+  /** The name of the entry file in that version, if it has been renamed since. */
+  readonly entry?: string;
+};
+
+/** The current version of a program. `entry` and `root` are absolute. */
+type Current = { readonly entry: string; readonly root?: string | undefined; readonly files?: readonly string[] };
+
+export type OldProgram = {
+  readonly entry: string;
+  /** The option `root` that gives it the paths of the current version, if it needs one. */
+  readonly root: string | undefined;
+  /** Where the old version has, or would have, a file of the current one. A file outside of the project is shared. */
+  locate(file: string): string;
+  /** Makes results record the commit of a revision. */
+  identified(program: Program): Program;
+};
+
+const FIELDS = ["revision", "directory", "entry"];
+const known = new Map<string, OldProgram>();
+
+/** `field` names the value in the message. */
+export function requireVersion(version: unknown, field: string): void {
+  const entries = Object.entries(typeof version === "object" ? (version ?? {}) : {});
+  const isWellFormed = entries.every(([name, value]) => FIELDS.includes(name) && typeof value === "string" && value);
+  if (!isWellFormed || entries.filter(([name]) => name !== "entry").length !== 1)
+    throw new VersionError(
+      `${field}: expected { revision: "v1.0" } or { directory: "../old" }, with an optional entry, found ${quoted(version)}.`,
+    );
+}
+
+export function withAbsoluteVersion(version: OldVersion, resolve: (file: string) => string): OldVersion {
+  const { directory, entry } = version;
+  return { ...version, ...(directory && { directory: resolve(directory) }), ...(entry && { entry: resolve(entry) }) };
+}
+
+/** The same for as long as the process lives. Paths are absolute. Throws VersionError if the version cannot run. */
+export function locateOld(version: OldVersion, { entry, root, files = [] }: Current): OldProgram {
+  const key = JSON.stringify([version, entry, root, files]);
+  if (!known.has(key)) runAs(null, () => known.set(key, find(version, { entry, root, files })));
+  return known.get(key)!;
+}
+
+function find(version: OldVersion, { entry, root, files = [] }: Current): OldProgram {
+  const { revision, directory } = version;
+  const appRoot = programOf(entry, root).project.root;
+  const top = topOf(appRoot);
+  const exported = revision === undefined ? null : exportRevision(revision, realPlace(path.dirname(entry)));
+  const base = exported?.repository ?? (root === undefined ? (top ?? appRoot) : appRoot);
+  const folder = exported?.folder ?? realOrNull(directory!);
+  const title = revision === undefined ? `the old version in ${directory}` : `revision ${quoted(revision)}`;
+  if (folder === null || !fs.statSync(folder).isDirectory())
+    throw new VersionError(`There is no directory ${directory} with the old version.`);
+  if (folder === base) throw new VersionError(`${directory} holds the current version. Name a copy of the old one.`);
+  const locate = (file: string): string => {
+    const real = realPlace(file);
+    return isWithin(real, base) ? path.join(folder, path.relative(base, real)) : file;
+  };
+  const oldEntry = locate(version.entry ?? entry);
+  if (exported !== null) {
+    providePackages(path.dirname(oldEntry), exported, title);
+    // Such as .env, which belongs to the deployment and not to a commit.
+    for (const file of files.map((each) => path.resolve(path.dirname(entry), each)))
+      if (fs.existsSync(file) && !fs.existsSync(locate(file))) link(file, locate(file));
+  }
+  if (!fs.existsSync(oldEntry)) {
+    const next =
+      exported === null
+        ? `The directory stands for ${base}; root names another one.`
+        : "Build it there if it is generated.";
+    throw new VersionError(
+      `The entry file of ${title} is missing: ${oldEntry}. ${next} If it was renamed, add entry to the version.`,
+    );
+  }
+  const wanted = locate(appRoot);
+  // Without the option, a program in src/ can also read the files above it.
+  const isNatural = root === undefined && programOf(oldEntry).project.root === wanted;
+  if (
+    !isNatural &&
+    !(isWithin(oldEntry, wanted) && isWithin(wanted, folder) && programOf(oldEntry, wanted).project.root === wanted)
+  )
+    throw new VersionError(
+      `The current version sees ${appRoot} as /app, and ${title} cannot have the same paths. Set root to a directory of the project that holds all files of the program.`,
+    );
+  const identified =
+    (program: Program): Program =>
+    (host) => {
+      if (exported !== null) host.identify(REVISION + revision, exported.commit);
+      return program(host);
+    };
+  return { entry: oldEntry, root: isNatural ? undefined : wanted, locate, identified };
+}
+
+/** Resolves the links in a path that need not exist. */
+function realPlace(file: string): string {
+  return realOrNull(file) ?? path.join(realPlace(path.dirname(file)), path.basename(file));
+}

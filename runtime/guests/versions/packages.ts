@@ -1,0 +1,84 @@
+/**
+ * The node_modules of an exported revision. It shares those of the checkout only if they are the packages that it asks
+ * for: otherwise both versions would run the new packages, and a change of their formats would go unnoticed.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shellPath } from "../../shell.ts";
+import { topOf } from "../project/program.ts";
+import { ancestorsOf, isWithin } from "../project/project.ts";
+import { type Exported, link, VersionError } from "./revision.ts";
+
+const NPM_LOCK = "package-lock.json";
+const INSTALLS: readonly (readonly [lock: string, command: string])[] = [
+  [NPM_LOCK, "npm ci"],
+  ["npm-shrinkwrap.json", "npm ci"],
+  ["pnpm-lock.yaml", "pnpm install --frozen-lockfile"],
+  ["yarn.lock", "yarn install --frozen-lockfile"],
+  ["bun.lock", "bun install --frozen-lockfile"],
+];
+
+type Table<T> = { readonly [name: string]: T };
+type Locked = { readonly version?: string; readonly resolved?: string; readonly integrity?: string };
+
+/** `within` is a directory of the export. Throws VersionError with the install command. */
+export function providePackages(within: string, { repository, folder }: Exported, title: string): void {
+  const old = topOf(within);
+  if (old === null || !isWithin(old, folder)) return;
+  const current = path.join(repository, path.relative(folder, old));
+  const packages = path.join(old, "node_modules");
+  if (fs.lstatSync(packages, { throwIfNoEntry: false })?.isDirectory()) return;
+  const [lock, command] = INSTALLS.find(([name]) => fs.existsSync(path.join(old, name))) ?? [null, "npm install"];
+  const difference = differenceOf(old, current, lock);
+  if (difference === null) {
+    const installed = ancestorsOf(current)
+      .map((each) => path.join(each, "node_modules"))
+      .find(fs.existsSync);
+    if (installed !== undefined) link(installed, packages);
+    return;
+  }
+  // An install would go through the link of an earlier run, and change the packages of the checkout.
+  fs.rmSync(packages, { force: true });
+  throw new VersionError(
+    `The packages of ${title} are not installed, and those of the checkout do not fit: ${difference}. Run: (cd ${shellPath(old)} && ${command})`,
+  );
+}
+
+/** Null if the current packages include the old ones. */
+function differenceOf(old: string, current: string, lock: string | null): string | null {
+  const [wanted, present] = [dependenciesOf(old), dependenciesOf(current)];
+  const isWorkspace =
+    "workspaces" in jsonOf(old, "package.json") || fs.existsSync(path.join(old, "pnpm-workspace.yaml"));
+  if (isWorkspace || Object.values(wanted).some((range) => /^(?:file:|link:|\.)(?!.*\.tgz$)/.test(range)))
+    return "they link to the current sources";
+  if (Object.keys(wanted).length === 0) return null;
+  if (lock === null) {
+    const changed = Object.keys(wanted).find((name) => wanted[name] !== present[name]);
+    return changed === undefined ? null : `package.json differs in ${changed}`;
+  }
+  const [before, now] = [old, current].map((each) => jsonOf(each, lock)["packages"] as Table<Locked> | undefined);
+  if (lock !== NPM_LOCK || before === undefined || now === undefined)
+    return textOf(old, lock) === textOf(current, lock) ? null : `${lock} differs`;
+  const identity = (locked?: Locked): string => `${locked?.version} ${locked?.integrity ?? locked?.resolved}`;
+  const changed = Object.keys(before).find((name) => name !== "" && identity(before[name]) !== identity(now[name]));
+  return changed === undefined ? null : `${lock} differs in ${changed.replace(/^node_modules\//, "")}`;
+}
+
+function dependenciesOf(folder: string): Table<string> {
+  const { dependencies, devDependencies, optionalDependencies } = jsonOf(folder, "package.json");
+  return Object.assign({}, devDependencies, dependencies, optionalDependencies);
+}
+
+/** Empty if the file is missing, or is not JSON. */
+function jsonOf(folder: string, name: string): Table<unknown> {
+  try {
+    return { ...JSON.parse(textOf(folder, name).trimStart()) };
+  } catch {
+    return {};
+  }
+}
+
+function textOf(folder: string, name: string): string {
+  const file = path.join(folder, name);
+  return fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
+}
