@@ -5,6 +5,8 @@ import type { LockingTransaction, Reader, Waiting } from "../transactions/lockin
 import type { Sequence } from "./catalog/definition.ts";
 import type { OpenTables } from "./catalog/open-tables.ts";
 import type { Expression } from "./expressions/expression.ts";
+import type { Catalog } from "./expressions/scope.ts";
+import type { Snapshot } from "./system-tables/snapshot.ts";
 import type { Environment } from "./functions/index.ts";
 import type { SqlType, Value } from "./types/index.ts";
 
@@ -23,6 +25,10 @@ export type Execution = {
   readonly tables: OpenTables;
   readonly parameters: Row;
   readonly environment: Environment;
+  /** Finds the functions of the session, for binding a stored expression while the statement runs. */
+  readonly routine: Catalog["routine"];
+  /** What it has read of the catalogue. */
+  catalogue?: Promise<Snapshot>;
   readonly signal: Cancellation;
   /** How to wait for a lock: the signal, lock_timeout and deadlock_timeout. */
   readonly waiting: Waiting;
@@ -45,6 +51,8 @@ export type ResultColumn = {
   readonly modifier: number;
   readonly tableOid?: number;
   readonly attribute?: number;
+  /** It is not part of `*`. */
+  readonly isHidden?: boolean;
 };
 
 export type Cursor = {

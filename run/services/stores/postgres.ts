@@ -28,7 +28,7 @@ const CATALOG = `SELECT nspname, relname, ${COLUMNS("attgenerated <> ''", "c.oid
     ${COLUMNS("attnum = confkey[1]", "confrelid")} -> 0) ORDER BY conname) FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f')
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' AND nspname ${OWN} ORDER BY 1, 2`;
-/** Seedbed's SQL engine has no catalog of constraints. */
+/** For Seedbed's SQL engine. Its tables are taken to have the key `id` and no references. */
 const NAMES = `SELECT table_schema, table_name FROM information_schema.tables WHERE table_schema ${OWN} ORDER BY 1, 2`;
 
 export class PostgresStore implements Store<Tables> {

@@ -45,6 +45,8 @@ export type IndexDefinition = Commented & {
   readonly name: string;
   /** Names of columns, or expressions. */
   readonly keys: readonly (string | Node)[];
+  /** For each key, "" or what followed it, such as "DESC NULLS LAST". It is only shown: every index ascends. */
+  readonly orders?: readonly string[] | undefined;
   readonly predicate: Node | null;
   readonly isUnique: boolean;
   /** The constraint, of the same name, that it belongs to. */

@@ -2,10 +2,11 @@
 import type { ColumnDef, Constraint, Node, TypeName } from "libpg-query";
 import type { ColumnDefinition, EnumDefinition, RelationName } from "../catalog/definition.ts";
 import { positionOf, type Table } from "../catalog/table.ts";
-import { SqlError } from "../errors.ts";
+import { SqlError, UnsupportedError } from "../errors.ts";
 import { frameOf } from "../expressions/expression.ts";
 import { encodeRow, hasMoved, rowIdOf } from "../storage/rows.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
+import { CATALOGUE_TYPES } from "../types/catalogue.ts";
 import { type SqlType, TYPES, typeOfName } from "../types/index.ts";
 import { bindDefault } from "../write/assignments.ts";
 import { setNotNull } from "./constraints.ts";
@@ -42,6 +43,7 @@ export function readType(
   const { type, modifier } = typeOfName(node, editor.findEnum);
   if (type === TYPES.unknown || type === TYPES.void)
     throw new SqlError("42P16", `column "${column}" has pseudo-type ${type.name}`);
+  if (CATALOGUE_TYPES.includes(type)) throw new UnsupportedError(`columns of type ${type.displayName}`);
   const { enumeration } = type.element ?? type;
   return { type, modifier, enums: enumeration === undefined ? [] : [enumeration] };
 }

@@ -1,5 +1,5 @@
 /** Creates and builds indexes, also those of primary keys and unique constraints. */
-import type { IndexStmt } from "libpg-query";
+import type { IndexElem, IndexStmt, Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { hasConstraint, type IndexDefinition, type RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -29,12 +29,22 @@ export async function createIndex(node: IndexStmt, editor: Editor): Promise<void
   const index = {
     name: node.idxname,
     keys,
+    orders: ordersOf(node.indexParams!),
     predicate: node.whereClause ?? null,
     isUnique: node.unique ?? false,
     constraint: null,
     isClustered: false,
   };
   await addIndex(editor, table, index, node.if_not_exists);
+}
+
+function ordersOf(elements: readonly Node[]): string[] | undefined {
+  const orders = elements.map((element) => {
+    const { ordering, nulls_ordering: nulls } = (element as { IndexElem: IndexElem }).IndexElem;
+    if (ordering === "SORTBY_DESC") return nulls === "SORTBY_NULLS_LAST" ? "DESC NULLS LAST" : "DESC";
+    return nulls === "SORTBY_NULLS_FIRST" ? "NULLS FIRST" : "";
+  });
+  return orders.some((order) => order !== "") ? orders : undefined;
 }
 
 export async function addIndex(editor: Editor, of: RelationName, wanted: NewIndex, mayExist = false): Promise<void> {

@@ -2,6 +2,7 @@
 import type { A_ArrayExpr, A_Indirection, BooleanTest, CaseExpr, MinMaxExpr, Node, TypeCast } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { kindOf, namesOf, refuseOtherFields } from "../syntax.ts";
+import { firstIndexOf } from "../types/catalogue.ts";
 import { constantOf, requireComparable, type SqlType, TYPES, typeOfName, type Value } from "../types/index.ts";
 import { bindCall, bindValueFunction, readsSet } from "./calls.ts";
 import { coerce, fitted, required, tryCoerce, typed, unify } from "./coerce.ts";
@@ -13,7 +14,6 @@ import { bindSubquery, STORED_CLAUSES } from "./subqueries.ts";
 
 const FEATURES: { readonly [kind: string]: string } = {
   RowExpr: "row values",
-  CollateClause: "COLLATE",
   GroupingFunc: "GROUPING",
   GroupingSet: "grouping sets",
   NamedArgExpr: "named arguments",
@@ -68,6 +68,8 @@ export function bindNode(node: Node, scope: Scope): Expression {
   if ("BooleanTest" in node) return booleanTest(node.BooleanTest, scope.bind(node.BooleanTest.arg!));
   if ("A_ArrayExpr" in node) return bindArray(node.A_ArrayExpr, scope, null);
   if ("A_Indirection" in node) return bindSubscripts(node.A_Indirection, scope);
+  if ("CollateClause" in node)
+    return collated(scope.bind(node.CollateClause.arg!), namesOf(node.CollateClause.collname));
   if ("BoolExpr" in node) {
     const { boolop, args } = node.BoolExpr;
     if (boolop === "NOT_EXPR") return negation(scope.bind(args![0]!));
@@ -87,6 +89,14 @@ export function bindNode(node: Node, scope: Scope): Expression {
   }
   if ("SetToDefault" in node) throw new SqlError("42601", "DEFAULT is not allowed in this context");
   throw new UnsupportedError(FEATURES[kindOf(node)] ?? `expressions of the kind ${kindOf(node)}`);
+}
+
+/** The database's collation is C, so these names change nothing. */
+function collated(operand: Expression, names: readonly string[]): Expression {
+  if (!/^(pg_catalog\.)?(default|C|POSIX)$/.test(names.join(".")))
+    throw new UnsupportedError(`COLLATE ${names.at(-1)}`);
+  if ("SX".includes((operand.type.element ?? operand.type).category)) return operand;
+  throw new SqlError("42804", `collations are not supported by type ${operand.type.displayName}`);
 }
 
 function withoutSets(construct: string, expression: Expression, scope: Scope): Expression {
@@ -156,11 +166,13 @@ function bindSubscripts({ arg, indirection = [] }: A_Indirection, scope: Scope):
   if (subscript === undefined || !("A_Indices" in subscript)) throw new UnsupportedError("fields of composite values");
   if (subscript.A_Indices.is_slice) throw new UnsupportedError("array slices");
   const array = scope.bind(arg!);
-  const { element } = array.type;
+  const isName = array.type === TYPES.name;
+  const element = isName ? TYPES.char : array.type.element;
+  const first = isName ? 0 : firstIndexOf((array.uncast ?? array).type);
   if (!element || indirection.length > 1) throw new UnsupportedError(`this subscript of ${array.type.displayName}`);
   const index = tryCoerce(scope.bind(subscript.A_Indices.uidx!), TYPES.int4, "assignment");
   if (index === null) throw new SqlError("42804", "array subscript must have type integer");
   return computed({ type: element, modifier: array.modifier, label: "[]", operands: [array, index] }, ([items, at]) =>
-    items === null || at === null ? null : ((items as readonly Value[])[(at as number) - 1] ?? null),
+    items === null || at === null ? null : ((items as readonly Value[])[(at as number) - first] ?? null),
   );
 }

@@ -56,7 +56,8 @@ export function bindValueFunction(node: SQLValueFunction, scope: Scope): Express
   if (known === undefined) throw new UnsupportedError(keywordOf(node).toUpperCase());
   const value = call(known[0], [], scope);
   const precision = node.op!.endsWith("_N") ? Math.min(node.typmod ?? 0, 6) : -1;
-  return fitted(coerce(value, known[1] ?? value.type, "explicit"), precision, true);
+  const keyword = keywordOf(node).toUpperCase() + (precision < 0 ? "" : `(${precision})`);
+  return { ...fitted(coerce(value, known[1] ?? value.type, "explicit"), precision, true), keyword };
 }
 
 function typesOf(expressions: readonly Expression[]): SqlType[] {

@@ -1,5 +1,8 @@
 /** Conversions of expressions to other types. They also give literals and parameters their types. */
 import { SqlError } from "../errors.ts";
+import { referenceTo } from "../system-tables/object-names.ts";
+import { snapshotOf } from "../system-tables/snapshot.ts";
+import { REFERENCES } from "../types/catalogue.ts";
 import {
   castOf,
   commonType,
@@ -24,9 +27,20 @@ function converted(operand: Expression, target: Target, convert: (value: Value, 
   );
 }
 
+/** A conversion to regclass or a relative, which reads the catalogue when it runs. A parameter for it is text. */
+function lookedUp(given: Expression, type: SqlType, context: Context): Expression | null {
+  if (castOf(given.type, type, context) === null) return null;
+  const operand = given.type.category === "N" ? coerce(given, TYPES.oid) : (given.resolve?.(TYPES.text) ?? given);
+  const parts = { type, label: "cast", operands: [operand], volatility: "stable", isAsync: true } as const;
+  return computed(parts, async ([value], { execution }) =>
+    value === null ? null : referenceTo(await snapshotOf(execution), type, value as string | number),
+  );
+}
+
 /** Null if there is no such cast. */
 export function tryCoerce(expression: Expression, type: SqlType, context: Context): Expression | null {
   if (isSameType(expression.type, type) || type === TYPES.unknown) return expression;
+  if (REFERENCES.includes(type)) return lookedUp(expression, type, context);
   if (expression.resolve !== undefined) return expression.resolve(type);
   const cast = castOf(expression.type, type, context);
   if (cast === null) return null;

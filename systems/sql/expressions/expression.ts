@@ -61,6 +61,8 @@ export type Expression = {
   readonly comparison?: Comparison | undefined;
   /** Of a cast that keeps the value: its operand, whose label, operands and column it shares. */
   readonly uncast?: Expression;
+  /** Of CURRENT_DATE and the like: how it was written. */
+  readonly keyword?: string;
   /** Of a parameter without a type: gives it one. */
   readonly resolve?: (type: SqlType) => Expression;
 };

@@ -19,7 +19,7 @@ export type { AggregateCall, SetCall, SortKey, WindowCall };
  */
 export type VirtualTable = {
   readonly hasAllColumns?: boolean;
-  readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
+  readonly columns: readonly { readonly name: string; readonly type: SqlType; readonly isHidden?: boolean }[];
   rows(execution: Execution): Promise<readonly Row[]> | readonly Row[];
 };
 

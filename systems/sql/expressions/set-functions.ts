@@ -1,32 +1,54 @@
 /** The functions that return a set of values. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { chooseOverload, type Environment, resolveOperator } from "../functions/index.ts";
-import { type Jsonb, type SqlType, TYPES, type Value } from "../types/index.ts";
+import { regclass } from "../types/catalogue.ts";
+import { arrayOf, type Jsonb, type SqlType, TYPES, type Value } from "../types/index.ts";
 import { coerceAll } from "./coerce.ts";
 import { type Expression, isUntyped } from "./expression.ts";
 import type { SetCall } from "./scope.ts";
 
 export function isSetFunction(name: string): boolean {
-  return ["generate_series", "unnest", "jsonb_array_elements", "jsonb_array_elements_text"].includes(name);
+  return /^(generate_series|unnest|jsonb_array_elements(_text)?|pg_partition_ancestors|pg_options_to_table)$/.test(
+    name,
+  );
+}
+
+/** The columns of a function in FROM. */
+export function resolveSetColumns(name: string, inputs: readonly Expression[]): SetCall[] {
+  if (name === "unnest" && inputs.length > 0) return inputs.map((input) => unnest([input]));
+  if (name !== "pg_options_to_table") return [resolveSetFunction(name, inputs)];
+  const operands = onlyOperand(name, inputs, arrayOf(TYPES.text));
+  return ["option_name", "option_value"].map((columnName, at) => ({
+    type: TYPES.text,
+    columnName,
+    operands,
+    values: ([options]) =>
+      (options as (string | null)[]).map((one) => one?.match(/^([^=]*)(?:=(.*))?/s)?.[at + 1] ?? null),
+  }));
+}
+
+function onlyOperand(name: string, inputs: readonly Expression[], type: SqlType): Expression[] {
+  const types = inputs.map((input) => input.type);
+  return coerceAll(inputs, chooseOverload(name, [{ parameters: [type] }], types).parameters);
 }
 
 export function resolveSetFunction(name: string, inputs: readonly Expression[]): SetCall {
+  if (name === "pg_options_to_table") throw new UnsupportedError(`${name} outside FROM`);
+  // No table is a partition.
+  if (name === "pg_partition_ancestors")
+    return { type: regclass, columnName: "relid", operands: onlyOperand(name, inputs, regclass), values: () => [] };
   return name === "unnest" ? unnest(inputs) : name === "generate_series" ? series(inputs) : elements(name, inputs);
 }
 
 function elements(name: string, inputs: readonly Expression[]): SetCall {
-  const { parameters } = chooseOverload(
-    name,
-    [{ parameters: [TYPES.jsonb] }],
-    inputs.map(({ type }) => type),
-  );
+  const operands = onlyOperand(name, inputs, TYPES.jsonb);
   const element = resolveOperator(name.endsWith("_text") ? "->>" : "->", TYPES.jsonb, TYPES.int4);
   const values: SetCall["values"] = ([array], environment) => {
     const { root } = array as Jsonb;
     if (Array.isArray(root)) return root.map((_, index) => element.call([array!, index], environment));
     throw new SqlError("22023", `cannot extract elements from ${root instanceof Map ? "an object" : "a scalar"}`);
   };
-  return { type: element.result, columnName: "value", operands: coerceAll(inputs, parameters), values };
+  return { type: element.result, columnName: "value", operands, values };
 }
 
 function unnest(operands: readonly Expression[]): SetCall {

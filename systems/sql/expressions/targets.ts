@@ -72,13 +72,14 @@ export function bindOutputs(nodes: readonly Node[], scope: Scope, clause: string
     const fields = "ColumnRef" in target.val! ? target.val.ColumnRef.fields! : null;
     if (fields !== null && "A_Star" in fields.at(-1)!) {
       for (const { column, expression } of expandStar(namesOf(fields).slice(0, -1), scope)) {
+        if (column.isHidden) continue;
         columns.push(column);
         outputs.push(expression);
       }
     } else {
       outputs.push(bindExpression(target.val!, scope, clause));
       const origin = fields === null ? null : scope.findColumn(namesOf(fields));
-      columns.push({ ...origin?.column, name: target.name ?? implicitName(target.val, scope) });
+      columns.push({ ...origin?.column, isHidden: false, name: target.name ?? implicitName(target.val, scope) });
     }
     if (outputs.length > MAX_COLUMNS)
       throw new SqlError("54011", `target lists can have at most ${MAX_COLUMNS} entries`);

@@ -19,7 +19,8 @@ export function bindArgument(name: string, node: Node, scope: Scope): Expression
   const isRow = fields.length === 1 ? scope.findColumn(names) === null : fields.length === 2 && "A_Star" in fields[1]!;
   const relation = isRow ? scope.findRelation(names[0]!) : undefined;
   if (relation === undefined || relation.kind === "value") return scope.bind(node);
-  const { columns, position } = relation;
+  const { position } = relation;
+  const columns = relation.columns.filter(({ column }) => !column.isHidden);
   if (relation.kind === "virtual" || columns.length === 0)
     throw new UnsupportedError(`the whole row of ${relation.name}`);
   // A table's row has the table's type, which aliases do not change.

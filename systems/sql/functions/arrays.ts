@@ -1,4 +1,5 @@
 /** Operators and functions on arrays. */
+import { firstIndexOf } from "../types/catalogue.ts";
 import { requireComparable, type SqlType, sizeOfValue, type Value } from "../types/index.ts";
 import { checkSize } from "../types/type.ts";
 import { type Call, define, generic, missing, type Overload, STABLE, TAKES_NULL } from "./overload.ts";
@@ -81,6 +82,12 @@ export const ARRAYS: readonly Overload[] = [
   define("cardinality", "anyarray -> int4", (array: Items) => array.length),
   define("array_length", "anyarray int4 -> int4", (array: Items, dimension: number) =>
     dimension === 1 && array.length > 0 ? array.length : null,
+  ),
+  ...["lower", "upper"].flatMap((end) =>
+    generic(`array_${end}`, "anyarray int4 -> int4", ([type]) => ([array, dimension]) => {
+      const { length } = array as Items;
+      return dimension === 1 && length > 0 ? firstIndexOf(type!) + (end === "upper" ? length - 1 : 0) : null;
+    }),
   ),
   generic("array_to_string", "anyarray text -> text", arrayToString, STABLE),
   generic("array_to_string", "anyarray text text -> text", arrayToString, { ...STABLE, ...TAKES_NULL }),

@@ -1,5 +1,6 @@
 /** Turns SQL values into JSON. Each jsonb function parses the text that its json twin builds. */
 import { SqlError } from "../errors.ts";
+import { REFERENCES } from "../types/catalogue.ts";
 import { type SqlType, sizeOfValue, TYPES, type Value } from "../types/index.ts";
 import { checkSize } from "../types/type.ts";
 import { type Call, generic, type Overload, STABLE, TAKES_NULL, type Traits } from "./overload.ts";
@@ -18,7 +19,7 @@ export function jsonTextOf(type: SqlType, value: Value, zoneUs: number): string 
     )}]`;
   const text = type.format(value, zoneUs);
   if (type === TYPES.json || type === TYPES.jsonb || type === JSON_ROW) return text;
-  if (type.category === "N" && type !== TYPES.oid && /\d/.test(text)) return text;
+  if (type.category === "N" && type !== TYPES.oid && !REFERENCES.includes(type) && /\d/.test(text)) return text;
   return JSON.stringify(
     type.category === "D" ? text.replace(/ (?=\d)/, "T").replace(/(?<=T.*)[+-]\d\d(?!:)/, "$&:00") : text,
   );

@@ -10,6 +10,8 @@ export type Environment = {
   readonly random: HostRandom;
   readonly user: string;
   readonly database: string;
+  /** The schemas of search_path. */
+  readonly path: readonly string[];
   readonly backendPid: number;
   /** How far the time zone is ahead of UTC. */
   readonly zoneUs: number;

@@ -1,6 +1,7 @@
 /** Chooses among overloads, by the rules in https://www.postgresql.org/docs/15/typeconv-func.html. */
 import { SqlError } from "../errors.ts";
 import { chooseCommonType, isImplicit } from "../types/casts.ts";
+import { VECTORS } from "../types/catalogue.ts";
 import { arrayOf, isSameType, type SqlType, TYPES } from "../types/index.ts";
 import type { Parameter, Signature } from "./overload.ts";
 
@@ -119,6 +120,7 @@ export function instantiate(
     if (element === TYPES.unknown) {
       throw new SqlError("42804", "could not determine polymorphic type because input has type unknown");
     }
+    if (parameter === "anyarray" && VECTORS.includes(given)) return given;
     return parameter === "anyarray" || parameter === "anycompatiblearray" ? arrayOf(element) : element;
   };
   const parameters = types.map((type, index) => actual(parameterAt(signature, index), type));

@@ -6,6 +6,7 @@ import { castOf, type SqlType, sizeOfValue, TYPES, type Value } from "../types/i
 import { lengthOfText, sliceText } from "../types/strings.ts";
 import { checkSize, checkSteps, trim } from "../types/type.ts";
 import { type Call, define, generic, missing, type Overload, STABLE, TAKES_NULL } from "./overload.ts";
+import { likeOfRegex } from "./patterns.ts";
 
 export function joined(parts: readonly string[], separator: string = ""): string {
   checkSize(parts.reduce((size, part) => size + part.length + separator.length, -separator.length));
@@ -93,22 +94,14 @@ function concatenation(types: readonly SqlType[]): Call {
   return (args, { zoneUs }) => joined(args.map((value, index) => casts[index]!(value, zoneUs) as string));
 }
 
-/** Catalogue queries use regular expressions that are plain text with optional anchors. */
-function matchesLiteral(text: string, pattern: string): boolean {
-  const [, start, literal, end] = /^(\^?)([\w ]*)(\$?)$/.exec(pattern) ?? [];
-  if (literal === undefined) throw new UnsupportedError("regular expressions");
-  if (start && end) return text === literal;
-  return start ? text.startsWith(literal) : end ? text.endsWith(literal) : text.includes(literal);
-}
-
 export const TEXT: readonly Overload[] = [
   ...["text", "bpchar", "name"].flatMap((type) => [
     define("~~", `${type} text -> bool`, isLike),
     define("!~~", `${type} text -> bool`, (text, pattern) => !isLike(text, pattern)),
     define("~~*", `${type} text -> bool`, (text, pattern) => isLike(lower(text), lower(pattern))),
     define("!~~*", `${type} text -> bool`, (text, pattern) => !isLike(lower(text), lower(pattern))),
-    define("~", `${type} text -> bool`, matchesLiteral),
-    define("!~", `${type} text -> bool`, (text, pattern) => !matchesLiteral(text, pattern)),
+    define("~", `${type} text -> bool`, (text, pattern) => isLike(text, likeOfRegex(pattern))),
+    define("!~", `${type} text -> bool`, (text, pattern) => !isLike(text, likeOfRegex(pattern))),
   ]),
   ...["text", "bytea"].flatMap((type) => [
     define("||", `${type} ${type} -> ${type}`, (a, b) => joined([a, b])),

@@ -25,7 +25,7 @@ import {
   type Scope,
   type SetCall,
 } from "../expressions/scope.ts";
-import { isSetFunction, resolveSetFunction } from "../expressions/set-functions.ts";
+import { isSetFunction, resolveSetColumns } from "../expressions/set-functions.ts";
 import { implicitName, resultOf } from "../expressions/targets.ts";
 import { kindOf, namesOf, refuseOtherFields } from "../syntax.ts";
 import { TYPES, type Value } from "../types/index.ts";
@@ -161,15 +161,13 @@ function bindFunction(node: RangeFunction, scope: Scope, earlier: Namespace): Fr
   let calls: SetCall[];
   if ("FuncCall" in call && isSetFunction(name)) {
     refuseOtherFields("a function in FROM", call.FuncCall, ["funcname", "args", "funcformat"]);
-    const inputs = (call.FuncCall.args ?? []).map(bind);
-    const lists = name === "unnest" && inputs.length > 0 ? inputs.map((input) => [input]) : [inputs];
-    calls = lists.map((list) => resolveSetFunction(name, list));
+    calls = resolveSetColumns(name, (call.FuncCall.args ?? []).map(bind));
   } else {
     const value = typed(bind(call));
     calls = [{ type: value.type, operands: [arrayOfOne(value)], values: ([items]) => items as Row }];
   }
-  const columnName = calls.length === 1 ? (calls[0]!.columnName ?? node.alias?.aliasname ?? name) : name;
-  const columns = calls.map(({ type }) => ({ name: columnName, type, modifier: -1 }));
+  const usualName = calls.length === 1 ? (node.alias?.aliasname ?? name) : name;
+  const columns = calls.map(({ type, columnName = usualName }) => ({ name: columnName, type, modifier: -1 }));
   if (node.ordinality) columns.push({ name: "ordinality", type: TYPES.int8, modifier: -1 });
   const references = calls.flatMap(({ operands }) => operands);
   return fromRows(scope, node.alias, {

@@ -1,5 +1,5 @@
 /** WITH queries. Each runs at most once, and only as far as it is read. */
-import type { CommonTableExpr, Node, WithClause } from "libpg-query";
+import type { CommonTableExpr, Node, SelectStmt, WithClause } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches, Execution, Row, Statement } from "../execution.ts";
 import { checkCount } from "../expressions/expression.ts";
@@ -9,6 +9,7 @@ import { resultOf } from "../expressions/targets.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { batchesOf, batchesOfCursor, collect, rowsOf, sizeOfRow } from "./batches.ts";
 import { MAX_RELATIONS, renamed } from "./from.ts";
+import { bindRecursion, countReads } from "./recursion.ts";
 
 /** Lets several readers share one stream. */
 function shared(source: Batches<Row>, execution: Execution): Batches<Row> {
@@ -31,6 +32,13 @@ function shared(source: Batches<Row>, execution: Execution): Batches<Row> {
   };
 }
 
+function bindQuery(body: SelectStmt, scope: Scope): CommonTable {
+  const query = scope.binder.plan(body, scope);
+  const { columns, expressions } = resultOf(query);
+  const outerReferences = [...query.scope.outerReferences];
+  return { columns, outerReferences, rows: (frame) => rowsOf(query, expressions, frame) };
+}
+
 /** A statement that changes data runs to its end as soon as it is read. */
 function changing(statement: Statement, scope: Scope): CommonTable {
   const run = cached(scope, [], ({ execution }) => collect(batchesOfCursor(statement.run(execution)), execution));
@@ -51,26 +59,25 @@ export function bindWith(
   scope: Scope,
   planWrite?: (node: Node) => Statement,
 ): CommonTable[] {
-  if (clause?.recursive) throw new UnsupportedError("WITH RECURSIVE");
   checkCount(clause?.ctes?.length ?? 0, "queries in one WITH clause", MAX_RELATIONS);
   const writes: CommonTable[] = [];
-  for (const item of clause?.ctes ?? []) {
-    const node = (item as { CommonTableExpr: CommonTableExpr }).CommonTableExpr;
+  const nodes = (clause?.ctes ?? []).map((item) => (item as { CommonTableExpr: CommonTableExpr }).CommonTableExpr);
+  for (const [at, node] of nodes.entries()) {
     refuseOtherFields("WITH", node, ["ctename", "aliascolnames", "ctematerialized", "ctequery"]);
     const [name, body] = [node.ctename!, node.ctequery!];
     if (scope.commonTables.has(name)) throw new SqlError("42712", `WITH query name "${name}" specified more than once`);
+    const later = nodes.slice("SelectStmt" in body ? at + 1 : at);
+    if (clause!.recursive && later.some(({ ctename }) => countReads(body, ctename!) > 0))
+      throw new UnsupportedError("WITH RECURSIVE with a query that is read before it is defined");
     let table: CommonTable;
     if ("SelectStmt" in body) {
       const { failure } = scope.binder;
-      const query = scope.binder.plan(body.SelectStmt, scope);
+      const isRecursive = clause!.recursive && countReads(body, name) > 0;
+      const source = isRecursive ? bindRecursion(node, body.SelectStmt, scope) : bindQuery(body.SelectStmt, scope);
       // It may never be read.
       scope.binder.failure = failure;
-      const { columns, expressions } = resultOf(query);
-      const outerReferences = [...query.scope.outerReferences];
-      const rows = cached(scope, outerReferences, (frame) =>
-        shared(rowsOf(query, expressions, frame), frame.execution),
-      );
-      table = { columns, outerReferences, rows };
+      const rows = cached(scope, source.outerReferences, (frame) => shared(source.rows(frame), frame.execution));
+      table = { ...source, rows };
     } else if (planWrite === undefined) {
       throw new SqlError("0A000", "WITH clause containing a data-modifying statement must be at the top level");
     } else writes.push((table = changing(planWrite(body), scope)));

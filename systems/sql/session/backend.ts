@@ -4,11 +4,13 @@ import { Cancellation, TransactionRetryError } from "../../transactions/index.ts
 import { FIRST_ID } from "../catalog/database.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { StatementRecord } from "../records.ts";
+import { kindOf } from "../syntax.ts";
 import { type SqlType, TYPES, typeByOid, withAnyLabel } from "../types/index.ts";
 import type { Block } from "./block.ts";
 import { type BackendOptions, Context, type Shared } from "./context.ts";
 import { reportFailure } from "./failures.ts";
 import { type Outcome, statementRecord } from "./observing.ts";
+import { NAMED_STATEMENTS, runNamed } from "./named-statements.ts";
 import { compile, type Declared, openTables } from "./planning.ts";
 import type { Portal, Prepared } from "./portals.ts";
 import { Run, type Sink } from "./run.ts";
@@ -62,9 +64,13 @@ export class Backend {
       const signal = new Cancellation();
       const timer = this.#arm(signal);
       try {
-        const prepared = await this.#prepare(statement, null, signal);
-        const portal: Portal = { prepared, parameters: [], isBinary: [], run: null };
-        const tag = await this.#fetch(new Run(context, portal, signal), portal, Infinity, sink);
+        const tag = NAMED_STATEMENTS.includes(kindOf(statement.node))
+          ? await this.#runNamed(statement, sink, signal)
+          : await this.#runAll(
+              { prepared: await this.#prepare(statement, null, signal), parameters: [], isBinary: [], run: null },
+              sink,
+              signal,
+            );
         // The client learns of a failed commit in place of the last tag.
         if (statement === statements.at(-1)) await this.sync();
         sink.end(tag!);
@@ -172,6 +178,21 @@ export class Backend {
     const block = this.context.open();
     if (!block.isFailed || statement?.command?.isExit) return block;
     throw new SqlError("25P02", "current transaction is aborted, commands ignored until end of transaction block");
+  }
+
+  #runAll(portal: Portal, sink: Sink, signal: Cancellation): Promise<string | null> {
+    return this.#fetch(new Run(this.context, portal, signal), portal, Infinity, sink);
+  }
+
+  #runNamed(statement: Statement, sink: Sink, signal: Cancellation): Promise<string | null> {
+    this.#enter(statement);
+    return runNamed(statement.node, {
+      context: this.context,
+      sink,
+      prepare: (node, declared) => this.#prepare({ ...statement, node, uses: null, compiled: null }, declared, signal),
+      run: (portal) => this.#runAll(portal, sink, signal),
+      execute: (...request) => this.execute(...request),
+    });
   }
 
   async #prepare(statement: Statement | null, declared: Declared, signal: Cancellation): Promise<Prepared> {

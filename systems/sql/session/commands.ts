@@ -1,13 +1,18 @@
-/** The statements that change only the session: transaction control, SET, SHOW, DISCARD and DEALLOCATE. */
+/** The statements that change only the session: transaction control, SET, SHOW, DISCARD, DEALLOCATE and LOCK. */
 import type {
   A_Const,
   DeallocateStmt,
   DiscardStmt,
+  LockStmt,
   Node,
+  RangeVar,
   TransactionStmt,
   VariableSetStmt,
   VariableShowStmt,
 } from "libpg-query";
+import type { Cancellation } from "../../transactions/index.ts";
+import { TABLE_LOCKS } from "../catalog/open-tables.ts";
+import { requireSchemas } from "./search-path.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { ResultColumn, Row } from "../execution.ts";
 import { refuseOtherFields } from "../syntax.ts";
@@ -22,11 +27,13 @@ export type Command = {
   readonly columns?: readonly ResultColumn[];
   /** It is allowed in a failed transaction. */
   readonly isExit?: boolean;
-  run(context: Context): Outcome | Promise<Outcome>;
+  run(context: Context, signal: Cancellation): Outcome | Promise<Outcome>;
 };
 
 /** The bits of these fields of an interval. */
 const HOUR_TO_MINUTE = "3072";
+
+const ACCESS_SHARE = 1;
 
 /** Null for any other statement. */
 export function commandOf(node: Node): Command | null {
@@ -35,6 +42,7 @@ export function commandOf(node: Node): Command | null {
   if ("VariableSetStmt" in node) return { run: (context) => set(context, node.VariableSetStmt) };
   if ("DiscardStmt" in node) return { run: (context) => discard(context, node.DiscardStmt) };
   if ("DeallocateStmt" in node) return { run: (context) => deallocate(context, node.DeallocateStmt) };
+  if ("LockStmt" in node) return { run: (context, signal) => lock(context, node.LockStmt, signal) };
   return null;
 }
 
@@ -164,4 +172,18 @@ function deallocate({ portals }: Context, { name }: DeallocateStmt): Outcome {
   portals.prepared(name);
   portals.deallocate(name);
   return { tag: "DEALLOCATE" };
+}
+
+/** It keeps the tables from being dropped, emptied or altered until the transaction ends. */
+async function lock(context: Context, node: LockStmt, signal: Cancellation): Promise<Outcome> {
+  refuseOtherFields("LOCK TABLE", node, ["relations", "mode"], { nowait: "LOCK TABLE with NOWAIT" });
+  if (node.mode !== ACCESS_SHARE) throw new UnsupportedError("LOCK TABLE in a mode other than ACCESS SHARE");
+  if (context.path().length === 0) requireSchemas({ LockStmt: node });
+  const { tables } = (context.isScript ? context.open() : explicitBlock(context, "LOCK TABLE")).start();
+  for (const item of node.relations!) {
+    const relation = (item as { RangeVar: RangeVar }).RangeVar;
+    await tables.open([{ relation, mode: TABLE_LOCKS.read }], context.waiting(signal));
+    tables.table(relation);
+  }
+  return { tag: "LOCK TABLE" };
 }

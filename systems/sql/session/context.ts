@@ -44,6 +44,7 @@ export type BackendOptions = ConnectOptions & { readonly onFatal: (reason: SqlEr
 /** Plans are shared by sessions, so a function finds its session here. */
 export type SessionExecution = Execution & { readonly context: Context };
 
+const PUBLIC: readonly string[] = ["public"];
 const ID_MAX = 0x7fff_ffff;
 const CHECKPOINTS_PER_TURN = 16;
 /** What a turn costs on a clock that stands still during work, as a simulated one does. Timeouts need time to pass. */
@@ -108,6 +109,10 @@ export class Context {
     return timeoutUs === 0 ? { signal, deadlockUs } : { signal, deadlockUs, timeoutUs };
   }
 
+  path(): readonly string[] {
+    return this.settings.get("search_path").includes("public") ? PUBLIC : [];
+  }
+
   /** For a statement that starts now. */
   environment(): Environment {
     const { clock, random } = this.shared.host;
@@ -115,7 +120,17 @@ export class Context {
     const clockUs = (): bigint => BigInt(clock.wallUs());
     const transactionUs = this.open().startUs;
     const zoneUs = this.settings.zoneUs();
-    return { transactionUs, statementUs: clockUs(), clockUs, random, user, database, backendPid: this.id, zoneUs };
+    return {
+      transactionUs,
+      statementUs: clockUs(),
+      clockUs,
+      random,
+      user,
+      database,
+      path: this.path(),
+      backendPid: this.id,
+      zoneUs,
+    };
   }
 
   requireWritable(command: string): void {

@@ -98,7 +98,12 @@ export const PARAMETERS: readonly Parameter[] = [
   plain("idle_in_transaction_session_timeout", "0", duration(0)),
   plain("deadlock_timeout", "1s", duration(1)),
   plain("client_min_messages", "notice", oneOf(MESSAGE_LEVELS)),
-  plain("search_path", '"$user", public', only(/^("\$user", *)?(public|"public")$/)),
+  plain("search_path", '"$user", public', only(/^(("\$user", *)?(public|"public")|""|)$/)),
+  // pg_dump and its scripts set these. There are no policies, functions, XML values or shared scans to which they apply.
+  ...["row_security", "check_function_bodies", "synchronize_seqscans"].map((name) => plain(name, "on", readBoolean)),
+  plain("xmloption", "content", oneOf(["content", "document"])),
+  plain("default_tablespace", "", only(/^(pg_default)?$/)),
+  plain("default_table_access_method", "heap", only(/^heap$/)),
   plain("synchronous_commit", "on", only(TRUE, "on")),
   plain("bytea_output", "hex", only(/^hex$/i, "hex")),
   // Every positive value selects the shortest exact form.

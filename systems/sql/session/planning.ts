@@ -13,14 +13,16 @@ import type { Compiled, Statement } from "./statements.ts";
 /** The types of the first parameters, with null for one to infer. Null if the statement may have no parameters. */
 export type Declared = readonly (SqlType | null)[] | null;
 
+export const routineOf: Catalog["routine"] = (name, types) =>
+  sessionFunctionOf(name, types) ?? sequenceFunctionOf(name, types) ?? catalogueFunctionOf(name, types);
+
 export function catalogOf(tables: OpenTables, zoneUs: number): Catalog {
   return {
     zoneUs,
     type: (name) => tables.enumeration(name),
     table: (name) => tables.table(name),
     virtualTable: (name) => systemTableOf(name) ?? sequenceTableOf(name, tables),
-    routine: (name, types) =>
-      sessionFunctionOf(name, types) ?? sequenceFunctionOf(name, types) ?? catalogueFunctionOf(name, types),
+    routine: routineOf,
   };
 }
 

@@ -8,8 +8,9 @@ import type { Plan } from "../plan.ts";
 import { hasLabels, sizeOfValue } from "../types/index.ts";
 import type { Started } from "./block.ts";
 import type { Context, SessionExecution } from "./context.ts";
-import { catalogOf, compile, isValid, openTables } from "./planning.ts";
+import { catalogOf, compile, isValid, openTables, routineOf } from "./planning.ts";
 import type { Portal } from "./portals.ts";
+import { requireSchemas } from "./search-path.ts";
 import type { Statement } from "./statements.ts";
 
 /** Receives the results of statements. */
@@ -80,10 +81,11 @@ export class Run {
     const context = this.#context;
     let { columns } = this.#portal.prepared;
     if (statement.command !== null) {
-      ({ tag: this.#tag, rows: this.#rows = [] } = await statement.command.run(context));
+      ({ tag: this.#tag, rows: this.#rows = [] } = await statement.command.run(context, this.signal));
       if (columns !== null) sink.columns?.(columns);
       return;
     }
+    if (context.path().length === 0) requireSchemas(statement.node);
     const started = context.open().start();
     const { transaction, tables } = started;
     const { advisoryChanges } = context;
@@ -163,6 +165,7 @@ export class Run {
       reader: transaction.statement(signal),
       parameters: this.#portal.parameters,
       environment: context.environment(),
+      routine: routineOf,
       checkpoint: () => context.checkpoint(signal),
       charge: (bytes) => {
         charged += bytes;

@@ -6,6 +6,7 @@ import { requireSequence, restarted, stateOf, storeSequence } from "../catalog/s
 import { SqlError } from "../errors.ts";
 import type { VirtualTable } from "../expressions/scope.ts";
 import { routine, routineLookup } from "../system-tables/routines.ts";
+import { regclass } from "../types/catalogue.ts";
 import { TYPES, type Value } from "../types/index.ts";
 import type { SessionExecution } from "./context.ts";
 
@@ -47,12 +48,20 @@ const setval: Call = async (values, execution) => {
 const define = (name: string, signature: string, call: Call) =>
   routine(name, `${signature} -> int8`, call as Parameters<typeof routine>[2]);
 
+/** The sequence is given as text, or as a regclass, which prints its name. */
+const named = (name: string, rest: string, call: Call) => [
+  ...define(name, `text ${rest}`, call),
+  ...define(name, `regclass ${rest}`, (values, execution) =>
+    call(values.with(0, regclass.format(values[0]!)), execution),
+  ),
+];
+
 export const sequenceFunctionOf: ReturnType<typeof routineLookup> = routineLookup([
-  define("nextval", "text", nextval),
-  define("currval", "text", currval),
+  named("nextval", "", nextval),
+  named("currval", "", currval),
   define("lastval", "", lastval),
-  define("setval", "text int8", setval),
-  define("setval", "text int8 bool", setval),
+  named("setval", "int8", setval),
+  named("setval", "int8 bool", setval),
 ]);
 
 export function sequenceTableOf(relation: RangeVar, tables: OpenTables): VirtualTable | null {

@@ -1,5 +1,6 @@
 /** Casts between types (Postgres's pg_cast), and the common type of CASE, VALUES and the like. */
 import { SqlError, UnsupportedError } from "../errors.ts";
+import { oidOfReference, REFERENCES, refuseLookup } from "./catalogue.ts";
 import { Decimal } from "./decimal.ts";
 import { checkFloat, roundToEven, withDigits } from "./floats.ts";
 import { kindOfJson } from "./json.ts";
@@ -58,6 +59,12 @@ const ENTRIES: readonly Entry[] = [
   ["assignment", "int8", "int4", toInt4],
   ["assignment", "oid", "int4", (value: number) => value | 0],
   ["assignment", "oid", "int8", BigInt],
+  ...REFERENCES.flatMap(({ name }): Entry[] => [
+    ["implicit", name === "regclass" ? "int2 int4 int8 oid text varchar" : "int2 int4 int8 oid", name, refuseLookup],
+    ["implicit", name, "oid", oidOfReference],
+    ["assignment", name, "int4", (value: string) => oidOfReference(value) | 0],
+    ["assignment", name, "int8", (value: string) => BigInt(oidOfReference(value))],
+  ]),
   ...Object.entries({ int2: toInt2, int4: toInt4, int8: toInt8 }).flatMap(([to, narrow]): Entry[] => [
     ["assignment", "float4 float8", to, (value: number) => narrow(roundToEven(value))],
     ["assignment", "numeric", to, (value: Decimal) => narrow(wholeOf(value))],

@@ -1,6 +1,7 @@
 /** All types, by name and by OID. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { defineArray } from "./arrays.ts";
+import { CATALOGUE_TYPES } from "./catalogue.ts";
 import { Decimal } from "./decimal.ts";
 import { float4, float8 } from "./floats.ts";
 import { interval } from "./interval.ts";
@@ -45,8 +46,9 @@ export const TYPES: { readonly [name in NumberName | TextName | TimeName | Other
 export const ALL_TYPES: readonly SqlType[] = Object.values(TYPES).flatMap((type) =>
   type.arrayOid === 0 ? [type] : [type, defineArray(type)],
 );
-const BY_OID: ReadonlyMap<number, SqlType> = new Map(ALL_TYPES.map((type) => [type.oid, type]));
-const BY_NAME: ReadonlyMap<string, SqlType> = new Map(ALL_TYPES.map((type) => [type.name, type]));
+export const BUILT_IN_TYPES: readonly SqlType[] = [...ALL_TYPES, ...CATALOGUE_TYPES];
+const BY_OID: ReadonlyMap<number, SqlType> = new Map(BUILT_IN_TYPES.map((type) => [type.oid, type]));
+const BY_NAME: ReadonlyMap<string, SqlType> = new Map(BUILT_IN_TYPES.map((type) => [type.name, type]));
 
 export function typeByOid(typeOid: number): SqlType | null {
   return BY_OID.get(typeOid) ?? null;
