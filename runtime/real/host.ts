@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
 import { freeBytesOf, realDisk } from "./disk.ts";
+import { keyedNet } from "./keyed/net.ts";
 import { type Ending, Life } from "./life.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
@@ -45,7 +46,7 @@ export async function openClientHost(options: Omit<HostOptions, "directory">): P
 }
 
 export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Promise<Assembly> {
-  const { name, format, isClusterFirst, own, reservations } = await resolveOptions(options);
+  const { name, format, isClusterFirst, own, reservations, keys } = await resolveOptions(options);
   const { onLog, onObserve, onMark } = options;
   const log: OpenHost["log"] = (level, message, details) =>
     onLog?.({
@@ -62,7 +63,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
   const warn = (message: string): void => log("warn", message);
-  const net = new RealNet({ life, name, own, names, warn });
+  const net = new RealNet({ life, name, own, names, warn, hasKey: keys !== null });
   let directory: DataDirectory | null = null;
   // A library's calls must settle, so there each change of the disk fails with EIO instead.
   const onLockLost = ({ message }: Error): void => {
@@ -113,7 +114,10 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     timers: timers.timers,
     random: realRandom(),
     // Plain functions, as in simulation: a program may spread or destructure them.
-    net: { open: net.open.bind(net), listen: net.listen.bind(net), connect: net.connect.bind(net) },
+    net:
+      keys === null
+        ? { open: net.open.bind(net), listen: net.listen.bind(net), connect: net.connect.bind(net) }
+        : keyedNet(net, { life, timers: timers.timers, name, names, keys, isPlainPort: options.isPlainPort }),
     disk:
       directory !== null && options.hasFreeBytes === true ? { ...disk, freeBytes: freeBytesOf(directory.root) } : disk,
     spawn: (_name, task) => life.call(task),

@@ -32,6 +32,8 @@ export class Names {
   /** The program's datagram ports. Among hosts that share an address, the port identifies the sender. */
   readonly datagramPorts: Set<number> = new Set();
   readonly #entries: Map<string, Entry> = new Map();
+  /** The entries that came from `resolve`. */
+  readonly #resolved: Set<string> = new Set();
   readonly #resolve: ((name: string) => Peer | undefined) | undefined;
   readonly #family: 4 | 6;
   #byIp: Map<string, (readonly [string, Entry])[]> | null = null;
@@ -43,8 +45,14 @@ export class Names {
 
   set(name: string, peer: Peer | null): void {
     this.#byIp = null;
+    this.#resolved.delete(name);
     if (peer === null) this.#entries.delete(name);
     else this.#entries.set(name, entryOf(placeOf(name, peer)));
+  }
+
+  /** Whether it is known as the name of a host, and not merely as a way to reach one. */
+  isListed(name: string): boolean {
+    return this.#entries.has(name) && !this.#resolved.has(name);
   }
 
   /** Undefined for an unknown name. An IP address is its own name. */
@@ -56,6 +64,7 @@ export class Names {
     if (peer === undefined) return undefined;
     try {
       this.set(name, peer);
+      this.#resolved.add(name);
     } catch {
       // The name may have come from the network: a malformed one is only unreachable.
     }

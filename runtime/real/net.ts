@@ -15,6 +15,8 @@ import {
 } from "../../sim/host.ts";
 import { type Binding, bindTcp, bindUdp, PORT_MAX, portError } from "./bind.ts";
 import { plainBytes, RealConnection, toNetError } from "./connections.ts";
+import { REFUSAL } from "./keyed/packets.ts";
+import { keyWarnings, signOfKey, type WarnAbout } from "./keyed/warnings.ts";
 import { type Life, never } from "./life.ts";
 import type { Names, Place } from "./names.ts";
 
@@ -27,11 +29,14 @@ export type NetInit = {
   readonly own: Place;
   readonly names: Names;
   readonly warn: (message: string) => void;
+  /** keyed/net.ts runs on top of it. */
+  readonly hasKey?: boolean;
 };
 
-const CONNECT_TIMEOUT_US = 3_000_000;
+export const CONNECT_TIMEOUT_US = 3_000_000;
 
 export class RealNet implements Net {
+  readonly warnAbout: WarnAbout;
   readonly #init: NetInit;
   /** Ports that were bound before the boot, by the program's number. They stay bound until the boot ends. */
   readonly #reservedTcp: Map<number, Binding<Server>> = new Map();
@@ -43,6 +48,7 @@ export class RealNet implements Net {
 
   constructor(init: NetInit) {
     this.#init = init;
+    this.warnAbout = keyWarnings(init.warn);
   }
 
   /** Binds a port before the program asks for it. Rejects with StartError. */
@@ -83,6 +89,10 @@ export class RealNet implements Net {
       try {
         message = codec.decode(plainBytes(bytes));
       } catch {
+        const sign = signOfKey(bytes);
+        if (sign !== null) this.warnAbout({ host: from.address, port: from.port }, sign);
+        if (sign === "hasKey" && bytes.length >= REFUSAL.length && isPort(from.port))
+          socket.send(REFUSAL, from.port, from.address);
         return;
       }
       life.call(onMessage, message, names.nameOf(from.address, from.port, true));
@@ -99,7 +109,7 @@ export class RealNet implements Net {
         // The answer from that port is then recognized as this peer's.
         if (to.host !== peer?.address && names.datagramPorts.size < 1_024) names.datagramPorts.add(to.port);
         const bytes = codec.encode(message);
-        if (bytes.length > DATAGRAM_BYTES_MAX) this.#oversized(codec.typeOf(message), bytes.length);
+        if (bytes.length > DATAGRAM_BYTES_MAX) this.reportOversized(codec.typeOf(message), bytes.length);
         else socket.send(bytes, real, isV6 && isIP(ip) === 4 ? `::ffff:${ip}` : ip);
       },
       close: () => {
@@ -181,10 +191,14 @@ export class RealNet implements Net {
   }
 
   #attach(socket: Socket, local: Address, remote: Address, handlers: Accept): Connection {
-    const { life } = this.#init;
+    const { life, hasKey } = this.#init;
     const connection = new RealConnection(life, socket, local, remote);
     life.call(() => connection.attach(handlers(connection)));
     if (socket.listenerCount("data") === 0) socket.destroy();
+    socket.once("data", (bytes: Buffer) => {
+      const sign = signOfKey(bytes);
+      if (sign === "refused" || (sign === "hasKey" && hasKey !== true)) this.warnAbout(remote, sign);
+    });
     return connection;
   }
 
@@ -208,7 +222,7 @@ export class RealNet implements Net {
     return { socket, address: { host: name, port: real - own.portOffset }, release };
   }
 
-  #oversized(type: string, bytes: number): void {
+  reportOversized(type: string, bytes: number): void {
     if (this.#oversizedTypes.has(type)) return;
     this.#oversizedTypes.add(type);
     this.#init.warn(

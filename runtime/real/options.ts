@@ -5,6 +5,7 @@ import type { Disk } from "../../sim/host.ts";
 import { PORT_MAX } from "./bind.ts";
 import type { DataFormat } from "./directory.ts";
 import { messageOf, StartError } from "./errors.ts";
+import { keysOf } from "./keyed/keys.ts";
 import type { LogRecord } from "./log.ts";
 import { LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
 
@@ -26,6 +27,13 @@ export type HostOptions = {
   readonly resolve?: (name: string) => Peer | undefined;
   /** Ports to bind before the directory is touched. Other ports are bound when the program asks for them. */
   readonly ports?: { readonly tcp?: readonly Port[]; readonly udp?: readonly Port[] };
+  /**
+   * The text of a key file: random keys of at least 32 characters, one in each line. All datagrams and connections are
+   * then authenticated and encrypted, and only hosts with a key get through. The first key sends; all are accepted.
+   */
+  readonly clusterKey?: string | undefined;
+  /** Exempts ports from `clusterKey`: those of ordinary clients, and of other servers that it connects to. */
+  readonly isPlainPort?: (port: number, protocol: "TCP" | "UDP") => boolean;
   /**
    * Whether an empty directory means that the cluster is new; it has no effect on a used one. If false, an empty
    * directory needs `incarnation`. Default: true unless `peers` names another host.
@@ -70,6 +78,7 @@ export type Resolved = {
   readonly isClusterFirst: boolean;
   readonly own: Place;
   readonly reservations: readonly Reservation[];
+  readonly keys: readonly string[] | null;
 };
 
 function check(condition: boolean, message: string): void {
@@ -79,7 +88,8 @@ function check(condition: boolean, message: string): void {
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
 
-async function ipOf(name: string, given: string): Promise<string> {
+/** The IP address on which to listen. Rejects with StartError. */
+export async function ipOf(name: string, given: string): Promise<string> {
   const { address } = placeOf(name, given);
   try {
     return isIP(address) === 0 ? (await lookup(address)).address : address;
@@ -100,6 +110,9 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
     `The option driftPpmMax must be an integer from 0 to 999999, not ${driftPpmMax}.`,
   );
   check(isCount(offsetUsMax), `The option offsetUsMax must be an integer from 1, not ${offsetUsMax}.`);
+  const { clusterKey, isPlainPort = () => false } = options;
+  const keys = clusterKey === undefined ? null : keysOf(clusterKey, "The option clusterKey");
+  check(typeof isPlainPort === "function", "The option isPlainPort must be a function.");
   const listed = placeOf(name, Object.hasOwn(peers, name) ? peers[name]! : LOOPBACK);
   const own = { address: await ipOf(name, options.address ?? listed.address), portOffset: listed.portOffset };
   const reservations: Reservation[] = [];
@@ -112,5 +125,5 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
     }
   }
   const isClusterFirst = options.isClusterFirst ?? Object.keys(peers).every((peer) => peer === name);
-  return { name, format, isClusterFirst, own, reservations };
+  return { name, format, isClusterFirst, own, reservations, keys };
 }

@@ -2,7 +2,7 @@
 import type { Net } from "../../sim/host.ts";
 import { makeNodeNet } from "./net-node.ts";
 
-const net = makeNodeNet();
+const { net } = makeNodeNet();
 
 export function invoke(act: (net: Net) => unknown): void {
   act(net);

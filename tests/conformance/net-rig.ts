@@ -40,10 +40,10 @@ export function makeSimulatedRig(seed: string): NetRig {
   };
 }
 
-export function makeNodeRig(): NetRig {
-  const node = makeNodeNet();
+export function makeNodeRig(key?: string): NetRig {
+  const node = makeNodeNet(key);
   return {
-    call: async (_host, act) => act(node),
+    call: async (_host, act) => act(node.net),
     until: async (what, condition) => {
       const end = performance.now() + REAL_MS_MAX;
       while (!condition()) {

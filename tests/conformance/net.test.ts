@@ -98,6 +98,7 @@ const rigs: readonly (readonly [name: string, make: () => NetRig])[] = [
   ["the simulated network", () => makeSimulatedRig("conformance")],
   ["the simulated network, another seed", () => makeSimulatedRig("conformance/2")],
   ["the production host", makeNodeRig],
+  ["the production host with a cluster key", () => makeNodeRig("k".repeat(32))],
   ...(runsGuests(process.versions.node) ? [["the net of a guest", makeGuestRig] as const] : []),
 ];
 

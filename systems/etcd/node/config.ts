@@ -141,7 +141,8 @@ function checkUrl(flag: Flag, text: string): void {
   const url = parseUrl(text);
   if (url === null)
     refuse(flag, `expected a URL such as http://127.0.0.1:2380, with a port and no path, found ${quoted(text)}.`);
-  if (url.isSecure && /peer|cluster/.test(flag)) refuse(flag, `${text}: members do not use TLS with each other.`);
+  if (url.isSecure && /peer|cluster/.test(flag))
+    refuse(flag, `${text}: members do not use TLS with each other. Use http, with --cluster-key-file.`);
 }
 
 function requireReachable(flag: Flag, urls: readonly string[]): void {

@@ -7,7 +7,14 @@ import { ETCD_FLAGS } from "./flags.ts";
 /** The keys are the flags' names in camel case. A switch that is not given is false, and any other flag undefined. */
 type Arguments = { readonly [name: string]: unknown };
 
-const SUPPORTED = [...Object.keys(ETCD_FLAGS), "cert-file", "key-file", "trusted-ca-file", "client-cert-auth"];
+const SUPPORTED = [
+  ...Object.keys(ETCD_FLAGS),
+  "cert-file",
+  "key-file",
+  "trusted-ca-file",
+  "client-cert-auth",
+  "cluster-key-file",
+];
 
 /** The flags of etcd 3.4 and later that this server may lack. A final * stands for any rest. */
 const OF_ETCD = `auth-token* auto-tls backend-* bcrypt-cost bootstrap-defrag-* cipher-suites client-cert-* client-crl-file

@@ -3,22 +3,26 @@ import type * as Grpc from "@grpc/grpc-js";
 import { textValues } from "../../../runtime/command/flags.ts";
 import { importPackage, requirePackages } from "../../../runtime/packages.ts";
 import { type DataLossArguments, requireData } from "../../kit/node/arguments.ts";
+import { type ClusterKeyArguments, readClusterKey, warnIfExposed } from "../../kit/node/cluster-key.ts";
 import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { configOf } from "./config.ts";
 import { ETCD_FLAGS } from "./flags.ts";
 import { serveEtcd } from "./serve.ts";
 
 export async function start(
-  args: TlsArguments & DataLossArguments & { readonly [name: string]: unknown },
+  args: TlsArguments & DataLossArguments & ClusterKeyArguments & { readonly [name: string]: unknown },
 ): Promise<number> {
   const config = configOf(textValues(ETCD_FLAGS, args), readTls(args));
+  const clusterKey = readClusterKey(args);
   const { initialCluster, isJoining } = config.member;
   // Among other members, an empty disk is refused by the cluster.
   if (initialCluster.length === 1 && isJoining !== true && config.backupFile === null)
     requireData(config.directory, args);
   const [installed] = requirePackages("serve etcd", ["@grpc/grpc-js"]);
   const { default: grpc } = await importPackage<{ default: typeof Grpc }>(installed!);
+  const running = await serveEtcd(grpc, config, { hasUpkeep: true, clusterKey });
+  warnIfExposed(running, config.peerAddress, clusterKey);
   // The end of the boot exits the process.
-  await (await serveEtcd(grpc, config, { hasUpkeep: true })).ended;
+  await running.ended;
   return 0;
 }

@@ -2,8 +2,8 @@
  * The one port on which the members of an open cluster talk: Raft's messages, and calls that only the leader answers.
  *
  * A connection begins with a greeting. It gives the sender's URLs, so a member can answer a leader whose record it does
- * not have yet. A sender that was removed, or whose id belongs to another disk, gets one byte that says so. Nothing is
- * authenticated.
+ * not have yet. A sender that was removed, or whose id belongs to another disk, gets one byte that says so.
+ * Authentication is left to the production host's cluster key.
  */
 import { type Connection, type ConnectionHandlers, type Host, type Net, NetError } from "../../../sim/host.ts";
 import { concatenate, getU32 } from "../../kit/bytes.ts";

@@ -3,6 +3,7 @@ import { quoted, UsageError } from "../../../runtime/errors.ts";
 import { refuseWiped } from "../../../runtime/real/wipe.ts";
 import { addressText } from "../single-port.ts";
 import { addressOf, destinationOf, destinationsOf, EVERY_ADDRESS } from "./addresses.ts";
+import { type ClusterKeyArguments, readClusterKey } from "./cluster-key.ts";
 import type { NodeDefaults } from "./flags.ts";
 import type { ServerOptions } from "./server.ts";
 import { readTls, type TlsArguments } from "./tls.ts";
@@ -10,7 +11,7 @@ import { allowedHostsOf } from "./web-pages.ts";
 
 export type NodeArguments = TlsArguments & {
   readonly [flag in "dataDir" | "listenHttp" | "listenPeer" | "advertisePeer" | "clusterName"]: string | undefined;
-} & { readonly allowHost?: readonly string[] };
+} & { readonly allowHost?: readonly string[] } & ClusterKeyArguments;
 
 export type DataLossArguments = { readonly acceptDataLoss?: boolean };
 
@@ -23,7 +24,7 @@ export function serverOptions({ system, httpPort, peerPort }: NodeDefaults, args
   const cluster = clusterOf(args.clusterName);
   const name = addressText(advertisePeer === undefined ? peer : destinationOf("--advertise-peer", advertisePeer));
   const allowedHosts = allowedHostsOf("--allow-host", args.allowHost ?? []);
-  return { directory, http, tls: readTls(args), allowedHosts, peer, name, cluster };
+  return { directory, http, tls: readTls(args), allowedHosts, peer, name, cluster, clusterKey: readClusterKey(args) };
 }
 
 export function clusterOf(name = "seedbed"): string {

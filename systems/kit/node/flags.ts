@@ -15,6 +15,11 @@ export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = 
   "accept-data-loss": toggle("start empty although the only copy of the data has vanished from the data directory"),
 };
 
+/** `readClusterKey` in cluster-key.ts checks it. */
+export const CLUSTER_KEY_FILE: { readonly "cluster-key-file": TextFlag } = {
+  "cluster-key-file": text("authenticate and encrypt the traffic between members with the key in this file"),
+};
+
 type NodeFlag = "data-dir" | "listen-http" | "listen-peer" | "advertise-peer" | "cluster-name";
 
 export const ALLOW_HOST: { readonly "allow-host": Flag<string[]> } = {
@@ -30,7 +35,7 @@ export function nodeFlags({
   system,
   httpPort,
   peerPort,
-}: NodeDefaults): Readonly<Record<NodeFlag, TextFlag>> & typeof ALLOW_HOST {
+}: NodeDefaults): Readonly<Record<NodeFlag, TextFlag>> & typeof ALLOW_HOST & typeof CLUSTER_KEY_FILE {
   return {
     "data-dir": text(`the directory for this node's data (default ${system}-data)`),
     "listen-http": text(`[host:]port of the HTTP interface (default 127.0.0.1:${httpPort})`),
@@ -38,5 +43,6 @@ export function nodeFlags({
     "listen-peer": text(`[host:]port for the other nodes, over UDP (default 127.0.0.1:${peerPort})`),
     "advertise-peer": text("host:port at which they reach this node, and its name (default: as --listen-peer)"),
     "cluster-name": text("nodes with different cluster names ignore each other (default seedbed)"),
+    ...CLUSTER_KEY_FILE,
   };
 }

@@ -2,6 +2,7 @@
 import { runProgram } from "../../../runtime/real/index.ts";
 import type { Address, Host } from "../../../sim/host.ts";
 import { addressText, onSinglePort } from "../single-port.ts";
+import { warnIfExposed } from "./cluster-key.ts";
 import { type HttpTls, listenHttp } from "./http.ts";
 import { HttpError, type Route } from "./routes.ts";
 import { diskProblemOf, type ProblemOf, startUpkeep } from "./upkeep.ts";
@@ -16,6 +17,7 @@ export type ServerOptions = {
   /** The address at which the other nodes reach `peer`. It is the node's name. */
   readonly name: string;
   readonly cluster: string;
+  readonly clusterKey?: string | undefined;
 };
 
 export type Server = {
@@ -29,7 +31,7 @@ export type Server = {
 export type System = {
   /** Names the format of the data directory, and of the datagrams. */
   readonly name: string;
-  /** Further TCP addresses that `start` listens on. */
+  /** Further TCP addresses that `start` listens on. If given, TCP is for its clients, and has no cluster key. */
   readonly listens?: readonly Address[];
   /** The system opens only the peer port, and addresses its peers by "host:port" itself. */
   readonly hasOwnPort?: boolean;
@@ -45,7 +47,7 @@ const DRAIN_MS = 8_000;
 
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runServer(system: System, options: ServerOptions): Promise<void> {
-  const { directory, name, peer } = options;
+  const { directory, name, peer, clusterKey } = options;
   const own = [options.http.host, name.replace(/:\d+$/, "")];
   const listener = await listenHttp(options.http, options.tls, {
     allowed: options.allowedHosts,
@@ -83,6 +85,8 @@ export async function runServer(system: System, options: ServerOptions): Promise
     address: peer.host,
     resolve: (host) => host,
     ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
+    clusterKey,
+    isPlainPort: (_port, protocol) => protocol === "TCP" && system.listens !== undefined,
     // These systems need only that the number grows. The clock keeps that true when the directory is lost.
     incarnation: Date.now(),
     isClusterFirst: false,
@@ -90,7 +94,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
   });
   try {
-    await running;
+    warnIfExposed(await running, peer.host, clusterKey);
   } catch (error) {
     await listener.close(0);
     throw error;

@@ -1,5 +1,6 @@
 /** `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See docs/serve-ranges.md. */
 import { randomUUID } from "node:crypto";
+import { StartError } from "../../../runtime/real/errors.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
 import { type TransactionClient, transactionClient } from "../../transactions/index.ts";
@@ -21,11 +22,13 @@ export { PREFIXES, RangesError, wholeKey } from "../index.ts";
 export type ConnectOptions = {
   /** The servers' `--cluster-name`. Default: "seedbed". */
   readonly cluster?: string;
+  /** The text of the servers' `--cluster-key-file`. */
+  readonly clusterKey?: string | undefined;
   /** The servers' `--max-offset`, which this machine's clock must keep too. Default: 250 ms. */
   readonly offsetUsMax?: number;
 } & Pick<RouterOptions, "timeoutUs">;
 
-const OPTIONS: readonly string[] = ["cluster", "offsetUsMax", "timeoutUs"];
+const OPTIONS: readonly string[] = ["cluster", "clusterKey", "offsetUsMax", "timeoutUs"];
 
 /** Each of the four parts has its own keys. */
 export type RangesClient = {
@@ -49,10 +52,18 @@ export async function connect(
   const nodes = [...new Set(nodesOf(addresses))];
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined) throw new RangeError(`There is no option ${unknown}. Options are ${OPTIONS.join(", ")}.`);
+  const { clusterKey, ...routing } = options;
+  let warning = "";
   const { host, close } = await openClientHost({
     name: `client-${randomUUID()}`,
     address: nodes.every((node) => node.startsWith("127.")) ? "127.0.0.1" : "0.0.0.0",
     resolve: (name) => name,
+    clusterKey,
+    onLog: ({ level, message }) => {
+      if (level === "warn") warning = ` ${message}`;
+    },
+  }).catch((error: unknown) => {
+    throw error instanceof StartError && error.code === "options" ? new RangeError(error.message) : error;
   });
   // The host would end silently, and every call would hang.
   host.onUncaught((error) => {
@@ -64,12 +75,15 @@ export async function connect(
   let router: Router | null = null;
   try {
     const { cluster = CLUSTER, offsetUsMax = OFFSET_US_MAX } = options;
-    const opened = openRouter(host, { ...options, nodes, cluster, offsetUsMax });
+    const opened = openRouter(host, { ...routing, nodes, cluster, offsetUsMax });
     router = opened;
     const admin = adminOf(opened);
     await admin.nodes().catch((error: unknown) => {
       if (!(error instanceof RangesError) || error.code === "invalid") throw error;
-      throw new RangesError("unavailable", `No cluster named ${cluster} has answered at ${nodes.join(", ")}.`);
+      throw new RangesError(
+        "unavailable",
+        `No cluster named ${cluster} has answered at ${nodes.join(", ")}.${warning}`,
+      );
     });
     return {
       kv: kvCollection(opened),

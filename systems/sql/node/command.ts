@@ -1,7 +1,7 @@
 /** Defines `seedbed serve sql`. */
 import { type Command, command } from "../../../runtime/command/definition.ts";
 import { list, text } from "../../../runtime/command/flags.ts";
-import { ACCEPT_DATA_LOSS } from "../../kit/node/flags.ts";
+import { ACCEPT_DATA_LOSS, TLS_FLAGS } from "../../kit/node/flags.ts";
 
 export const SERVER: Command = command({
   name: "sql",
@@ -14,7 +14,9 @@ export const SERVER: Command = command({
     ...ACCEPT_DATA_LOSS,
     join: list("keep the data on these nodes of serve ranges, with commas"),
     "cluster-name": text("with --join: as on those nodes (default seedbed)"),
+    "cluster-key-file": text("with --join: as on those nodes"),
     "max-offset": text("with --join: as on those nodes (default 250ms)"),
+    ...TLS_FLAGS,
   },
   run: async (args) => (await import("./start.ts")).start(args),
 });

@@ -8,7 +8,7 @@ import {
   runProgram,
   runStateless,
 } from "../../../runtime/real/run-program.ts";
-import type { Address, Host } from "../../../sim/host.ts";
+import type { Address, Host, Net } from "../../../sim/host.ts";
 import { diskProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
 import { adminOf, openRouter, RangesError } from "../../ranges/index.ts";
@@ -29,7 +29,9 @@ export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
   readonly script?: string | undefined;
 };
 
-type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog"> & {
+type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog" | "clusterKey"> & {
+  /** Accepts the clients instead of the host, on a port that is already bound. */
+  readonly listenTls?: Net["listen"] | undefined;
   /** With a store of its own: binds the port only when it can serve, since a simulation takes that for readiness. */
   readonly bindsLate?: boolean;
   /** With a store of its own: watches the free space, and marks the directory as used. A simulation needs neither. */
@@ -53,7 +55,7 @@ export function isLoopback(host: string): boolean {
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runFrontEnd(
   { listen, store, password, script, ...options }: FrontEndOptions,
-  { observed = [], bindsLate = false, hasUpkeep = false, ...hooks }: Hooks = {},
+  { observed = [], bindsLate = false, hasUpkeep = false, listenTls, ...hooks }: Hooks = {},
 ): Promise<void> {
   const parse = await loadParser();
   const authenticator = password === null ? undefined : scramAuthenticator(password);
@@ -67,7 +69,8 @@ export async function runFrontEnd(
       const session = engine.connect();
       await session.query(script).finally(() => session.close());
     }
-    const server = serveSql(host, engine, { port: listen.port, authenticator });
+    const net = { ...host.net, listen: listenTls ?? host.net.listen };
+    const server = serveSql({ ...host, net }, engine, { port: listen.port, authenticator });
     host.onStop(() => {
       host.spawn("drain", () => server.close().then(() => host.exit("asked to stop")));
       // A commit that is still waiting was never answered, so it may be left as a crash would leave it.
@@ -77,7 +80,9 @@ export async function runFrontEnd(
     });
     host.log("serving", () => ({ url: `postgres://${addressText(listen)}` }));
   };
-  const common = { ...hooks, ports: { tcp: [{ port: listen.port, address: listen.host }] } };
+  const tcp = listenTls === undefined ? [{ port: listen.port, address: listen.host }] : [];
+  const isPlainPort = (port: number, protocol: string): boolean => protocol === "TCP" && port === listen.port;
+  const common = { ...hooks, ports: { tcp }, isPlainPort };
   // The socket for the cluster's replies does not follow the address for SQL.
   const isLocal = "nodes" in store && store.nodes.every((node) => isLoopback(readAddress(node)!.host));
   const address = isLocal ? "127.0.0.1" : "0.0.0.0";

@@ -39,6 +39,7 @@ test.each([
   [{ maxConnections: "0" }, "--max-connections"],
   [{ clusterName: "a" }, "--cluster-name needs --join"],
   [{ maxOffset: "1s" }, "--max-offset needs --join"],
+  [{ clusterKeyFile: "a" }, "--cluster-key-file needs --join"],
   [{ join: ["1"], dataDir: "a" }, "omit --data-dir"],
   [{ join: ["1,"] }, "--join: expected a port"],
 ])("%j is refused", (flags, message) => expect(() => optionsOf(flags)).toThrow(message));

@@ -4,22 +4,32 @@ import { shownPath, UsageError } from "../../../runtime/errors.ts";
 import { MIB, readTextFile } from "../../../runtime/text-file.ts";
 import { addressOf, destinationsOf } from "../../kit/node/addresses.ts";
 import { type DataLossArguments, requireData, clusterOf } from "../../kit/node/arguments.ts";
+import { type ClusterKeyArguments, readClusterKey } from "../../kit/node/cluster-key.ts";
+import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { addressText } from "../../kit/single-port.ts";
 import { OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
 import { SQL_LIMITS } from "../limits.ts";
 import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
+import { bindTls } from "./tls.ts";
 
 type Text = "listen" | "passwordFile" | "maxConnections" | "dataDir" | "clusterName" | "maxOffset";
-type SqlArguments = { readonly [flag in Text]: string | undefined } & { readonly join: readonly string[] };
+type SqlArguments = { readonly [flag in Text]: string | undefined } & {
+  readonly join: readonly string[];
+} & ClusterKeyArguments;
 
 const CONNECTIONS_MAX = 10_000;
 
-export async function start(args: SqlArguments & DataLossArguments): Promise<number> {
+export async function start(args: SqlArguments & DataLossArguments & TlsArguments): Promise<number> {
   const options = frontEndOptions(args, process.env[PASSWORD_VARIABLE]);
+  const [tls, clusterKey] = [readTls(args), readClusterKey(args)];
   if ("directory" in options.store) requireData(options.store.directory, args);
   else if (args.acceptDataLoss === true)
     throw new UsageError("With --join the cluster keeps the data, so omit --accept-data-loss.");
-  await runFrontEnd(options, { hasUpkeep: true });
+  const port = tls && (await bindTls(options.listen, tls, options.limits?.connectionsMax ?? CONNECTIONS_MAX));
+  await runFrontEnd(options, { hasUpkeep: true, clusterKey, listenTls: port?.listen }).catch((error: unknown) => {
+    port?.close();
+    throw error;
+  });
   return 0;
 }
 
@@ -48,8 +58,9 @@ function passwordOf(file: string | undefined, variable: string | undefined): str
   throw new UsageError(`--password-file: ${shownPath(file)} must contain one line, the password.`);
 }
 
-function storeOf({ join, dataDir, clusterName, maxOffset }: SqlArguments): FrontEndOptions["store"] {
+function storeOf({ join, dataDir, clusterName, clusterKeyFile, maxOffset }: SqlArguments): FrontEndOptions["store"] {
   if (join.length === 0) {
+    if (clusterKeyFile !== undefined) throw new UsageError("--cluster-key-file needs --join.");
     if (clusterName !== undefined || maxOffset !== undefined)
       throw new UsageError(`--${maxOffset === undefined ? "cluster-name" : "max-offset"} needs --join.`);
     return { directory: dataDir ?? "sql-data" };

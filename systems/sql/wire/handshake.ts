@@ -11,8 +11,10 @@ export type Greeting =
   | { readonly kind: "cancel"; readonly session: number; readonly secret: number }
   | { readonly kind: "start"; readonly user: string; readonly parameters: Map<string, string> };
 
-const CANCEL = 80_877_102;
-const ENCRYPTIONS: readonly number[] = [80_877_103, 80_877_104];
+export const CANCEL = 80_877_102;
+export const SSL_REQUEST = 80_877_103;
+export const GSS_REQUEST = 80_877_104;
+const ENCRYPTIONS: readonly number[] = [SSL_REQUEST, GSS_REQUEST];
 /** As Postgres. It also applies to the messages of authentication. */
 const PACKET_BYTES_MAX = 10_000;
 const MECHANISM = "SCRAM-SHA-256";

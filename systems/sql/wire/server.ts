@@ -24,7 +24,7 @@ export type SqlServer = {
 /** A client that has vanished must not hold its locks forever. */
 const KEEP_ALIVE: KeepAliveOptions = { idleUs: 60_000_000, intervalUs: 10_000_000, probesMax: 6 };
 /** Connections without a session, which cancel requests need when all sessions are taken. */
-const HANDSHAKES_MAX = 1_024;
+export const HANDSHAKES_MAX = 1_024;
 
 /** Throws NetError if the port is taken. */
 export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }: SqlServerOptions): SqlServer {

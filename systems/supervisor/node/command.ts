@@ -1,7 +1,7 @@
 /** Defines `seedbed serve supervisor`. */
 import { type Command, command } from "../../../runtime/command/definition.ts";
 import { list, text, toggle } from "../../../runtime/command/flags.ts";
-import { ALLOW_HOST } from "../../kit/node/flags.ts";
+import { ALLOW_HOST, CLUSTER_KEY_FILE } from "../../kit/node/flags.ts";
 
 export const SERVER: Command = command({
   name: "supervisor",
@@ -11,6 +11,7 @@ export const SERVER: Command = command({
     size: text("the number of members, from 1 to 7 (default 3)"),
     etcd: text("run this etcd 3.4 binary (default: `seedbed serve etcd`)"),
     "member-flag": list("a flag for every member: name=value"),
+    ...CLUSTER_KEY_FILE,
     "client-port": text("the first of the size + 1 ports on which members serve clients (default 2479)"),
     "listen-http": text("[host:]port of /status and /health (default 127.0.0.1:7580)"),
     ...ALLOW_HOST,

@@ -1,14 +1,26 @@
 /** Checks the flags of `seedbed serve supervisor`, and starts the server. */
+import { statSync } from "node:fs";
+import { resolve } from "node:path";
 import { bounded, integerOf, readValue } from "../../../runtime/command/values.ts";
 import { parseDuration } from "../../../runtime/duration.ts";
+import { UsageError } from "../../../runtime/errors.ts";
 import { requirePackages } from "../../../runtime/packages.ts";
 import { ownProgram } from "../../../runtime/spawn.ts";
 import { addressOf } from "../../kit/node/addresses.ts";
+import { readClusterKey } from "../../kit/node/cluster-key.ts";
 import { allowedHostsOf } from "../../kit/node/web-pages.ts";
 import { etcdProgram, seedbedProgram } from "./programs.ts";
 import { serveSupervisor } from "./serve.ts";
 
-type Text = "dataDir" | "size" | "etcd" | "clientPort" | "listenHttp" | "reseedTimeout" | "replaceTimeout";
+type Text =
+  | "dataDir"
+  | "size"
+  | "etcd"
+  | "clientPort"
+  | "listenHttp"
+  | "reseedTimeout"
+  | "replaceTimeout"
+  | "clusterKeyFile";
 type SupervisorArguments = { readonly [flag in Text]: string | undefined } & {
   readonly memberFlag: readonly string[];
   readonly allowHost: readonly string[];
@@ -32,10 +44,21 @@ export async function start(args: SupervisorArguments): Promise<number> {
     reseedTimeoutUs: 1_000 * readValue("--reseed-timeout", args.reseedTimeout ?? "10s", TIMEOUT_MS),
     replaceTimeoutUs: 1_000 * readValue("--replace-timeout", args.replaceTimeout ?? "60s", TIMEOUT_MS),
   };
+  const keyFlags = keyFlagsOf(args);
   if (etcd === undefined) requirePackages("serve supervisor", ["@grpc/grpc-js"]);
   // Each member is a process of the command line.
-  const serve = [process.execPath, ...ownProgram("../../../cli/main", import.meta.url), "serve", "etcd"];
+  const serve = [process.execPath, ...ownProgram("../../../cli/main", import.meta.url), "serve", "etcd", ...keyFlags];
   const program = etcd === undefined ? seedbedProgram(serve, memberFlag) : await etcdProgram(etcd, memberFlag);
   await serveSupervisor({ directory, http, allowedHosts, program, size, port, timing, keepsMembers });
   return 0;
+}
+
+/** Each member reads the file when it starts. */
+function keyFlagsOf({ clusterKeyFile, etcd }: SupervisorArguments): string[] {
+  if (clusterKeyFile === undefined) return [];
+  if (etcd !== undefined) throw new UsageError("etcd itself has no cluster key, so omit --etcd or --cluster-key-file.");
+  readClusterKey({ clusterKeyFile });
+  if (!statSync(clusterKeyFile).isFile())
+    throw new UsageError("--cluster-key-file: each new member reads the key, so it must be in a regular file.");
+  return [`--cluster-key-file=${resolve(clusterKeyFile)}`];
 }

@@ -1,0 +1,26 @@
+/** Reads the text of a cluster key file. */
+import { StartError } from "../errors.ts";
+
+/** 128 bits in hexadecimal. Recorded traffic allows guessing offline, so a password is not enough. */
+const CHARACTERS_MIN = 32;
+/** A receiver tries each key on a packet from a stranger. */
+const KEYS_MAX = 8;
+const REMEDY = "Create a key with: (umask 077; openssl rand -base64 32 > cluster.key)";
+
+/** One key for each line but blank ones and comments. Throws StartError, which names `source` and quotes no key. */
+export function keysOf(text: unknown, source: string): readonly string[] {
+  const refusal = (problem: string): StartError => new StartError("options", `${source} ${problem}. ${REMEDY}`);
+  if (typeof text !== "string") throw refusal("must be a string, the text of a key file");
+  const keys: string[] = [];
+  for (const [i, line] of text.split(/\r\n?|\n/).entries()) {
+    // This removes a byte order mark too.
+    const key = line.trim();
+    if (key === "" || key.startsWith("#")) continue;
+    if (!/^[\w+/-]+=*$/.test(key)) throw refusal(`has no key in line ${i + 1}: expected base64 or hexadecimal digits`);
+    if (key.length < CHARACTERS_MIN)
+      throw refusal(`has a key of ${key.length} characters in line ${i + 1}, and needs at least ${CHARACTERS_MIN}`);
+    keys.push(key);
+  }
+  if (keys.length === 0 || keys.length > KEYS_MAX) throw refusal(`has ${keys.length} keys, and needs 1 to ${KEYS_MAX}`);
+  return keys;
+}
