@@ -9,6 +9,9 @@ import { COMPLETION } from "./definitions/setup.ts";
 import { EPILOGUE, overview } from "./overview.ts";
 import { commandIn, demandWords, explained, isCompleting } from "./words.ts";
 
+/** The default of yargs. */
+const HELP_COLUMNS = 80;
+
 type Finish = (exitCode: number) => void;
 
 /** Runs one command line and returns its exit code. Throws UsageError for an invalid one. */
@@ -76,7 +79,9 @@ function addArguments(parser: Argv, { positionals = {}, flags = {} }: Command): 
   for (const [name, { options }] of Object.entries(positionals)) parser.positional(name, { ...options });
   for (const [name, { options, parse }] of Object.entries(flags))
     parser.option(name, parse === undefined ? options : { ...options, coerce: (value) => parse(value, name) });
-  return parser;
+  // yargs gives the flags half of a line, and cuts a longer one in two.
+  const columns = 2 * Math.max(...Object.keys(flags).map((name) => `     --${name}`.length));
+  return columns > HELP_COLUMNS ? parser.wrap(columns) : parser;
 }
 
 /** For example "check <files..>". */

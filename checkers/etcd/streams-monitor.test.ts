@@ -68,6 +68,22 @@ const RULES: readonly Rule[] = [
     "before it was sent revision 3",
   ],
   [
+    "progress is not before the start",
+    (s, ok) =>
+      behind(s, { start_revision: ok ? 4 : 5 })
+        .requests({ progress_request: {} })
+        .sends({ watch_id: -1 }),
+    "before its start",
+  ],
+  [
+    "progress is due once the member has reached the start",
+    (s, ok) =>
+      behind(s, { start_revision: ok ? 5 : 4 })
+        .requests({ progress_request: {} })
+        .wait(1_000_000),
+    "a response is due",
+  ],
+  [
     "a cancellation needs a request",
     (s, ok) =>
       behind(s)

@@ -71,12 +71,13 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     const { tickUs, eventsPerTurn, progressEveryUs } = this.#limits;
     const watchers = [...stream.watchers.values()];
     const { revision } = this.#store.at(member.applied);
+    const started = watchers.filter((watcher) => !watcher.isAheadOf(revision));
     const isOwing =
       creations.length > 0 ||
-      stream.owesProgress ||
+      (stream.owesProgress && started.length === watchers.length) ||
       cancellations.size > 0 ||
       watchers.some((watcher) => watcher.owedUpTo(revision) !== null);
-    const isNotified = watchers.some(({ request }) => request["progress_notify"] === true);
+    const isNotified = started.some(({ request }) => request["progress_notify"] === true);
     const dueUs = isOwing ? timeUs : isNotified ? timeUs + progressEveryUs * (1 + DRIFT) : Infinity;
     stream.dueUs = stream.isFull ? Infinity : Math.min(stream.dueUs, dueUs);
     const waitedUs = timeUs - Math.max(stream.dueUs, member.runningSinceUs);

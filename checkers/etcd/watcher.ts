@@ -2,7 +2,7 @@
 import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
 import { isSameChanges, isSameRecord, revisionsOf, type WatchedEvent } from "./evidence.ts";
 import type { Change } from "./model.ts";
-import { type Fields, rangeOf } from "./requests.ts";
+import { type Fields, numberOf, rangeOf } from "./requests.ts";
 
 /** A conservative estimate of what an event takes besides its keys and values. */
 const EVENT_BYTES_MAX = 110;
@@ -38,8 +38,14 @@ export class Watcher {
     return null;
   }
 
+  /** Whether it starts later than directly after this revision. A client resumes after the reported revision. */
+  isAheadOf(revision: number): boolean {
+    return numberOf(this.request["start_revision"]) > revision + 1;
+  }
+
   /** What is wrong with a progress notification; null: nothing. */
   progress(revision: number): string | null {
+    if (this.isAheadOf(revision)) return `was told of progress up to revision ${revision}, which is before its start`;
     const owed = this.owedUpTo(revision);
     this.next = Math.max(this.next, revision + 1);
     return owed === null ? null : `was told of progress up to revision ${revision} before it was sent revision ${owed}`;

@@ -5,8 +5,11 @@ import type { Group } from "./handler.ts";
 import { headerAt, type Message } from "./messages.ts";
 import type { Store } from "./store.ts";
 
-/** Of the protocol. */
-const VERSION = "3.4.23";
+/**
+ * Clients choose features by it. Kubernetes relies on progress requests from 3.5.13 on (see watch.ts), the Go client 3.6
+ * may demand 3.5, and kubeadm demands 3.5.24. With 3.6 they would expect fields that this store lacks.
+ */
+const VERSION = "3.5.24";
 
 export function* statusOf(store: Store, group: Group): Work<Message<"StatusResponse">> {
   const size = yield* ask("size");

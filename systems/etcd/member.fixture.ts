@@ -64,6 +64,10 @@ export class TestMember {
     for (const stream of this.#streams) await this.group.read(stream.settle());
   }
 
+  async notifyProgress(): Promise<void> {
+    for (const stream of this.#streams) await this.group.read(stream.notifyProgress());
+  }
+
   async restoreFrom(other: TestMember): Promise<void> {
     this.engine.restore(other.engine.checkpoint());
     await this.group.read(this.store.restore());

@@ -71,6 +71,27 @@ test("a watch that is far behind is served in turns, and progress is told after 
   expect(turns.map(isProgress)).toEqual(turns.map((_, i) => i === turns.length - 1));
 });
 
+test("progress waits until the member has reached the revision before the start of the watch", async () => {
+  const member = new TestMember();
+  const responses = await member.watch({ start_revision: 4, progress_notify: true }, 1_000);
+  const progressAfterPut = async (): Promise<unknown> => {
+    await member.call("kv/put", { key: "a" });
+    await member.notifyProgress();
+    return responses.slice(1).map(({ watch_id, header }) => `${watch_id} at ${header?.revision}`);
+  };
+  expect(await progressAfterPut()).toEqual([]);
+  expect(await progressAfterPut()).toEqual(["-1 at 3", "0 at 3"]);
+});
+
+test("progress is reported to a watch that catches up without an event", async () => {
+  const member = new TestMember();
+  for (const key of ["a", "b", "c"]) await member.call("kv/put", { key });
+  const responses = await member.watch({ key: "other", range_end: "", start_revision: 2 }, 1);
+  expect(responses).toHaveLength(1);
+  await member.settle();
+  expect(responses.slice(1)).toMatchObject([{ watch_id: -1, header: { revision: 4 }, events: [] }]);
+});
+
 test("a watch is told when its revision is compacted", async () => {
   const member = new TestMember();
   for (const key of ["a", "b", "c"]) await member.call("kv/put", { key });

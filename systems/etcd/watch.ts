@@ -88,6 +88,7 @@ export class WatchStream {
     // Whoever hears of a revision may go on after it: so it is told last.
     const isBehind = watchers.some((watcher) => this.#isBehind(watcher));
     if (this.#isFull || isBehind || !this.#owesProgress) return;
+    if (watchers.some((watcher) => this.#isAhead(watcher))) return;
     this.#owesProgress = false;
     this.#answer({ watch_id: -1 });
   }
@@ -102,12 +103,18 @@ export class WatchStream {
     return next <= this.#mvcc.revision && this.#watchers.has(id);
   }
 
+  /** Its client has seen more than this member has, and would go back to a reported revision (etcd-io/etcd#20221). */
+  #isAhead({ next }: Watcher): boolean {
+    return next > this.#mvcc.revision + 1;
+  }
+
   /** Tells those who asked for it up to where they have seen everything. */
   *notifyProgress(): Work<void> {
     yield* this.settle();
     if (this.#isFull) return;
     for (const watcher of this.#watchers.values())
-      if (watcher.request.progress_notify && !this.#isBehind(watcher)) this.#answer({ watch_id: watcher.id });
+      if (watcher.request.progress_notify && !this.#isBehind(watcher) && !this.#isAhead(watcher))
+        this.#answer({ watch_id: watcher.id });
   }
 
   *#advance(watcher: Watcher): Work<void> {

@@ -53,7 +53,7 @@ class Session {
       .replace(/(?<=Member |from |to |member (?:promote|update|remove) |move-leader ) *([\da-f]+)\b/g, (_, id) =>
         roleOf(id),
       )
-      .replace(/(?<=^|:\d+, )[\da-f]+(?=, (?:started|unstarted|3\.4))/gm, roleOf)
+      .replace(/(?<=^|:\d+, )[\da-f]+(?=, (?:started|unstarted|3\.\d))/gm, roleOf)
       .replace(/cluster +[\da-f]+$/gm, "cluster <id>")
       .replace(/"(cluster_id|member_id|raft_term)":\d+/g, '"$1":0')
       .replace(
@@ -178,9 +178,9 @@ async function maintenance(session: Session): Promise<void> {
   await session.run("put a again");
   await session.run("defrag");
   await session.run("endpoint health --cluster", { edit: (text) => sorted(text.replace(/took = .*/g, "took")) });
-  const figures = /[\d.]+ [kM]?B, (\w+, \w+), \d+, \d+, \d+/g;
+  const figures = /3\.[\d.]+, [\d.]+ [kM]?B, (\w+, \w+), \d+, \d+, \d+/g;
   await session.run("endpoint status --cluster", {
-    edit: (text) => sorted(text.replace(figures, "<size>, $1, <log>")),
+    edit: (text) => sorted(text.replace(figures, "<version>, <size>, $1, <log>")),
   });
   const hashes = await session.run("endpoint hashkv --cluster", {
     edit: (text) => sorted(text.replace(/, \d+$/gm, "")),

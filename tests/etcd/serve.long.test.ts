@@ -213,7 +213,7 @@ test("TLS admits only clients with a certificate from the trusted authority", as
 
   const own = ["--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key")];
   expect(await etcdctl(url, [...own, "put", "k", "secret"]).done).toBe("OK\n");
-  expect(await etcdctl(url, [...own, "endpoint", "status"]).done).toContain(`${url}, 1, 3.4.23`);
+  expect(await etcdctl(url, [...own, "endpoint", "status"]).done).toContain(`${url}, 1, 3.5.24`);
   const ca = fs.readFileSync(file("ca.crt"));
   const as = (name: string) => ({
     ca,

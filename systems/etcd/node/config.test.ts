@@ -26,6 +26,13 @@ test("flags reach the settings", () => {
   expect([peerAddress, retention, stallMsMax]).toEqual(["::1", { durationUs: 7_200_000_000 }, 90_000]);
 });
 
+test.each(["", "experimental-"])("--%swatch-progress-notify-interval sets the interval", (prefix) => {
+  const everyUs = (text: string): number =>
+    configOf({ [`${prefix}watch-progress-notify-interval`]: text }).member.settings.progressEveryUs;
+  expect([everyUs("5s"), everyUs("0s")]).toEqual([5_000_000, 600_000_000]);
+  expect(() => everyUs("5")).toThrow(`--${prefix}watch-progress-notify-interval: expected a duration`);
+});
+
 test("etcd's values for a default are accepted", () => {
   const given = { "quota-backend-bytes": "0", "snapshot-count": "0", "auto-compaction-mode": "revision" };
   expect(configOf({ ...given, "log-level": "debug" })).toEqual(configOf({}));
@@ -45,6 +52,7 @@ test.each<[EtcdFlags, string]>([
   [{ "listen-client-urls": "https://localhost:1" }, "needs --cert-file"],
   [{ "election-timeout": "400" }, "at least 5 times"],
   [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 268435456"],
+  [{ "watch-progress-notify-interval": "5s", "experimental-watch-progress-notify-interval": "6s" }, "another value"],
   [{ "log-level": "loud" }, "expected one of debug, info"],
   [{ "host-whitelist": "a:1" }, "expected a host name without a port"],
   [{ "grpc-keepalive-timeout": "5 s" }, "expected a duration"],

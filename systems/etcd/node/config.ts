@@ -39,6 +39,7 @@ const LOG_LEVELS: { readonly [level: string]: readonly LogLevel[] } = {
   ...{ debug: ["info", "warn", "error"], info: ["info", "warn", "error"], warn: ["warn", "error"] },
   ...{ error: ["error"], panic: ["error"], fatal: ["error"] },
 };
+const ZERO = /^0(ms|s|m|h)?$/;
 const DURATION_MS = bounded("a duration from 100ms to 596h, such as 20s or 1h30m", parseGoDuration, {
   min: 100,
   max: 2 ** 31 - 1,
@@ -63,7 +64,7 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
     refuse("listen-client-urls", "--cert-file is given, but no URL begins with https.");
   const { initialCluster, listen } = peersOf(flags, name);
   const token = flags["initial-cluster-token"] ?? "etcd-cluster";
-  const own = { name, peerPort: listen.port, clientURLs, settings: settingsOf(flags) };
+  const own = { name, peerPort: listen.port, clientURLs, settings: { ...settingsOf(flags), ...progressOf(flags) } };
   const { "log-level": level = "info", "host-whitelist": whitelist } = flags;
   if (!Object.hasOwn(LOG_LEVELS, level))
     refuse("log-level", `expected one of ${Object.keys(LOG_LEVELS).join(", ")}, found ${quoted(level)}.`);
@@ -174,12 +175,23 @@ function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   });
 }
 
+function progressOf(flags: EtcdFlags): { readonly progressEveryUs?: number } {
+  const names = ["watch-progress-notify-interval", "experimental-watch-progress-notify-interval"] as const;
+  const [ms, otherMs = ms] = names.flatMap((name) => {
+    const text = flags[name];
+    // As in etcd, zero selects the default.
+    return text === undefined || ZERO.test(text) ? [] : [readValue(`--${name}`, text, DURATION_MS)];
+  });
+  if (ms !== otherMs) refuse(names[0], `--${names[1]} is the same setting, and has another value. Give one of them.`);
+  return ms === undefined ? {} : { progressEveryUs: 1_000 * ms };
+}
+
 function retentionOf(flags: EtcdFlags): Retention | null {
   const { "auto-compaction-mode": mode, "auto-compaction-retention": kept } = flags;
   const flag = "--auto-compaction-retention";
   if (mode !== undefined && mode !== "periodic" && mode !== "revision")
     refuse("auto-compaction-mode", `expected periodic or revision, found ${quoted(mode)}.`);
-  if (kept === undefined || /^0(ms|s|m|h)?$/.test(kept)) return null;
+  if (kept === undefined || ZERO.test(kept)) return null;
   if (mode === "revision") return { revisions: integerOf(flag, kept, 1, Number.MAX_SAFE_INTEGER) };
   // As in etcd, a bare number counts hours.
   return { durationUs: 1_000 * readValue(flag, /^\d+$/.test(kept) ? `${kept}h` : kept, DURATION_MS) };

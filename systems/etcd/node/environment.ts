@@ -25,7 +25,7 @@ const OF_ETCD = `auth-token* auto-tls backend-* bcrypt-cost bootstrap-defrag-* c
   max-learners max-snapshots max-wals memory-mlock metrics peer-auto-tls peer-cert-* peer-client-* peer-crl-file
   peer-key-file peer-skip-* peer-trusted-ca-file pre-vote proxy* raft-read-timeout raft-write-timeout
   self-signed-cert-validity snapshot-catchup-entries socket-reuse-* strict-reconfig-check tls-m* unsafe-no-fsync
-  v2-deprecation wal-dir warning-* watch-progress-notify-interval`;
+  v2-deprecation wal-dir warning-*`;
 const UNSUPPORTED = new RegExp(`^(${OF_ETCD.replaceAll("*", ".*").split(/\s+/).join("|")})$`);
 /** Matches the variables that images set, and that Kubernetes sets for a service whose name begins with "etcd". */
 const NO_FLAG =

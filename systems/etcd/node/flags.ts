@@ -21,6 +21,8 @@ export const ETCD_FLAGS = {
   "max-txn-ops": "the most operations in a transaction (default: 128)",
   "auto-compaction-mode": "periodic (default) or revision",
   "auto-compaction-retention": "the history to keep: a duration such as 10m, or a number of revisions (default: all)",
+  "watch-progress-notify-interval": "the time between progress notifications of a watch (default: 10m)",
+  "experimental-watch-progress-notify-interval": "the same, under its name before etcd 3.6",
   "grpc-keepalive-timeout": "how long a client may stall before it is disconnected (default: 20s)",
 } as const;
 

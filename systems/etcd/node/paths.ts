@@ -38,9 +38,12 @@ export const STREAM_PATHS: { readonly [path: string]: StreamMethod } = {
 
 export const WATCH_PATH = "/etcdserverpb.Watch/Watch" as const;
 export const KEEP_ALIVE_PATH = "/etcdserverpb.Lease/LeaseKeepAlive" as const;
+export const AUTH_STATUS_PATH = "/etcdserverpb.Auth/AuthStatus" as const;
+export const HEALTH_CHECK_PATH = "/grpc.health.v1.Health/Check" as const;
+export const HEALTH_WATCH_PATH = "/grpc.health.v1.Health/Watch" as const;
 
 export const AUTH_PATHS: readonly string[] = [
-  ...["AuthEnable", "AuthDisable", "AuthStatus", "Authenticate"],
+  ...["AuthEnable", "AuthDisable", "Authenticate"],
   ...["Add", "Get", "List", "Delete", "ChangePassword", "GrantRole", "RevokeRole"].map((verb) => `User${verb}`),
   ...["Add", "Get", "List", "Delete", "GrantPermission", "RevokePermission"].map((verb) => `Role${verb}`),
 ].map((method) => `/etcdserverpb.Auth/${method}`);

@@ -12,6 +12,7 @@ import { type MemberOptions, type RunningMember, startMember } from "../open/mem
 import { compactRegularly } from "./auto-compaction.ts";
 import { readBackup } from "./backup-file.ts";
 import type { EtcdConfig } from "./config.ts";
+import { HealthService } from "./health-service.ts";
 import { Listeners } from "./listeners.ts";
 import { Metrics } from "./metrics.ts";
 import { pageServer } from "./pages.ts";
@@ -102,12 +103,14 @@ async function run(
   try {
     const member = await startMember(host, options);
     if (upkept !== null) startUpkeep(await upkept(), front.config.directory, problemsOf(host, member, front.config));
-    serveClients(host, member, front);
+    const health = new HealthService();
+    serveClients(host, member, front, health);
     const { retention } = front.config;
     if (retention !== null) host.spawn("compaction", () => compactRegularly(host, member, retention));
     host.spawn("ready", async () => {
       await member.published;
       await catchUp(host, member);
+      health.start();
       host.log("ready to serve client requests", () => ({ id: member.node.id, clientURLs: options.clientURLs }));
     });
     throw await member.dismissed;
@@ -127,7 +130,12 @@ function problemsOf(host: Host, { node, server }: RunningMember, { member }: Etc
   };
 }
 
-function serveClients(host: Host, member: RunningMember, { grpc, config, listeners }: Front): void {
+function serveClients(
+  host: Host,
+  member: RunningMember,
+  { grpc, config, listeners }: Front,
+  health: HealthService,
+): void {
   const { stallMsMax } = config;
   const { settings } = config.member;
   const metrics = new Metrics();
@@ -147,6 +155,7 @@ function serveClients(host: Host, member: RunningMember, { grpc, config, listene
   const onBug = (error: unknown): void => host.log("a request failed", () => ({ stack: (error as Error).stack }));
   const services = new Services(member, metrics, onBug);
   services.registerAt(server);
+  health.registerAt(server);
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
   const pages = pageServer(member, metrics, config, () => diskProblemOf(host) === null);
   listeners.open({ grpc: injector.injectConnection, http: (socket) => pages.emit("connection", socket) });
@@ -167,6 +176,7 @@ function serveClients(host: Host, member: RunningMember, { grpc, config, listene
 
   host.onStop(() => {
     host.spawn("stop", async () => {
+      health.stop();
       listeners.close();
       injector.drain(DRAIN_US_MAX / 1_000);
       await member.handOver();

@@ -8,7 +8,7 @@ import { decodeBytes, encodeBytes } from "../protobuf.ts";
 import { STREAMS, type StreamMethod, type StreamRequest } from "../streams.ts";
 import { BackupSealer } from "./backup-file.ts";
 import type { Metrics } from "./metrics.ts";
-import { AUTH_PATHS, KEEP_ALIVE_PATH, STREAM_PATHS, UNARY_PATHS, WATCH_PATH } from "./paths.ts";
+import { AUTH_PATHS, AUTH_STATUS_PATH, KEEP_ALIVE_PATH, STREAM_PATHS, UNARY_PATHS, WATCH_PATH } from "./paths.ts";
 
 type Status = { readonly code: number; readonly details: string };
 type Responses = Grpc.ServerWritableStream<unknown, Buffer> | Grpc.ServerDuplexStream<unknown, Buffer>;
@@ -35,10 +35,8 @@ export class Services {
   }
 
   registerAt(server: Grpc.Server): void {
-    const add = (path: string, asked: MessageName, kind: string, handler: Grpc.UntypedHandleCall): void => {
-      const read = (bytes: Buffer): unknown => decodeBytes(asked, bytes.toString("latin1"));
-      server.register(path, handler, (bytes: Buffer) => bytes, read, kind);
-    };
+    const add = (path: string, asked: MessageName, kind: string, handler: Grpc.UntypedHandleCall): void =>
+      register(server, path, asked, kind, handler);
     for (const [path, method] of Object.entries(UNARY_PATHS))
       add(path, METHODS[method][0], "unary", this.#unary(path, method));
     for (const [path, method] of Object.entries(STREAM_PATHS))
@@ -54,6 +52,10 @@ export class Services {
       add(path, "StatusRequest", "unary", (_call: unknown, respond: Grpc.sendUnaryData<Buffer>) =>
         respond(path.endsWith("/Authenticate") ? NO_AUTH : NO_ACCOUNTS),
       );
+    add(AUTH_STATUS_PATH, "StatusRequest", "unary", (_call: unknown, respond: Grpc.sendUnaryData<Buffer>) => {
+      // A response with only a header means `enabled: false`.
+      respond(null, bufferOf("CompactionResponse", { header: this.#member.gateway.headerOf(null) }));
+    });
   }
 
   /** To be called when the member has had no leader for a while. */
@@ -153,6 +155,18 @@ export class Services {
     this.#onBug(error);
     return { code: INTERNAL, details: "seedbed: internal error; see the server's log" };
   }
+}
+
+/** `handler` gets decoded requests, and responds with buffers. */
+export function register(
+  server: Grpc.Server,
+  path: string,
+  asked: MessageName,
+  kind: string,
+  handler: Grpc.UntypedHandleCall,
+): void {
+  const read = (bytes: Buffer): unknown => decodeBytes(asked, bytes.toString("latin1"));
+  server.register(path, handler, (bytes: Buffer) => bytes, read, kind);
 }
 
 function needsLeader({ metadata }: { readonly metadata: Grpc.Metadata }): boolean {
