@@ -152,7 +152,7 @@ function pathOf(relation: Relation, index: Index, comparisons: readonly Comparis
   return {
     score,
     isOrdered: direction !== null,
-    isEquality: fixed.length === tests.length,
+    isEquality: fixed.length === tests.length && index.predicate === null,
     outline: {
       text: `Index Scan ${direction?.isBackward ? "Backward " : ""}using ${index.name} on ${nameOf(relation)}`,
       details: { "Index Key": [...new Set(tests.map(({ left }) => left))] },

@@ -44,11 +44,11 @@ function hashing(
   relation: Relation,
   conditions: readonly Expression[],
   known: ReadonlySet<Relation>,
-  isKey: (inner: Expression, outer: Expression) => boolean,
+  isKey: (inner: Expression) => boolean,
 ) {
   const { position } = relation;
   const pairs = comparisonsOf(relation, conditions, known).filter(
-    ({ operator, isList, left, right }) => operator === "=" && !isList && isKey(left, right),
+    ({ operator, isList, left }) => operator === "=" && !isList && isKey(left),
   );
   const [inner, outer] = [pairs.map(({ left }) => left), pairs.map(({ right }) => right)];
   const isQuick = isPlain(conditions);
@@ -122,9 +122,8 @@ export function lookupJoin(
   conditions: readonly Expression[],
   known: ReadonlySet<Relation>,
 ): Join {
-  const isKey = (own: Expression, other: Expression) =>
-    own.column !== undefined && relationsUsed(other, relation.scope).length > 0;
-  const { inner, add, probe, probeAtOnce } = hashing(relation, conditions, known, isKey);
+  // The key has all that the index tests, so a bucket is no larger than the result of a lookup.
+  const { inner, add, probe, probeAtOnce } = hashing(relation, conditions, known, ({ column }) => column !== undefined);
   const mayHash = isEquality && inner.length > 0 && isPlain(conditions);
   async function* fill(execution: Execution, memory: Memory): AsyncGenerator<number, Buckets | null> {
     const buckets: Buckets = new Map();
