@@ -18,7 +18,10 @@ export type Found = { readonly key: string; readonly row: Row };
 /** No batch is empty. */
 export type Batches<Item> = AsyncIterable<readonly Item[]>;
 
-/** One run of one statement. Plans use its identity to keep the results of subqueries. */
+/**
+ * One run of one statement. Plans use its identity to keep the results of subqueries. A session always gives it
+ * `nextValue`, `copy` and `routine`. They are optional because `SqlEngine.open` makes this type public.
+ */
 export type Execution = {
   readonly transaction: LockingTransaction;
   readonly reader: Reader;
@@ -26,7 +29,7 @@ export type Execution = {
   readonly parameters: Row;
   readonly environment: Environment;
   /** Finds the functions of the session, for binding a stored expression while the statement runs. */
-  readonly routine: Catalog["routine"];
+  readonly routine?: Catalog["routine"];
   /** What it has read of the catalogue. */
   catalogue?: Promise<Snapshot>;
   readonly signal: Cancellation;
@@ -38,9 +41,9 @@ export type Execution = {
   charge(bytes: number): void;
   notice(code: string, message: string): void;
   /** Draws from a sequence, and remembers the value for currval. */
-  nextValue(sequence: Sequence): Promise<bigint>;
+  nextValue?(sequence: Sequence): Promise<bigint>;
   /** Throws if the session has no socket. The statement cannot be started again afterwards. */
-  copy(): CopyChannel;
+  copy?(): CopyChannel;
   /** Only if a monitor listens (row-access.ts). */
   readonly onAccess?: ((access: RowAccess) => void) | undefined;
 };

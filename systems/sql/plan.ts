@@ -17,7 +17,7 @@ import { planDelete } from "./write/delete.ts";
 import { planInsert } from "./write/insert.ts";
 import { planUpdate } from "./write/update.ts";
 
-export type Plan = Statement & {
+export type Plan = Omit<Statement, "outline"> & {
   readonly parameterTypes: readonly SqlType[];
   readonly isReadOnly: boolean;
   /** What a read-only transaction refuses it as, such as "SELECT FOR UPDATE". */

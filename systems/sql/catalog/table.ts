@@ -26,7 +26,7 @@ export type Table = Omit<TableDefinition, "columns" | "indexes"> & {
   readonly prefix: Bytes;
   readonly columns: readonly Column[];
   /** Of its `enums`. */
-  readonly types: readonly SqlType[];
+  readonly types?: readonly SqlType[];
   readonly indexes: readonly Index[];
   /** The indexes without expressions that the transaction's snapshot can use. All ascend, with nulls last. */
   readonly readableIndexes: readonly Index[];
@@ -56,7 +56,7 @@ export function tableOf(definition: TableDefinition): Table {
   };
 }
 
-export function enumIn({ types }: Table, name: RelationName): SqlType | null {
+export function enumIn({ types = [] }: Table, name: RelationName): SqlType | null {
   return types.find(({ enumeration }) => isSameRelation(enumeration!, name)) ?? null;
 }
 

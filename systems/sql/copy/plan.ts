@@ -64,8 +64,7 @@ export function copyingOut(node: CopyStmt, query: Statement): Statement {
       }
     }
     const next = () =>
-      execution
-        .copy()
+      execution.copy!()
         .write(names.length, lines())
         .then(() => null);
     return { next, close: async () => {}, tag: () => `COPY ${count}` };
@@ -126,7 +125,7 @@ export function planCopyIn(node: CopyStmt, scope: Scope): Statement {
       }
     };
     try {
-      for await (const chunk of execution.copy().read(given.length)) {
+      for await (const chunk of execution.copy!().read(given.length)) {
         execution.signal.check();
         await take(bytesOfArray(chunk));
       }

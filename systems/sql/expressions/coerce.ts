@@ -19,7 +19,7 @@ import { computed, constant, type Expression, isUntyped } from "./expression.ts"
 type Context = "implicit" | "assignment" | "explicit";
 type Target = { readonly type: SqlType; readonly modifier: number };
 
-function converted(operand: Expression, target: Target, convert: (value: Value, zoneUs: number) => Value): Expression {
+function converted(operand: Expression, target: Target, convert: (value: Value, zoneUs?: number) => Value): Expression {
   const { type, modifier } = target;
   const volatility = type !== operand.type && isStableCast(operand.type, type) ? "stable" : "immutable";
   return computed({ type, modifier, label: "cast", operands: [operand], volatility }, ([value], { execution }) =>

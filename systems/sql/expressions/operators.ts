@@ -34,7 +34,7 @@ function acrossZone(operand: Expression): Expression {
   const [type, sign] = operand.type === TYPES.timestamptz ? [TYPES.timestamp, 1] : [TYPES.timestamptz, -1];
   return computed({ type, label: "cast", operands: [operand], volatility: "stable" }, ([value], { execution }) => {
     const us = typeof value === "number" ? midnightOf(value) : (value as bigint | null);
-    return us === null ? null : localOf(us, sign * execution.environment.zoneUs);
+    return us === null ? null : localOf(us, sign * (execution.environment.zoneUs ?? 0));
   });
 }
 

@@ -32,7 +32,7 @@ export function bindArgument(name: string, node: Node, scope: Scope): Expression
     evaluate(frame) {
       const values = frame.records[position]?.row;
       if (values === undefined) return null;
-      const { zoneUs } = frame.execution.environment;
+      const { zoneUs = 0 } = frame.execution.environment;
       const members = columns.map(({ column }, at) => `${keys[at]}:${jsonTextOf(column.type, values[at]!, zoneUs)}`);
       return `{${joined(members, ",")}}`;
     },

@@ -16,7 +16,7 @@ import { addIntervals, divideInterval } from "./time.ts";
 
 /** The state of one group. `add` gets every row's arguments, null or not. */
 type Accumulator = { add(args: readonly Value[]): void; result(): Value };
-export type Start = (zoneUs: number) => Accumulator;
+export type Start = (zoneUs?: number) => Accumulator;
 
 /** Combines the values that are not null. Without any, the result is null. */
 function folding<T>(
@@ -41,7 +41,7 @@ function collecting<T extends Value>(
   itemOf: (args: readonly Value[], index: number, zoneUs: number) => T | undefined,
   finish: (items: T[]) => Value,
 ): Start {
-  return (zoneUs) => {
+  return (zoneUs = 0) => {
     const items: T[] = [];
     let size = 0;
     return {

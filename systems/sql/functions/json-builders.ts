@@ -51,7 +51,7 @@ export const JSON_BUILDERS: readonly Overload[] = [TYPES.json, TYPES.jsonb].flat
   const builder = (names: string, parameters: string, build: typeof buildArray, traits: Traits = TAKES_NULL) => {
     const bind =
       (types: readonly SqlType[]): Call =>
-      (args, { zoneUs }) => {
+      (args, { zoneUs = 0 }) => {
         checkSize(sizeOfValue(args));
         return parse(build(types, args, zoneUs));
       };

@@ -10,11 +10,11 @@ export type Environment = {
   readonly random: HostRandom;
   readonly user: string;
   readonly database: string;
-  /** The schemas of search_path. */
-  readonly path: readonly string[];
+  /** The schemas of search_path. Default: none. */
+  readonly path?: readonly string[];
   readonly backendPid: number;
-  /** How far the time zone is ahead of UTC. */
-  readonly zoneUs: number;
+  /** How far the time zone is ahead of UTC. Default: 0. */
+  readonly zoneUs?: number;
 };
 
 export type Volatility = "immutable" | "stable" | "volatile";

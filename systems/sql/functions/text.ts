@@ -84,7 +84,7 @@ function inHex(convert: (input: string) => string): (input: string, format: stri
   };
 }
 
-function textsOf(types: readonly SqlType[], args: readonly Value[], zoneUs: number): string[] {
+function textsOf(types: readonly SqlType[], args: readonly Value[], zoneUs?: number): string[] {
   checkSize(sizeOfValue(args));
   return args.flatMap((value, index) => (value === null ? [] : [types[index]!.format(value, zoneUs)]));
 }

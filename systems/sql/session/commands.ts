@@ -10,7 +10,7 @@ import type {
   VariableSetStmt,
   VariableShowStmt,
 } from "libpg-query";
-import type { Cancellation } from "../../transactions/index.ts";
+import { Cancellation } from "../../transactions/index.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { requireSchemas } from "./search-path.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -27,7 +27,7 @@ export type Command = {
   readonly columns?: readonly ResultColumn[];
   /** It is allowed in a failed transaction. */
   readonly isExit?: boolean;
-  run(context: Context, signal: Cancellation): Outcome | Promise<Outcome>;
+  run(context: Context, signal?: Cancellation): Outcome | Promise<Outcome>;
 };
 
 /** The bits of these fields of an interval. */
@@ -42,7 +42,8 @@ export function commandOf(node: Node): Command | null {
   if ("VariableSetStmt" in node) return { run: (context) => set(context, node.VariableSetStmt) };
   if ("DiscardStmt" in node) return { run: (context) => discard(context, node.DiscardStmt) };
   if ("DeallocateStmt" in node) return { run: (context) => deallocate(context, node.DeallocateStmt) };
-  if ("LockStmt" in node) return { run: (context, signal) => lock(context, node.LockStmt, signal) };
+  if ("LockStmt" in node)
+    return { run: (context, signal = new Cancellation()) => lock(context, node.LockStmt, signal) };
   return null;
 }
 

@@ -33,7 +33,7 @@ export function openTables(statement: Statement, tables: OpenTables, waiting: Wa
     statement.uses = usesOf(statement.node, relations).filter(({ relation }) => systemTableOf(relation) === null);
     statement.enums = enums;
   }
-  const { uses, enums } = statement;
+  const { uses, enums = [] } = statement;
   if (enums.length > 0) return tables.open(uses, waiting).then(() => tables.readEnums(enums, waiting.signal));
   return tables.hasOpened(uses) ? undefined : tables.open(uses, waiting);
 }
@@ -44,7 +44,7 @@ export function isCurrent(compiled: Compiled, { uses }: Statement, tables: OpenT
 
 export function isValid(compiled: Compiled, statement: Statement, tables: OpenTables, zoneUs: number): boolean {
   if (compiled.zoneUs !== zoneUs || !isCurrent(compiled, statement, tables)) return false;
-  return statement.enums.every((name, i) => tables.enumeration(name) === compiled.enums[i]);
+  return statement.enums!.every((name, i) => tables.enumeration(name) === compiled.enums![i]);
 }
 
 /** The statement's tables must be open. */
@@ -57,7 +57,7 @@ export function compile(statement: Statement, tables: OpenTables, types: Declare
     declared,
     zoneUs,
     tables: statement.uses!.map(({ relation }) => tables.find(relation)),
-    enums: statement.enums.map((name) => tables.enumeration(name)),
+    enums: statement.enums!.map((name) => tables.enumeration(name)),
   };
   return statement.compiled;
 }

@@ -124,7 +124,7 @@ export class Run {
     if (tag === "VACUUM" && (context.open().isExplicit || context.isScript))
       throw new SqlError("25001", "VACUUM cannot run inside a transaction block");
     context.requireWritable(tag);
-    await runDdl(node, execution, { ...catalogOf(execution.tables, execution.environment.zoneUs), isDefining: true });
+    await runDdl(node, execution, { ...catalogOf(execution.tables, context.settings.zoneUs()), isDefining: true });
     this.#tag = tag;
   }
 

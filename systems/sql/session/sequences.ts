@@ -15,7 +15,7 @@ type Call = (values: Value[], execution: SessionExecution) => Promise<Value> | V
 const nextval: Call = async ([name], execution) => {
   execution.context.requireWritable("nextval()");
   const { sequence } = await requireSequence(execution, parseName(name as string), TABLE_LOCKS.write);
-  return execution.nextValue(sequence);
+  return execution.context.nextValue(sequence);
 };
 
 const currval: Call = async ([name], execution) => {

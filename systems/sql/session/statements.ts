@@ -20,8 +20,8 @@ export type Parse = (sql: string) => readonly RawStmt[];
 export type Compiled = {
   readonly plan: Plan;
   readonly tables: readonly (Table | null)[];
-  readonly enums: readonly (SqlType | null)[];
-  readonly zoneUs: number;
+  readonly enums?: readonly (SqlType | null)[];
+  readonly zoneUs?: number;
   readonly declared: string;
 };
 
@@ -36,7 +36,7 @@ export type Statement = {
   /** The tables to lock, once they are known. */
   uses: readonly TableUse[] | null;
   /** The enumerations that it names, once `uses` is known. */
-  enums: readonly RelationName[];
+  enums?: readonly RelationName[];
   /** The latest plan that any session has made. */
   compiled: Compiled | null;
 };
@@ -98,7 +98,6 @@ export class Statements {
       command: commandOf(stmt!),
       ddlTag: ddlTagOf(stmt!),
       uses: null,
-      enums: [],
       compiled: null,
     }));
   }

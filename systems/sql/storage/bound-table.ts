@@ -68,7 +68,7 @@ export function entryOf(execution: Execution, bound: BoundIndex, row: Row, rowSu
   const { index, keys, predicate } = bound;
   const { environment } = execution;
   // Earlier versions took casts between timestamp and timestamptz for immutable, and their entries are in UTC.
-  const inUtc = environment.zoneUs === 0 ? execution : { ...execution, environment: { ...environment, zoneUs: 0 } };
+  const inUtc = !environment.zoneUs ? execution : { ...execution, environment: { ...environment, zoneUs: 0 } };
   const frame = frameOf(inUtc, row);
   if (predicate !== null && predicate.evaluate(frame) !== true) return null;
   let key = index.prefix;

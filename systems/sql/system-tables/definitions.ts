@@ -31,7 +31,7 @@ export function bindKey(snapshot: Snapshot, table: Table, key: Node): Expression
 }
 
 function scopeOf({ execution }: Snapshot, table: Table): ReturnType<typeof rootScope> {
-  const scope = rootScope({ ...catalogOfTable(table), routine: execution.routine });
+  const scope = rootScope({ ...catalogOfTable(table), routine: execution.routine! });
   scope.addTable(table);
   return scope;
 }

@@ -101,10 +101,10 @@ const defaultPrivileges: SessionRoutine["call"] = ([kind, owner], { environment 
 
 export const catalogueFunctionOf: ReturnType<typeof routineLookup> = routineLookup([
   stable("version", "-> text", () => "PostgreSQL 15.0 (Seedbed)"),
-  stable("current_schema", "-> name", (_, { environment }) => environment.path[0] ?? null),
+  stable("current_schema", "-> name", (_, { environment }) => environment.path?.[0] ?? null),
   stable("current_schemas", "bool -> _name", ([isAll], { environment }) => [
     ...(isAll ? ["pg_catalog"] : []),
-    ...environment.path,
+    ...(environment.path ?? []),
   ]),
   stable("pg_is_in_recovery", "-> bool", () => false),
   stable("pg_get_userbyid", "oid -> name", ([oid], { environment }) => roleName(oid!, environment.user)),

@@ -111,7 +111,7 @@ async function read(execution: Execution): Promise<Snapshot> {
   ];
   return {
     execution,
-    path: execution.environment.path,
+    path: execution.environment.path ?? [],
     schemas,
     tables,
     indexes,

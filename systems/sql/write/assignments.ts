@@ -35,7 +35,7 @@ export function bindDefault(column: Column, { binder }: Scope): Expression {
     label: `nextval ${sequence.id}`,
     isAsync: true,
     volatility: "volatile",
-    evaluate: ({ execution }) => execution.nextValue(sequence),
+    evaluate: ({ execution }) => execution.nextValue!(sequence),
   });
   return assign(next, column, "default expression");
 }
