@@ -293,6 +293,11 @@ export type Disk = {
   list(path: string): Promise<readonly string[]>;
   /** Makes the names in this directory durable. */
   syncDir(path: string): Promise<void>;
+  /**
+   * Reads a part of a file at once, ahead of pending operations, and blocks the thread meanwhile. It may return fewer
+   * bytes, as `File.read` does. Throws DiskError. The simulated and the production host have it.
+   */
+  readonly readSync?: (path: string, range: { readonly offset: number; readonly length: number }) => Uint8Array;
   /** The free space of the file system. Only a production host with the option `hasFreeBytes` has it. */
   readonly freeBytes?: () => number;
 };

@@ -68,6 +68,15 @@ export class DiskQueue {
     return mustWait ? this.#enqueue(work, false) : this.#inline(work);
   }
 
+  /** Ahead of all that waits. Throws DiskError. */
+  readSync<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      throw toDiskError(error);
+    }
+  }
+
   /** The lock is also checked afterwards: only a later holder is sure to read what was synced. */
   sync(work: (done: Done) => void): Promise<void> {
     return this.#enqueue((done) => {

@@ -71,6 +71,15 @@ export function realDisk(life: Life, root: string, options: RealDiskOptions = {}
         fs.rmdirSync(real(path));
       }),
     list: (path) => queue.read(() => fs.readdirSync(real(path)).sort(byCodePoints)),
+    readSync: (path, { offset, length }) =>
+      queue.readSync(() => {
+        const fd = fs.openSync(real(path), O_RDONLY);
+        try {
+          return readAt(fd, offset, length);
+        } finally {
+          closeQuietly(fd);
+        }
+      }),
     syncDir: (path) => {
       const [own, giveUp] = lend();
       const synced = own.sync((done) => {

@@ -4,6 +4,7 @@
  */
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
+import { ENGINE_SETTINGS } from "../ranges/engine.ts";
 import { kvVariant } from "../ranges/kv.ts";
 import { listed } from "./index.ts";
 
@@ -24,6 +25,7 @@ const { specification: _specification, ...watched } = rangesScenario({
     resultUs: { kind: "choice", of: [5_000_000], about: "how long results are kept for retries" },
     requestsMax: { kind: "choice", of: [1_024], about: "requests that a range handles at a time" },
     hasCheckQuorum: { kind: "choice", of: [false], about: "only its lease stops a leader that is cut off" },
+    hasEngine: { ...ENGINE_SETTINGS.hasEngine, truePerMillion: 0 },
     hasFaults: { kind: "choice", of: [true], others: [false], about: "whether faults are injected" },
   },
   kinds: ["partition", "clock-step", "clock-offset"],

@@ -25,6 +25,7 @@ import { rangesSpecification } from "./specification.ts";
 import type { Listing } from "../listed.ts";
 import { combineWatches } from "../raft/groups.ts";
 import { RAFT_STATES } from "../raft/watch.ts";
+import { engineOptions } from "./engine.ts";
 import { boundaryOf } from "./nodes.ts";
 import { operate } from "./operator.ts";
 import { groupOptions, RANGES_SETTINGS, type RangesContext, rangeLimits, routerOptions } from "./settings.ts";
@@ -135,6 +136,7 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
       initialSplits,
       hasDirectPath: variant.hasDirectPath?.(context) ?? false,
       hasEarlyElections: settings.isAsServed,
+      engine: engineOptions(settings),
       limits: rangeLimits(context),
       raft: groupOptions(context),
     });

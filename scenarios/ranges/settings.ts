@@ -4,6 +4,7 @@ import type { NoSettings, SettingsSpec } from "../../run/settings.ts";
 import type { RangeLimits, RangeNodeOptions, RouterOptions } from "../../systems/ranges/options.ts";
 import { PACE_SETTING } from "../pace.ts";
 import { GROUP_SETTINGS } from "../raft/groups.ts";
+import { ENGINE_SETTINGS } from "./engine.ts";
 
 /** Small limits make splits, merges, snapshots and expired leases common. */
 const OWN_SETTINGS = {
@@ -81,8 +82,11 @@ const OWN_SETTINGS = {
   snapshotChunkBytes: { kind: "choice", of: [256, 16_384, 16_384], about: "maximum snapshot bytes per message" },
 } as const;
 
-export const RANGES_SETTINGS: typeof OWN_SETTINGS & typeof GROUP_SETTINGS & { readonly pace: typeof PACE_SETTING } = {
+export const RANGES_SETTINGS: typeof OWN_SETTINGS &
+  typeof ENGINE_SETTINGS &
+  typeof GROUP_SETTINGS & { readonly pace: typeof PACE_SETTING } = {
   ...OWN_SETTINGS,
+  ...ENGINE_SETTINGS,
   ...GROUP_SETTINGS,
   pace: PACE_SETTING,
 };

@@ -5,9 +5,10 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
 import { guest } from "../../runtime/guests/index.ts";
 import type { Codec, Host, Net, Program } from "../../sim/host.ts";
-import { startRangeNode } from "../../systems/ranges/index.ts";
+import { type EngineOptions, startRangeNode } from "../../systems/ranges/index.ts";
 import { startEmbeddedStore, transactionService } from "../../systems/transactions/index.ts";
 import { floorsOf } from "../floors.ts";
+import { ENGINE_SETTINGS, engineOptions } from "../ranges/engine.ts";
 import { DRAWN_CHECKS, drawnWorkload, WORKLOAD_SETTING } from "./drawn.ts";
 import { PORT } from "./driver.ts";
 import { driverOf, startFrontEnd, watchFrontEnds } from "./front-end.ts";
@@ -17,6 +18,7 @@ import { declarePaths, drawOperations, finalOperations, livenessOperations, sqlC
 
 const SETTINGS = {
   ...SQL_SETTINGS,
+  ...ENGINE_SETTINGS,
   workload: WORKLOAD_SETTING,
   healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
   hasFaults: { kind: "boolean", truePerMillion: 800_000, about: "whether faults are injected" },
@@ -27,7 +29,7 @@ type Variant = {
   readonly settings: SettingsSpec;
   readonly nodeNames: readonly string[];
   readonly servers: readonly string[];
-  readonly node: (name: string) => Program;
+  readonly node: (name: string, engine: EngineOptions | undefined) => Program;
   readonly kinds: readonly FaultKind[];
   /** Its runs are too short for the rare paths. */
   readonly isBrief?: boolean;
@@ -51,7 +53,7 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
     nodeNames,
     settings: { ...SETTINGS, ...settings },
     ...(isSingleNode ? {} : { clocks: () => ({ offsetUsMax: OFFSET_US_MAX }) }),
-    node,
+    node: (host, context) => node(host, engineOptions(context.settings)),
     client: (host, context) => {
       if (!isBrief) declarePaths(host, drawnWorkload(context));
       return sqlClient(host, context, drawnWorkload(context), {
@@ -82,8 +84,8 @@ function served(...flags: string[]): Program {
 const SINGLE = { nodeNames: ["n1"], servers: ["n1"], kinds: SINGLE_KINDS };
 const WITH_PG = { driver: { ...SQL_SETTINGS.driver, of: ["pg"] } };
 
-const withOwnStore: Program = async (host) =>
-  startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1" })).db);
+const withOwnStore: Variant["node"] = (_, engine) => async (host) =>
+  startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1" }, engine)).db);
 
 /** It is in the default campaign, so it is short. */
 export const sql: Scenario = serversScenario({
@@ -97,7 +99,7 @@ export const sql: Scenario = serversScenario({
     chaosUs: { ...SQL_SETTINGS.chaosUs, min: 100_000, max: 200_000 },
     thinkUsMax: { ...SQL_SETTINGS.thinkUsMax, min: 200_000, max: 300_000 },
   },
-  node: () => withOwnStore,
+  node: withOwnStore,
   isBrief: true,
 });
 
@@ -109,14 +111,14 @@ export const sqlSingle: Scenario = serversScenario({
     chaosUs: { ...SQL_SETTINGS.chaosUs, min: 600_000, max: 1_200_000 },
     hasFaults: { ...SETTINGS.hasFaults, truePerMillion: 500_000 },
   },
-  node: () => withOwnStore,
+  node: withOwnStore,
 });
 
 export const sqlServed: Scenario = serversScenario({
   name: "sql-served",
   ...SINGLE,
   settings: WITH_PG,
-  node: () => served(),
+  node: (_, engine) => served(...(engine === undefined ? [] : ["--engine", JSON.stringify(engine)])),
 });
 
 const BYTES: Codec<Uint8Array> = { typeOf: () => "bytes", encode: (bytes) => bytes, decode: (bytes) => bytes };
@@ -139,12 +141,13 @@ function encoding(host: Host): Host {
   return { ...host, net: { ...host.net, open } };
 }
 
-const storeNode: Program = async (host) => {
+const storeNode: Variant["node"] = (_, engine) => async (host) => {
   await startRangeNode(encoding(host), {
     name: STORE_ADDRESSES[STORE_NODES.indexOf(host.name)]!,
     nodes: STORE_ADDRESSES,
     cluster: "seedbed",
     services: [transactionService()],
+    engine,
     limits: { leaseUs: 500_000 },
     raft: { electionTimeoutUsMin: 200_000, electionTimeoutUsMax: 400_000, heartbeatUs: 60_000 },
   });
@@ -156,8 +159,8 @@ export const sqlJoined: Scenario = serversScenario({
   servers: ["f1", "f2"],
   kinds: KINDS,
   settings: WITH_PG,
-  node: (name) =>
+  node: (name, engine) =>
     STORE_NODES.includes(name)
-      ? storeNode
+      ? storeNode(name, engine)
       : served("--join", STORE_ADDRESSES.join(), "--max-offset-us", `${OFFSET_US_MAX}`),
 });

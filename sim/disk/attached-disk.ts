@@ -57,6 +57,6 @@ function attachFile(effects: DiskEffects, submit: Submit, file: OpenFile): File 
 }
 
 /** What a length that makes no sense counts for in latencies: it fails with EINVAL when it is served. */
-function sane(length: number): number {
+export function sane(length: number): number {
   return Number.isSafeInteger(length) && length > 0 ? Math.min(length, 1 << 20) : 0;
 }

@@ -22,7 +22,14 @@ import { createDirectory, type DirectoryNode, eachFile, type NameOperation } fro
 import { type DiskOptions, diskOptions, drawLatencyUs, type LatencyRange } from "./options.ts";
 import { hashPath, splitPath } from "./paths.ts";
 import { type Effect, KINDS, type Operation, type OperationKind, ServiceQueue } from "./service-queue.ts";
-import { type SystemCall, type SystemFiles, systemFiles, withSystemCalls } from "./system-calls.ts";
+import {
+  readSyncBy,
+  type SystemCall,
+  type SystemCalls,
+  type SystemFiles,
+  systemFiles,
+  withSystemCalls,
+} from "./system-calls.ts";
 
 export type HostDiskOptions = Partial<DiskOptions>;
 
@@ -109,14 +116,15 @@ export class HostDisk {
         this.#enqueue(operation, resolve, reject);
       });
     };
-    const disk = attachDisk(this.#effects, submit);
     const files = (operation: Operation): SystemFiles => systemFiles(this.#effects, this.#files, operation);
+    const block: SystemCalls["block"] = (call) => this.#block(incarnation, call, files);
+    const disk = { ...attachDisk(this.#effects, submit), readSync: readSyncBy(block) };
     return withSystemCalls(disk, {
       install: (folders) => {
         if (this.#kernel.enter(incarnation)) for (const folder of folders) this.#files.install(folder);
       },
       fileSystem: this.#files,
-      block: (call) => this.#block(incarnation, call, files),
+      block,
       submit: ({ name, path, length = 0, work }) =>
         submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation))),
     });

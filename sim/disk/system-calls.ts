@@ -6,6 +6,7 @@
  * time is paid when the present event is over: the thread of the program is taken for as long.
  */
 import type { Disk } from "../host.ts";
+import { sane } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import { diskError, type Node } from "./names.ts";
@@ -83,6 +84,23 @@ export function systemCallsOf(disk: Disk): SystemCalls {
   const calls = (disk as { [SYSTEM_CALLS]?: SystemCalls })[SYSTEM_CALLS];
   if (calls === undefined) throw new TypeError("This disk has no system calls: it is not a simulated one.");
   return calls;
+}
+
+/** `Disk.readSync` as one blocking call. */
+export function readSyncBy(block: SystemCalls["block"]): NonNullable<Disk["readSync"]> {
+  return (path, { offset, length }) => {
+    const work = (files: SystemFiles): Uint8Array => {
+      const file = files.open(path, { create: false, exclusive: false });
+      try {
+        return files.read(file, offset, length);
+      } finally {
+        files.close(file);
+      }
+    };
+    const done = block({ name: "read", path, length: sane(length), work });
+    if (done === null) throw diskError("EIO", "read", path);
+    return done.value;
+  };
 }
 
 export function systemFiles(effects: DiskEffects, system: FileSystem, operation: Operation): SystemFiles {

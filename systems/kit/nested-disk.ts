@@ -15,6 +15,7 @@ export class NestedDisk {
     const outer = (path: string): string => (path === "/" ? directory : path.startsWith("/") ? directory + path : path);
     const change = (paths: readonly string[], work: () => Promise<void>): Promise<void> =>
       this.#fenced(paths.includes("/") ? refuseRoot : work);
+    const { readSync } = parent;
     this.disk = {
       open: (path, options) =>
         this.#fenced(() => parent.open(outer(path), options).then((file) => this.#adopt(file, path))),
@@ -24,6 +25,7 @@ export class NestedDisk {
       mkdir: (path) => this.#fenced(() => parent.mkdir(outer(path))),
       list: (path) => this.#fenced(() => parent.list(outer(path))),
       syncDir: (path) => this.#fenced(() => parent.syncDir(outer(path))),
+      ...(readSync === undefined ? {} : { readSync: (path, range) => readSync(outer(path), range) }),
       ...(parent.freeBytes === undefined ? {} : { freeBytes: parent.freeBytes }),
     };
   }

@@ -17,6 +17,8 @@ export type Context = {
   readonly directory: string;
   readonly settings: Settings;
   readonly checksum: Checksum;
+  /** Replaces the limits on the size of a value, a batch and the queue. */
+  readonly bytesMax?: number | undefined;
 };
 
 export const FORMAT_VERSION = 1;

@@ -4,7 +4,7 @@ import { crc32OfRange } from "../kit/checksum.ts";
 import { type Destination, writeCheckpoint } from "./checkpoint.ts";
 import { Background } from "./compaction/background.ts";
 import { familyOf } from "./family.ts";
-import { type Checksum, type LsmHost, publicError } from "./files.ts";
+import { type Checksum, type Context, type LsmHost, publicError } from "./files.ts";
 import { BatchEncoder } from "./log/batch.ts";
 import { Logs } from "./log/logs.ts";
 import { Writer } from "./log/writer.ts";
@@ -20,6 +20,14 @@ export type Platform = {
   readonly checksum?: Checksum;
   /** By default, a checkpoint goes to the same host. */
   readonly openDestination?: (directory: string) => Promise<Destination>;
+} & Pick<Context, "bytesMax">;
+
+/** A database, with what a system that is built on it needs beyond its interface. */
+export type LsmParts = {
+  readonly db: Lsm;
+  readonly tree: Tree;
+  /** Moves all earlier writes into tables, so that the next open needs no free space. */
+  flushMemtables(): Promise<void>;
 };
 
 /** Opens the database in a directory of the host's disk, or creates it. It takes no lock: open it only once. */
@@ -27,22 +35,31 @@ export async function openLsm(
   host: LsmHost,
   directory: string,
   options: LsmOptions = {},
-  { checksum = crc32OfRange, openDestination }: Platform = {},
+  platform: Platform = {},
 ): Promise<Lsm> {
-  const context = { host, directory: checkDirectory(directory), settings: settingsOf(options), checksum };
+  return (await openLsmParts(host, directory, options, platform)).db;
+}
+
+export async function openLsmParts(
+  host: LsmHost,
+  directory: string,
+  options: LsmOptions,
+  { checksum = crc32OfRange, openDestination, bytesMax }: Platform,
+): Promise<LsmParts> {
+  const context = { host, directory: checkDirectory(directory), settings: settingsOf(options), checksum, bytesMax };
   const onSameHost = async (path: string): Promise<Destination> => ({
     host,
     directory: checkDirectory(path),
     close: async () => {},
   });
-  return databaseOf(await recover(context).catch(rethrow), openDestination ?? onSameHost);
+  return partsOf(await recover(context).catch(rethrow), openDestination ?? onSameHost);
 }
 
-function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<Destination>): Lsm {
+function partsOf(tree: Tree, openDestination: (directory: string) => Promise<Destination>): LsmParts {
   const logs = new Logs(tree.context, tree.manifest.logNumber);
   const background = new Background(tree, logs);
   const writer = new Writer(tree, logs, background);
-  const encoder = new BatchEncoder(tree.families);
+  const encoder = new BatchEncoder(tree.families, tree.context.bytesMax);
   const families = tree.families.names.map((_, number) => familyOf(tree, writer, encoder, number));
   let closing: Promise<void> | null = null;
 
@@ -71,7 +88,7 @@ function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<
   };
 
   background.wake();
-  return {
+  const db: Lsm = {
     ...families[0]!,
     family: (name) => families[tree.families.numberOf(name)]!,
     familyNames: () => [...tree.families.names],
@@ -99,6 +116,7 @@ function databaseOf(tree: Tree, openDestination: (directory: string) => Promise<
     }),
     close: () => (closing ??= close()),
   };
+  return { db, tree, flushMemtables: () => afterFlush(async () => undefined) };
 }
 
 function checkDirectory(directory: string): string {

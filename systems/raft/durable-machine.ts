@@ -21,6 +21,8 @@ export type DurableMachine = Pick<StateMachine, "apply"> & {
    * It must take these changes before it first waits.
    */
   save(position: Uint8Array): Promise<void>;
+  /** False postpones the next `save`, which would block the log while it waits for free space. Default: true. */
+  hasRoom?(): boolean;
   /** The stored state, without later changes. Never called while a `save` or an `install` is pending. */
   openImage(): StoredImage;
   /** Begins to receive an image, next to the current state. The previous one has been installed or discarded. */

@@ -541,8 +541,13 @@ export class RaftNode {
     // The entry that was in flight may not be in this node's durable log yet.
     if (index > this.#core.durableIndex) return;
     // Waiting for free space would block the log, and take the space that it has left.
-    if (durable === null && !hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)) {
+    const fits =
+      durable === null
+        ? hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)
+        : durable.machine.hasRoom?.() !== false;
+    if (!fits) {
       this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
+      if (durable !== null) this.#resume();
       return;
     }
     this.#host.mark("raft.snapshot-taken");

@@ -46,6 +46,8 @@ export type Cluster = {
   readonly control: Control;
   /** Adds a host and boots it. */
   join(name: string): void;
+  /** Changes the options of a node from its next boot on. */
+  reconfigure(name: string, changes: Partial<RangeNodeOptions>): void;
   /** Runs a call on the client, or on a node, until it settles, and returns its result or its error. */
   ask<T>(call: (client: Client) => Promise<T>, node?: string): Promise<T>;
   /** Runs until the condition holds, and fails after 30 virtual seconds. */
@@ -71,10 +73,12 @@ export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => P
     const control = new Control({ seed: given.seed ?? "ranges", engine, clocks: { offsetUsMax: 50_000 } });
     const nodes = new Map<string, RangeNode>();
     const clients = new Map<string, Client>();
+    const changed = new Map<string, Partial<RangeNodeOptions>>();
+    const reconfigure: Cluster["reconfigure"] = (name, changes) => void changed.set(name, changes);
     const join = (name: string, isFirst = false): void => {
       const program = async (host: Host): Promise<void> => {
         nodes.delete(name);
-        nodes.set(name, await startRangeNode(host, options));
+        nodes.set(name, await startRangeNode(host, { ...options, ...changed.get(name) }));
         clients.set(name, clientOf(host, nodes.get(name)!.router));
       };
       control.addHost({ name, program });
@@ -106,7 +110,16 @@ export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => P
         .flatMap((node) => replicasOn(node).flatMap((view) => (view.isServing ? [{ ...view, node }] : [])))
         .sort((a, b) => (a.state!.descriptor.start < b.state!.descriptor.start ? -1 : 1));
     await until(() => serving().length >= 2 + (options.initialSplits?.length ?? 0));
-    await body({ control, join, ask, until, replicasOn, serving, problemOn: (name) => nodes.get(name)!.problem() });
+    await body({
+      control,
+      join,
+      reconfigure,
+      ask,
+      until,
+      replicasOn,
+      serving,
+      problemOn: (name) => nodes.get(name)!.problem(),
+    });
     expect(control.world.properties.uncaught).toEqual([]);
   });
 }

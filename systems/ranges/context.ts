@@ -4,6 +4,7 @@ import type { Channel, Host } from "../../sim/host.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { RaftOptions } from "../raft/options.ts";
 import type { Custody } from "./custody.ts";
+import type { Engine } from "./engine/engine.ts";
 import type { RangeLimits } from "./options.ts";
 import type { NodeStatus } from "./protocols.ts";
 import type { Room } from "./room.ts";
@@ -29,6 +30,8 @@ export type NodeContext = {
   readonly reads: Channel<RangeReadRecord>;
   readonly writes: Channel<RangeWriteRecord>;
   readonly states: Channel<RangeStateRecord>;
+  /** Set before the first replica starts. Null: all rows are in memory. */
+  engine: Engine | null;
   /** The answer to this node's last report. */
   nodes: readonly NodeStatus[];
 };

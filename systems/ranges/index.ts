@@ -7,7 +7,13 @@ export * from "./collections/index.ts";
 export type { Descriptor } from "./descriptor.ts";
 export { RangesError, type RangesErrorCode } from "./errors.ts";
 export { KEY_BYTES_MAX, PREFIXES, type Span, wholeKey } from "./keys.ts";
-export { RANGE_LIMITS, type RangeLimits, type RangeNodeOptions, type RouterOptions } from "./options.ts";
+export {
+  type EngineOptions,
+  RANGE_LIMITS,
+  type RangeLimits,
+  type RangeNodeOptions,
+  type RouterOptions,
+} from "./options.ts";
 export type { NodeStatus } from "./protocols.ts";
 export { openRouter } from "./router.ts";
 export type { AnyService, Router } from "./service.ts";

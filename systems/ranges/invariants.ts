@@ -37,6 +37,8 @@ function flawOfBounds({ descriptor: old }: Before, { descriptor, rows, next, chi
   if (descriptor !== old && revision <= old.revision) return "its descriptor has changed without a new revision";
   if ((end === null) !== (next === 0) || (child !== null && child.descriptor.start !== end))
     return "it does not end where its right neighbour starts";
+  // In an engine these two are costly to find, and only a step that moves the bounds can leave them outside.
+  if (rows.scanPending !== undefined && end === old.end) return null;
   const { first, last } = rows;
   return [first, last].every((key) => key === undefined || contains(descriptor, key))
     ? null

@@ -41,6 +41,7 @@ export class Leader {
     if (freeze !== null) holder.job("merge", () => this.#finishMerge());
     if (child !== null && this.#neighbourhood.isFounded(child.descriptor.id))
       holder.job("founded", () => holder.commit({ kind: "founded" }));
+    if (holder.context.engine !== null) holder.expireResults();
     this.members.tick();
     if (holder.office !== null) this.#reshaping.tick(holder.office.load);
     holder.office?.tick();

@@ -58,15 +58,15 @@ export class Leaseholder {
     if (this.#office !== null || this.#isClosing || !this.isCurrent) return;
     if (state.freeze !== null || this.raft.isTransferring) return;
     if (this.#sequence !== state.lease.sequence) this.job("lease", () => this.#acquire());
-    else if (context.clock.update(state.floor)) {
-      this.#office = new Office({
-        context,
-        state,
-        control: this.#control,
-        leasedNow: () => this.#leasedNow(),
-        propose: (write, timestamp) => this.#propose(write, timestamp),
-      });
-    }
+    else if (context.clock.update(state.floor)) this.#openOffice();
+  }
+
+  /** Results expire when the lease is extended. An idle range has no other reason for that, and would keep them. */
+  expireResults(): void {
+    const { clock, limits, room } = this.context;
+    const now = clock.now();
+    const isDue = this.state.results.oldestIssued < this.#terms(now).horizon - limits.resultUs;
+    if (isDue && this.#office !== null && room.allowsChores) this.job("extend", () => this.#extend(now));
   }
 
   /** Runs background work, unless work of that name is running. */
@@ -118,6 +118,22 @@ export class Leaseholder {
     this.#closeOffice();
     for (const resolve of this.#proposals.values()) resolve(null);
     this.#proposals.clear();
+  }
+
+  #openOffice(): void {
+    try {
+      this.#office = new Office({
+        context: this.context,
+        state: this.state,
+        control: this.#control,
+        leasedNow: () => this.#leasedNow(),
+        propose: (write, timestamp) => this.#propose(write, timestamp),
+      });
+    } catch (error) {
+      // A service may read rows when it opens. The node is about to exit.
+      if (this.context.engine?.hasFailed !== true) throw error;
+      this.#isEnded = true;
+    }
   }
 
   #closeOffice(): void {

@@ -49,12 +49,17 @@ export class RangeMachine implements StateMachine {
   }
 
   restore(chunks: readonly Uint8Array[]): void {
-    this.state = this.#context.codec.decode(concatenate(chunks));
-    this.#reportState(this.state);
+    this.replace(this.#context.codec.decode(concatenate(chunks)));
+  }
+
+  replace(state: RangeState): void {
+    this.state = state;
+    this.#reportState(state);
   }
 
   checksum(): number {
-    return crc32(this.#context.codec.encode(this.state!));
+    const state = this.state!;
+    return crc32(this.#context.codec.encode({ ...state, rows: state.rows.copy ?? state.rows }));
   }
 
   #write(state: RangeState, { lease, generation, timestamp }: Command, write: Write): Outcome {

@@ -2,6 +2,8 @@
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { readAddress } from "../kit/single-port.ts";
+import type { Checksum } from "../lsm/files.ts";
+import type { Tuning } from "../lsm/options.ts";
 import { checkRaftOptions, RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
 import type { AnyService } from "./service.ts";
 
@@ -36,9 +38,24 @@ export type RangeNodeOptions = RouterOptions & {
   readonly hasDirectPath?: boolean;
   /** Whether one founder of a new range campaigns after a heartbeat interval, not an election timeout. Default: false. */
   readonly hasEarlyElections?: boolean;
+  /** Keeps the rows on disk. A directory without an engine is migrated, and then needs this option. Default: in memory. */
+  readonly engine?: EngineOptions | undefined;
   readonly limits?: Partial<RangeLimits>;
   /** Overrides RANGE_RAFT_DEFAULTS. */
   readonly raft?: Partial<Omit<RaftOptions, "cluster" | "transport" | "hasRepair" | "firstElectionUs">>;
+};
+
+export type EngineOptions = {
+  /** Decoded rows in memory, for all ranges. Default: 32 MiB. */
+  readonly cacheBytes?: number;
+  /** Changed rows and log entries in memory, for all ranges. Beyond it, the largest ranges are saved. Default: 16 MiB. */
+  readonly unsavedBytes?: number;
+  /** Options of the LSM tree. */
+  readonly lsm?: Partial<Tuning>;
+  /** A faster implementation of CRC-32. */
+  readonly checksum?: Checksum;
+  /** For tests: also keeps all rows in memory, checks each read against them, and shows them to `inspect`. Default: false. */
+  readonly isChecked?: boolean;
 };
 
 export type RangeLimits = {
@@ -98,6 +115,13 @@ export const RANGE_RAFT_DEFAULTS: RaftOptions = {
   chunkBytes: 49_152,
 };
 
+/** What hundreds of idle groups keep of their logs has to be small. */
+const ENGINE_RAFT_DEFAULTS: Partial<RaftOptions> = {
+  snapshotKeepEntries: 128,
+  snapshotKeepBytes: 65_536,
+  segmentBytes: 262_144,
+};
+
 export const PORT_DEFAULT = 7_400;
 /** Names that a cluster can know, those of nodes that have left included. */
 export const NODES_MAX = 1_024;
@@ -136,8 +160,9 @@ export function limitsOf(options: Pick<RangeNodeOptions, "limits">): RangeLimits
 }
 
 /** Raft's options with their defaults. Throws RangeError for the first one that is invalid. */
-export function raftOptionsOf(options: Pick<RangeNodeOptions, "raft">): RaftOptions {
-  const raft: RaftOptions = { ...RANGE_RAFT_DEFAULTS, ...options.raft, transport: "connections", hasRepair: false };
+export function raftOptionsOf(options: Pick<RangeNodeOptions, "raft" | "engine">): RaftOptions {
+  const defaults = { ...RANGE_RAFT_DEFAULTS, ...(options.engine === undefined ? {} : ENGINE_RAFT_DEFAULTS) };
+  const raft: RaftOptions = { ...defaults, ...options.raft, transport: "connections", hasRepair: false };
   checkRaftOptions(raft);
   return raft;
 }

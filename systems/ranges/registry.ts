@@ -5,10 +5,11 @@
  * recorded before it says anything, and leaves a tombstone. A node that loses this file becomes another store.
  */
 import type { Host } from "../../sim/host.ts";
+import { CHECKSUM_BYTES } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { orExit, readFile, replaceFile } from "../kit/files.ts";
 import { makeFolders } from "../kit/folders.ts";
-import { seal, unseal, VersionError } from "../kit/sealed.ts";
+import { seal, unseal, VersionError, withVersion } from "../kit/sealed.ts";
 import { FLAG, listOf, type Shape, struct, UINT } from "../kit/shape.ts";
 import { DESCRIPTOR, type Descriptor, memberOf, NODE_NAME } from "./descriptor.ts";
 import { breakInvariant } from "./invariants.ts";
@@ -33,16 +34,20 @@ export const REGISTRY_PATH: string = `${FOLDER}/${NAME}`;
 /** The founders' first stores are numbered from 1. All others are drawn above this. */
 const DRAWN_STORE_MIN = 0x1_0000_0000;
 
-const CONTENT: Shape<Content> = versioned(
-  struct<Content>({
-    name: NODE_NAME,
-    store: UINT,
-    isFounding: FLAG,
-    holdings: listOf(struct<Holding>({ member: UINT, joined: DESCRIPTOR })),
-    tombstones: listOf(struct<Tombstone>({ range: UINT, member: UINT })),
-    peers: listOf(NODE_NAME),
-  }),
-);
+const CONTENT: Shape<Content> = struct<Content>({
+  name: NODE_NAME,
+  store: UINT,
+  isFounding: FLAG,
+  holdings: listOf(struct<Holding>({ member: UINT, joined: DESCRIPTOR })),
+  tombstones: listOf(struct<Tombstone>({ range: UINT, member: UINT })),
+  peers: listOf(NODE_NAME),
+});
+/** That of a store with an engine. A node without one would take all its replicas for damaged, so it must refuse. */
+const ENGINE_VERSION = 2;
+const IN_MEMORY: Shape<Content> = versioned(CONTENT);
+const WITH_ENGINE: Shape<Content> = withVersion(ENGINE_VERSION, CONTENT);
+
+type Kind = { readonly isSole?: boolean; readonly hasEngine?: boolean };
 
 export class Registry {
   readonly store: number;
@@ -56,12 +61,14 @@ export class Registry {
   peers: readonly string[];
   readonly #host: Host;
   readonly #name: string;
+  readonly #shape: Shape<Content>;
   #last: Promise<void> = Promise.resolve();
   /** A write that has not begun, and so will include every change until then. */
   #next: Promise<void> | null = null;
 
-  private constructor(host: Host, content: Content) {
+  private constructor(host: Host, content: Content, shape: Shape<Content>) {
     this.#host = host;
+    this.#shape = shape;
     this.#name = content.name;
     this.store = content.store;
     this.holdings = new Map(content.holdings.map((holding) => [holding.joined.id, holding]));
@@ -74,23 +81,33 @@ export class Registry {
    * `founder` is the node's place among the founders at the cluster's first boot, and otherwise 0. Rejects with
    * DiskError, and with RangeError for the disk of another node or version, or the damaged disk of a sole node.
    */
-  static async open(host: Host, name: string, founder: number, isSole: boolean = false): Promise<Registry> {
+  static async open(host: Host, name: string, founder: number, kind: Kind = {}): Promise<Registry> {
+    const { isSole = false, hasEngine = false } = kind;
     await makeFolders(host, FOLDER);
     const bytes = await readFile(host, `${FOLDER}/${NAME}`);
-    const content = bytes === null ? null : contentOf(host, bytes, isSole);
+    const content = bytes === null ? null : contentOf(host, bytes, kind);
     if (content !== null && content.name !== name)
       throw new RangeError(`The data belongs to the node ${content.name}; this one is named ${name}.`);
     const isEmpty = (await host.disk.list(FOLDER)).every((file) => file === `${NAME}.tmp`);
     if (isSole && content === null && !isEmpty) throw new RangeError(`${REGISTRY_PATH} is missing or damaged.`);
     const isFounding = isEmpty && founder !== 0;
-    const store = isFounding ? founder : DRAWN_STORE_MIN * host.random.between(1, 0xf_ffff) + host.random.uint32();
+    const store = isFounding ? founder : drawStore(host);
     const registry = new Registry(
       host,
       content ?? { name, store, isFounding, holdings: [], tombstones: [], peers: [] },
+      hasEngine ? WITH_ENGINE : IN_MEMORY,
     );
     // What was read may not be durable yet.
     await registry.save();
     return registry;
+  }
+
+  /** Replaces this registry by that of a new, empty store that knows the same peers. */
+  async beginAgain(): Promise<Registry> {
+    const content = { name: this.#name, store: drawStore(this.#host), peers: this.peers };
+    const next = new Registry(this.#host, { ...content, isFounding: false, holdings: [], tombstones: [] }, this.#shape);
+    await next.save();
+    return next;
   }
 
   /** Resolves once all changes so far are durable. A disk error ends the boot. */
@@ -122,7 +139,7 @@ export class Registry {
   #encode(): Uint8Array {
     const { store, isFounding, peers } = this;
     const tombstones = [...this.tombstones].map(([range, member]) => ({ range, member }));
-    return seal(CONTENT, {
+    return seal(this.#shape, {
       name: this.#name,
       store,
       isFounding,
@@ -133,9 +150,16 @@ export class Registry {
   }
 }
 
-function contentOf(host: Host, bytes: Uint8Array, isSole: boolean): Content | null {
+function drawStore({ random }: Host): number {
+  return DRAWN_STORE_MIN * random.between(1, 0xf_ffff) + random.uint32();
+}
+
+function contentOf(host: Host, bytes: Uint8Array, { isSole = false, hasEngine = false }: Kind): Content | null {
   try {
-    return unseal(CONTENT, bytes);
+    if (bytes[CHECKSUM_BYTES] !== ENGINE_VERSION) return unseal(IN_MEMORY, bytes);
+    const content = unseal(WITH_ENGINE, bytes);
+    if (!hasEngine) throw new RangeError(`${FOLDER} has its rows in an engine, so the node needs the option engine.`);
+    return content;
   } catch (error) {
     if (error instanceof VersionError) throw new RangeError(`${FOLDER}/${NAME} cannot be read: ${error.message}`);
     if (!(error instanceof DecodeError)) throw error;

@@ -6,6 +6,7 @@ import type { Message } from "../raft/message.ts";
 import { type RaftNode, startRaftNode } from "../raft/node.ts";
 import type { NodeContext } from "./context.ts";
 import { type Descriptor, memberOf } from "./descriptor.ts";
+import { StoredMachine } from "./engine/stored-machine.ts";
 import { Leader, type Neighbourhood } from "./leader.ts";
 import { RangeMachine } from "./machine.ts";
 import type { Holding } from "./registry.ts";
@@ -23,6 +24,7 @@ export class Replica {
   readonly #context: NodeContext;
   readonly #neighbourhood: Neighbourhood;
   readonly #machine: RangeMachine;
+  readonly #stored: StoredMachine | null;
   readonly #nested: NestedHost;
   /** Where messages came from: a replica that lags may not know its leader from the descriptor. */
   readonly #senders: Map<number, Address> = new Map();
@@ -39,6 +41,8 @@ export class Replica {
     this.#context = context;
     this.#neighbourhood = neighbourhood;
     this.#machine = new RangeMachine(context, (entry, outcome) => this.#leader?.holder.applied(entry, outcome));
+    const owner = { range: this.range, member, requestSave: () => this.#raft?.requestSnapshot() };
+    this.#stored = context.engine === null ? null : new StoredMachine(context, context.engine, this.#machine, owner);
     this.#nested = nestHost(context.host, { label: this.#label, directory: folder });
   }
 
@@ -84,10 +88,11 @@ export class Replica {
       isNew: files !== "existing",
       options: { ...options, ...early, cluster: this.range },
       directory: "/raft",
-      stateMachine: this.#machine,
+      stateMachine: this.#stored ?? this.#machine,
       onOpened,
       onRefused: (reason) => {
         this.#damage = reason;
+        this.#machine.state = null;
       },
       transport: (onMessage) => {
         this.#deliver = onMessage;
@@ -100,6 +105,7 @@ export class Replica {
   /** Takes effect at once, and resolves when the files are closed. */
   stop(): Promise<void> {
     this.#raft?.stop();
+    this.#stored?.close();
     this.#leader?.holder.end();
     this.#leader = null;
     return this.#nested.end();
@@ -156,7 +162,7 @@ export class Replica {
         underWay: underWayOf(state),
         bytes: rows.bytes,
         checksum: () => this.#machine.checksum(),
-        rows: () => rows.items.map(({ key, row }) => [key, row]),
+        rows: () => (rows.copy ?? rows).items.map(({ key, row }) => [key, row]),
       },
     };
   }

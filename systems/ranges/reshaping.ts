@@ -33,7 +33,7 @@ export class Reshaping {
     const isWindowOver = load.advance(host.clock.monotonicUs());
     if (descriptor.id === METADATA_RANGE || underWayOf(holder.state) !== null) return;
     if (rows.bytes > limits.splitBytes && rows.bytes !== this.#indivisibleBytes)
-      holder.job("reshape", () => this.#splitAt(this.#middleKey(), "ranges.split-by-size"));
+      holder.job("reshape", async () => this.#splitAt(this.#middleKey(), "ranges.split-by-size"));
     else if (load.isHot) {
       const key = load.splitKey((sampled) => this.boundaryOf(sampled));
       holder.job("reshape", () => this.#splitAt(key, "ranges.split-by-load"));

@@ -34,6 +34,10 @@ export class Results {
   get horizon(): Timestamp {
     return this.#horizon;
   }
+  /** Of the result that expires next; Infinity if there is none. */
+  get oldestIssued(): Timestamp {
+    return this.#byId.values().next().value?.issued ?? Infinity;
+  }
   get all(): readonly Result[] {
     return [...this.#byId.values()];
   }

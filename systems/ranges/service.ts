@@ -29,6 +29,8 @@ export type Service<Row, Request, Response, Command> = Protocol<Request, Respons
   apply(rows: Rows<Row>, command: Command, at: Applying): Response;
   /** Whether the request stores new data. On a disk that is nearly full it is told to try again. Default: false. */
   addsData?(request: Request): boolean;
+  /** Whether background work must find the row: see `scanPending`. It may depend only on the row. Default: false. */
+  isPending?(row: Row): boolean;
   /** For rows that must stay in one range: the first key of the group that `key` belongs to. Default: `key`. */
   boundaryOf?(key: Bytes): Bytes;
 };
@@ -101,13 +103,21 @@ export type Tenure<Row, Response, Command> = {
   ): Promise<Response>;
 };
 
+/** If the node's engine has failed, `get` and the scans throw RetryError, and the node exits. */
 export type ReadRows<Row> = {
   /** A number of the service for the whole range, at first 0. A split copies it, and a merge takes the larger one. */
   readonly threshold: number;
   get(key: Bytes): Row | undefined;
   /** Visits the range's rows within a span in order, until `visit` returns false. It must not add or delete rows. */
   scan(span: Span, visit: (key: Bytes, row: Row) => boolean | undefined, isBackward?: boolean): void;
+  /** As `scan`, but it may skip rows that are not pending, and then does not read them from the disk. */
+  scanPending?(span: Span, visit: (key: Bytes, row: Row) => boolean | undefined): void;
 };
+
+/** `rows.scanPending`, which a test double need not have. */
+export function scanPending<Row>(rows: ReadRows<Row>, span: Span, visit: Parameters<ReadRows<Row>["scan"]>[1]): void {
+  (rows.scanPending ?? rows.scan).call(rows, span, visit);
+}
 
 /** `put` throws RangeError for a key outside the range's bounds, which are those of the tenure that proposed. */
 export type Rows<Row> = ReadRows<Row> & {

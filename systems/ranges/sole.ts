@@ -4,7 +4,7 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { HybridClock, type Timestamp } from "../kit/hybrid-clock.ts";
-import type { RangeLimits } from "./options.ts";
+import { type EngineOptions, RANGE_RAFT_DEFAULTS, type RangeLimits } from "./options.ts";
 import type { AnyService } from "./service.ts";
 import { bootNode, type RangeNode } from "./start.ts";
 
@@ -13,7 +13,7 @@ const HOUR_US = 3_600 * SECOND_US;
 /** How long a request may take. With no other node to ask, there is no point in giving up after a pause. */
 export const SOLE_TIMEOUT_US: number = 24 * HOUR_US;
 
-/** One range commits in one round. Its size is limited only because a snapshot of it stops the node for a while. */
+/** One range commits in one round. Its size is limited only in memory, where a snapshot of it stops the node for a while. */
 const LIMITS: Partial<RangeLimits> = {
   replicas: 1,
   leaseUs: HOUR_US,
@@ -56,7 +56,7 @@ class SoleClock extends HybridClock {
  * Creates or recovers the node in the folder /ranges, and resolves once all its ranges serve. A restart moves its
  * timestamps at least half an hour past all earlier ones. Rejects with RangeError for damaged or foreign data.
  */
-export function startSoleNode(host: Host, services: readonly AnyService[]): Promise<RangeNode> {
+export function startSoleNode(host: Host, services: readonly AnyService[], engine?: EngineOptions): Promise<RangeNode> {
   const name = "embedded";
   const options = {
     name,
@@ -67,7 +67,8 @@ export function startSoleNode(host: Host, services: readonly AnyService[]): Prom
     offsetUsMax: 0,
     timeoutUs: SOLE_TIMEOUT_US,
     attemptUs: SECOND_US,
-    limits: LIMITS,
+    engine,
+    limits: engine === undefined ? LIMITS : { ...LIMITS, splitBytes: Number.MAX_SAFE_INTEGER },
     raft: {
       hasInstantElection: true,
       heartbeatUs: HOUR_US,
@@ -76,6 +77,7 @@ export function startSoleNode(host: Host, services: readonly AnyService[]): Prom
       snapshotThresholdEntries: Number.MAX_SAFE_INTEGER,
       snapshotKeepEntries: 0,
       hasGrowingSnapshotThreshold: true,
+      segmentBytes: RANGE_RAFT_DEFAULTS.segmentBytes,
     },
   };
   return bootNode(host, options, new SoleClock(host));

@@ -6,6 +6,18 @@ import type { Rows } from "./service.ts";
 /** `bytes` is the size of the key and the encoded row. */
 export type Item = { readonly key: Bytes; readonly row: unknown; readonly bytes: number };
 
+export type Visit = (item: Item) => boolean | undefined;
+
+/** The rows of a range, in memory or in an engine. */
+export type RowTable = Pick<SortedRows, "items" | "bytes" | "first" | "last" | "put" | "delete" | "scan" | "cut"> & {
+  get(key: Bytes): unknown;
+  append(right: RowTable): void;
+  /** Only rows in an engine have it. */
+  scanPending?(span: Span, visit: Visit): void;
+  /** The same rows in memory, which a monitor can read without an effect on the node. */
+  readonly copy?: SortedRows;
+};
+
 /** The number of items before the first for which `isBefore` is false. It must hold for a prefix of them. */
 export function countBefore<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let low = 0;
@@ -51,9 +63,13 @@ export class SortedRows {
   }
 
   get(key: Bytes): unknown {
+    return this.itemOf(key)?.row;
+  }
+
+  itemOf(key: Bytes): Item | undefined {
     const leaf = this.#leaves[this.#leafOf(key)];
     const item = leaf?.[placeOf(leaf, key)];
-    return item?.key === key ? item.row : undefined;
+    return item?.key === key ? item : undefined;
   }
 
   put(item: Item): void {
@@ -84,7 +100,7 @@ export class SortedRows {
     this.#bounds.splice(Math.max(0, at - 1), 1);
   }
 
-  scan({ start, end }: Span, visit: (item: Item) => boolean | undefined, isBackward: boolean): void {
+  scan({ start, end }: Span, visit: Visit, isBackward: boolean): void {
     const leaves = this.#leaves;
     const from = isBackward ? end : start;
     const first = from === null ? leaves.length - 1 : this.#leafOf(from);
@@ -109,7 +125,7 @@ export class SortedRows {
   }
 
   /** Adds rows whose keys are above all of these. */
-  append(right: SortedRows): void {
+  append(right: RowTable): void {
     this.#fill(this.items.concat(right.items));
   }
 
@@ -150,7 +166,7 @@ function placeOf(items: readonly Item[], key: Bytes): number {
   return low;
 }
 
-type Table = { readonly descriptor: Span; readonly rows: SortedRows; readonly thresholds: Map<number, number> };
+type Table = { readonly descriptor: Span; readonly rows: RowTable; readonly thresholds: Map<number, number> };
 type Owner = { readonly prefix: number; readonly row: { size(row: unknown): number } };
 
 export class ServiceRows implements Rows<unknown> {
@@ -178,6 +194,12 @@ export class ServiceRows implements Rows<unknown> {
 
   scan(span: Span, visit: (key: Bytes, row: unknown) => boolean | undefined, isBackward: boolean = false): void {
     this.#table.rows.scan(wholeSpan(this.#owner.prefix, span), ({ key, row }) => visit(key.slice(1), row), isBackward);
+  }
+
+  scanPending(span: Span, visit: (key: Bytes, row: unknown) => boolean | undefined): void {
+    const { rows } = this.#table;
+    if (rows.scanPending === undefined) this.scan(span, visit);
+    else rows.scanPending(wholeSpan(this.#owner.prefix, span), ({ key, row }) => visit(key.slice(1), row));
   }
 
   put(own: Bytes, row: unknown): void {

@@ -7,12 +7,14 @@ import type { NodeContext } from "./context.ts";
 import { Custody } from "./custody.ts";
 import { DATA_START } from "./descriptor.ts";
 import { dispatch, dispatchRequest, officeOf } from "./dispatch.ts";
+import { Engine } from "./engine/engine.ts";
+import { type EngineSettings, engineSettingsOf } from "./engine/options.ts";
 import { firstRanges } from "./first-ranges.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { metadataService } from "./metadata.ts";
 import { checkNodeName, limitsOf, type RangeLimits, type RangeNodeOptions, raftOptionsOf } from "./options.ts";
 import { CONTROL } from "./protocols.ts";
-import { Registry } from "./registry.ts";
+import { FOLDER, Registry } from "./registry.ts";
 import { Room } from "./room.ts";
 import { RangeRouter } from "./router.ts";
 import type { AnyService, Router } from "./service.ts";
@@ -35,7 +37,8 @@ export type RangeNode = {
 
 /**
  * Recovers the node from the folder /ranges of the host's disk, and serves until the boot ends. Rejects with RangeError
- * for invalid options or another node's data, and with NetError if the port is taken. A disk error ends the boot.
+ * for invalid options, another node's data or the damaged engine of a lone node, and with NetError if the port is taken.
+ * A disk error ends the boot.
  */
 export function startRangeNode(host: Host, options: RangeNodeOptions): Promise<RangeNode> {
   return bootNode(host, options, null);
@@ -59,6 +62,7 @@ export async function bootNode(
   }
   const limits = limitsOf(options);
   const raft = raftOptionsOf(options);
+  const engine = options.engine === undefined ? null : engineSettingsOf(host, options.engine);
   const services = servicesOf(options.services, limits);
   const router = new RangeRouter(host, options, soleClock);
   let isBooted = false;
@@ -82,10 +86,13 @@ export async function bootNode(
     reads: host.channel("ranges.read"),
     writes: host.channel("ranges.write"),
     states: host.channel("ranges.state"),
+    engine: null,
     nodes: [],
   };
   if (host.boot.incarnation > 1 && !isSole) await router.clock.outwaitEarlierBoots();
-  const registry = await orExit(host, () => Registry.open(host, name, isNew ? nodes.indexOf(name) + 1 : 0, isSole));
+  const founder = isNew ? nodes.indexOf(name) + 1 : 0;
+  let registry = await orExit(host, () => Registry.open(host, name, founder, { isSole, hasEngine: engine !== null }));
+  if (engine !== null) registry = await orExit(host, () => startEngine(context, engine, registry, nodes));
   for (const peer of [name, ...registry.peers]) router.learnNode(peer);
   const store = new Store(context, registry);
   await orExit(host, () => store.boot());
@@ -107,6 +114,26 @@ export async function bootNode(
   const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());
   host.observe("ranges.node", (): RangeNodeRecord => ({ host: host.name, store: registry.store, inspect }));
   return { name, router, inspect, problem: () => upkeep.problem };
+}
+
+/** Resolves with the node's registry. A damaged engine takes all replicas with it, so the node then becomes a new store. */
+async function startEngine(
+  context: NodeContext,
+  settings: EngineSettings,
+  registry: Registry,
+  contacts: readonly string[],
+): Promise<Registry> {
+  const { host, name } = context;
+  const opened = await Engine.open(host, `${FOLDER}/engine-${registry.store}`, settings);
+  if (opened instanceof Engine) {
+    context.engine = opened;
+    return registry;
+  }
+  if ([...contacts, ...registry.peers].every((node) => node === name))
+    throw new RangeError(`${opened.damage} No other node has a copy.`);
+  host.mark("ranges.engine-damaged");
+  host.log(`The node joins as a new store, and leaves the old folders: ${opened.damage}`);
+  return startEngine(context, settings, await registry.beginAgain(), contacts);
 }
 
 /** Until then a range may still move the clock past its old lease, which would expire the transactions in others. */

@@ -1,14 +1,16 @@
 /** The replicated state of a range, and its bytes in snapshots, splits and merges. Raft adds the checksum. */
 import type { LeaseRecord } from "../../checkers/ranges/record.ts";
+import type { Bytes } from "../kit/byte-string.ts";
+import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { BLOB, BYTES, decode, encode, listOf, nullable, type Shape, struct, UINT } from "../kit/shape.ts";
+import { BLOB, BYTES, listOf, nullable, type Shape, struct, UINT } from "../kit/shape.ts";
 import { sizeOfUint } from "../kit/sizes.ts";
 import { DESCRIPTOR, type Descriptor } from "./descriptor.ts";
 import { contains } from "./keys.ts";
 import { type Result, Results } from "./results.ts";
 import type { AnyService } from "./service.ts";
-import { type Item, SortedRows } from "./sorted-rows.ts";
+import { type Item, type RowTable, SortedRows } from "./sorted-rows.ts";
 import { versioned } from "./version.ts";
 
 export type Services = ReadonlyMap<number, AnyService>;
@@ -43,18 +45,19 @@ type Head = {
 
 export type RangeState = Head & {
   // Invariant: all keys are within the descriptor's bounds.
-  readonly rows: SortedRows;
+  readonly rows: RowTable;
   readonly results: Results;
   /** By the prefix of the service. */
   readonly thresholds: Map<number, number>;
 };
 
 type Threshold = { readonly prefix: number; readonly value: number };
-type Image = Head & {
+/** All of a state but its rows. */
+export type Front = Head & {
   readonly thresholds: readonly Threshold[];
   readonly horizon: Timestamp;
   readonly results: readonly Result[];
-  readonly rows: readonly Item[];
+  readonly rowCount: number;
 };
 
 /** The state of a range without rows, whose lease is free from `floor` on. */
@@ -98,45 +101,73 @@ function itemShape(services: Services): Shape<Item> {
   };
 }
 
+export const FRONT: Shape<Front> = versioned(
+  struct<Front>({
+    descriptor: DESCRIPTOR,
+    next: UINT,
+    nextMember: UINT,
+    index: UINT,
+    lease: struct<Lease>({ sequence: UINT, member: UINT, start: UINT, expiration: UINT }),
+    floor: UINT,
+    child: nullable(struct<Child>({ descriptor: DESCRIPTOR, state: BLOB })),
+    freeze: nullable(struct<Freeze>({ left: UINT, leftGeneration: UINT })),
+    change: nullable(struct<Change>({ add: UINT, remove: UINT })),
+    thresholds: listOf(struct<Threshold>({ prefix: UINT, value: UINT })),
+    horizon: UINT,
+    results: listOf(struct<Result>({ id: BYTES, key: BYTES, issued: UINT, response: BLOB })),
+    rowCount: UINT,
+  }),
+);
+
+export function frontOf(state: RangeState, rowCount: number): Front {
+  const { results } = state;
+  const thresholds = [...state.thresholds].map(([prefix, value]) => ({ prefix, value }));
+  return { ...state, thresholds, horizon: results.horizon, results: results.all, rowCount };
+}
+
+export function stateOf({ thresholds, horizon, results, rowCount: _, ...head }: Front, rows: RowTable): RangeState {
+  return {
+    ...head,
+    rows,
+    results: new Results(horizon, results),
+    thresholds: new Map(thresholds.map(({ prefix, value }) => [prefix, value])),
+  };
+}
+
+/** Throws DecodeError unless a row of the range can have this key after `before`. */
+export function checkNextKey(descriptor: Descriptor, before: Bytes | undefined, key: Bytes): void {
+  if (!contains(descriptor, key) || (before !== undefined && key <= before))
+    throw new DecodeError(0, `the rows of range ${descriptor.id} are out of order or outside its bounds.`);
+}
+
+/** A state's bytes are its front, and then its items. */
 export class StateCodec {
-  readonly #image: Shape<Image>;
+  readonly item: Shape<Item>;
 
   constructor(services: Services) {
-    const image = struct<Image>({
-      descriptor: DESCRIPTOR,
-      next: UINT,
-      nextMember: UINT,
-      index: UINT,
-      lease: struct<Lease>({ sequence: UINT, member: UINT, start: UINT, expiration: UINT }),
-      floor: UINT,
-      child: nullable(struct<Child>({ descriptor: DESCRIPTOR, state: BLOB })),
-      freeze: nullable(struct<Freeze>({ left: UINT, leftGeneration: UINT })),
-      change: nullable(struct<Change>({ add: UINT, remove: UINT })),
-      thresholds: listOf(struct<Threshold>({ prefix: UINT, value: UINT })),
-      horizon: UINT,
-      results: listOf(struct<Result>({ id: BYTES, key: BYTES, issued: UINT, response: BLOB })),
-      rows: listOf(itemShape(services)),
-    });
-    this.#image = versioned(image);
+    this.item = itemShape(services);
   }
 
   encode(state: RangeState): Uint8Array {
-    const { rows, results } = state;
-    const thresholds = [...state.thresholds].map(([prefix, value]) => ({ prefix, value }));
-    const image = { ...state, thresholds, horizon: results.horizon, results: results.all, rows: rows.items };
-    return encode(this.#image, image);
+    const { items } = state.rows;
+    const front = frontOf(state, items.length);
+    const writer = new ByteWriter(items.reduce((size, item) => size + this.item.size(item), FRONT.size(front)));
+    FRONT.write(writer, front);
+    for (const item of items) this.item.write(writer, item);
+    return writer.finish();
   }
 
   /** Throws DecodeError. */
   decode(bytes: Uint8Array): RangeState {
-    const { thresholds, horizon, results, rows, ...head } = decode(this.#image, bytes);
-    if (rows.some(({ key }, i) => !contains(head.descriptor, key) || (i > 0 && key <= rows[i - 1]!.key)))
-      throw new DecodeError(0, `the rows of range ${head.descriptor.id} are out of order or outside its bounds.`);
-    return {
-      ...head,
-      rows: new SortedRows(rows),
-      results: new Results(horizon, results),
-      thresholds: new Map(thresholds.map(({ prefix, value }) => [prefix, value])),
-    };
+    const reader = new ByteReader(bytes);
+    const front = FRONT.read(reader);
+    const items: Item[] = [];
+    while (items.length < front.rowCount) {
+      const item = this.item.read(reader);
+      checkNextKey(front.descriptor, items.at(-1)?.key, item.key);
+      items.push(item);
+    }
+    reader.end();
+    return stateOf(front, new SortedRows(items));
   }
 }

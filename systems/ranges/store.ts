@@ -4,10 +4,14 @@ import { orExit } from "../kit/files.ts";
 import { makeFolders, removeTree } from "../kit/folders.ts";
 import type { NodeContext } from "./context.ts";
 import { type Descriptor, memberOf } from "./descriptor.ts";
+import { removeOrphans, removeRange } from "./engine/layout.ts";
 import type { Neighbourhood } from "./leader.ts";
 import { FOLDER, type Holding, type Registry } from "./registry.ts";
 import { FIRST_TERM, Replica } from "./replica.ts";
 import type { Child } from "./state.ts";
+
+/** With an engine: the replicas that read their logs at a time. */
+const STARTING_MAX = 32;
 
 export class Store implements Neighbourhood {
   /** By range. A damaged replica stays here, without a Raft node, until its range has removed it. */
@@ -25,7 +29,7 @@ export class Store implements Neighbourhood {
 
   /** Removes what an interrupted creation or destruction has left, and starts the recorded replicas. */
   async boot(): Promise<void> {
-    const { host } = this.#context;
+    const { host, engine } = this.#context;
     const holdings = [...this.#registry.holdings.values()];
     const kept = new Set(holdings.map((holding) => this.#folderOf(holding)));
     for (const name of await host.disk.list(FOLDER)) {
@@ -33,7 +37,10 @@ export class Store implements Neighbourhood {
       host.mark("ranges.orphan-removed");
       await removeTree(host, `${FOLDER}/${name}`);
     }
-    await Promise.all(holdings.map((holding) => this.#restart(holding)));
+    if (engine !== null) await removeOrphans(engine, this.#registry.holdings);
+    const count = engine === null ? Math.max(1, holdings.length) : STARTING_MAX;
+    for (let at = 0; at < holdings.length; at += count)
+      await Promise.all(holdings.slice(at, at + count).map((holding) => this.#restart(holding)));
   }
 
   /** Creates this node's replica of a new range, unless the node has, or has had, one. */
@@ -114,6 +121,7 @@ export class Store implements Neighbourhood {
     await this.#registry.save();
     this.#report(fate, replica);
     await removeTree(this.#context.host, folder);
+    if (this.#context.engine !== null) await removeRange(this.#context.engine, range);
   }
 
   #report(kind: RangeReplicaRecord["kind"], { member, state, joined }: Replica): void {

@@ -65,6 +65,7 @@ export class Upkeep {
   #tick(): void {
     const { host, limits, isSole } = this.#context;
     host.timers.after(limits.tickUs, () => this.#tick());
+    this.#context.engine?.tick();
     if (!isSole) this.#unansweredUs += limits.tickUs;
     for (const replica of this.#store.replicas.values()) {
       replica.followRaft();

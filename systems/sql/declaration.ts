@@ -3,6 +3,6 @@ import type { Declaration } from "../declarations.ts";
 export const DECLARATION: Declaration = {
   name: "sql",
   entryPoints: { "seedbed/sql": ".", "seedbed/sql/node": "node" },
-  node: { imports: ["systems/ranges/node/defaults.ts"], hasGuest: true },
+  node: { imports: ["systems/ranges/node/defaults.ts", "systems/ranges/node/engine.ts"], hasGuest: true },
   scenarios: { imports: ["runtime/guests", "systems/sql/node/parser.ts"] },
 };

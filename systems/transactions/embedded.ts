@@ -1,6 +1,7 @@
 /** The transactional store inside one program, on a node that is its whole cluster. */
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
+import type { EngineOptions } from "../ranges/options.ts";
 import type { Router } from "../ranges/service.ts";
 import { SOLE_TIMEOUT_US, startSoleNode } from "../ranges/sole.ts";
 import { type TransactionClient, type TransactionClientOptions, listingClient } from "./client.ts";
@@ -18,15 +19,19 @@ const OPEN_US_MAX = 3_600_000_000;
 
 /**
  * Creates or recovers a store in the folder /ranges of the host's disk. It opens no port, and its timestamps are not
- * wall time. Rejects with RangeError for invalid options, and for damaged or foreign data.
+ * wall time. With `engine`, it keeps its rows on disk. Rejects with RangeError for invalid options, and for damaged or foreign data.
  */
-export async function startEmbeddedStore(host: Host, options: TransactionClientOptions = {}): Promise<EmbeddedStore> {
+export async function startEmbeddedStore(
+  host: Host,
+  options: TransactionClientOptions = {},
+  engine?: EngineOptions,
+): Promise<EmbeddedStore> {
   const open = new OpenTransactions();
   const oldestNeeded = (now: Timestamp): Timestamp => {
     let oldest = now;
     for (const { priority } of open.all()) if (priority > now - OPEN_US_MAX) oldest = Math.min(oldest, priority);
     return oldest;
   };
-  const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded)]);
+  const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded)], engine);
   return { router, db: listingClient(host, router, { ...CLIENT_LIMITS, ...options }, open) };
 }

@@ -113,6 +113,15 @@ export function versionAt(history: History | null, timestamp: Timestamp): Histor
   return version;
 }
 
+/** Whether the sweeper will have work with the row: it is more than one value. */
+export function isPending({ history, intent, record }: Row): boolean {
+  return intent !== null || record !== null || history?.older !== null || history.value === null;
+}
+
+export function bytesOfValues({ history, intent }: Row): number {
+  return (history?.bytes ?? 0) + (intent?.value?.length ?? 0);
+}
+
 /** Whether the history has a version that no read at or above `threshold` needs. */
 export function hasGarbage(history: History | null, threshold: Timestamp): boolean {
   const last = versionAt(history, threshold);

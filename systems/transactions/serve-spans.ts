@@ -1,14 +1,16 @@
 /** A leaseholder finds the intents of a large transaction, whose record has spans in place of keys. */
 import type { Bytes } from "../kit/byte-string.ts";
 import { intersection } from "../ranges/keys.ts";
-import type { Call } from "../ranges/service.ts";
+import { type Call, scanPending } from "../ranges/service.ts";
 import { demand, type Leaseholder } from "./leaseholder.ts";
 import type { RequestOf, Response } from "./protocol.ts";
+import { bytesOfValues } from "./rows.ts";
 import { serveResolve } from "./serve-writes.ts";
 
-/** One request looks at this many rows, or stops earlier with this many bytes of keys. */
+/** One request looks at this many rows, or stops earlier with this many bytes of keys or of values. */
 const ROWS_MAX = 16_384;
 const KEY_BYTES_MAX = 262_144;
+const VALUE_BYTES_MAX = 4_194_304;
 
 /** Every intent of a committed transaction was applied before its commit, so the read misses none. */
 export async function serveResolveSpan(
@@ -23,12 +25,14 @@ export async function serveResolveSpan(
   const keys: Bytes[] = [];
   let { end } = tenure.bounds;
   let bytes = 0;
+  let valueBytes = 0;
   let visited = 0;
   await tenure.read([span], null, (rows) =>
-    rows.scan(span, (key, { intent }) => {
-      const isFull = visited++ === ROWS_MAX || bytes >= KEY_BYTES_MAX;
+    scanPending(rows, span, (key, row) => {
+      const isFull = visited++ === ROWS_MAX || bytes >= KEY_BYTES_MAX || valueBytes >= VALUE_BYTES_MAX;
+      valueBytes += bytesOfValues(row);
       if (isFull) end = key;
-      else if (intent?.owner.id === txn) {
+      else if (row.intent?.owner.id === txn) {
         keys.push(key);
         bytes += key.length;
       }

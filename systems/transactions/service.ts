@@ -8,7 +8,7 @@ import { demand, demandAscending, type Leaseholder } from "./leaseholder.ts";
 import { LockTable } from "./lock-table.ts";
 import { type ServiceLimits, serviceLimitsOf } from "./options.ts";
 import { PROTOCOL, type Request, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
-import { ROW, type Row } from "./rows.ts";
+import { isPending, ROW, type Row } from "./rows.ts";
 import { releasing, serveKeep, serveLock, serveVerify } from "./serve-locks.ts";
 import { serveRead, serveRefresh } from "./serve-reads.ts";
 import { serveCommit, serveHeartbeat, servePush, serveRollback } from "./serve-records.ts";
@@ -28,11 +28,13 @@ export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: Ol
   /** A random name for the clock of each running node. Host names would not tell two processes apart. */
   const nodes = new WeakMap<HybridClock, number>();
   const tables = new WeakMap<HybridClock, LockTable>();
+  const caches = new WeakMap<HybridClock, Set<TimestampCache>>();
   const service: Service<Row, Request, Response, Command> = {
     ...PROTOCOL,
     row: ROW,
     command: COMMAND,
     apply: applyCommand,
+    isPending,
     addsData: ({ kind }) => kind === "one-phase" || kind === "intents",
     open: (tenure) => {
       const { clock, host } = tenure;
@@ -45,10 +47,16 @@ export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: Ol
       const holder = { tenure, limits, node, cache, locks, waitingRequests: 0 };
       const sweeper = new Sweeper(holder, oldestNeeded);
       const detector = new DeadlockDetector(holder);
+      const nodeCaches = caches.get(clock) ?? new Set();
+      caches.set(clock, nodeCaches.add(cache));
       return {
         handle: async (request, call) =>
           request.kind === "report" ? detector.serve(request) : serve(holder, sweeper, request, call),
-        tick: () => sweeper.tick(),
+        tick: () => {
+          cache.shareWith(nodeCaches);
+          return sweeper.tick();
+        },
+        close: () => void nodeCaches.delete(cache),
       };
     },
   };

@@ -5,16 +5,18 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
+import { scanPending } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
 import { writeChecked } from "./invariants.ts";
 import type { Leaseholder } from "./leaseholder.ts";
 import { type Blocker, type Footprint, type Owner, recordKeyOf } from "./protocol.ts";
 import { bestEffort, obstaclesOf, push } from "./recovery.ts";
-import { hasGarbage, type Row, type TransactionRecord } from "./rows.ts";
+import { bytesOfValues, hasGarbage, isPending, type Row, type TransactionRecord } from "./rows.ts";
 import { resolveIntents, resolveSpans } from "./scatter.ts";
 
-/** One step of a sweep looks at this many rows, or stops earlier with this many that need work. */
+/** One step of a sweep looks at this many rows or bytes, or stops earlier with this many rows that need work. */
 const ROWS_MAX = 4_096;
+const BYTES_MAX = 4_194_304;
 const FOUND_MAX = 256;
 const STEP_PAUSE_US = 2_000;
 /** Transactions whose intents are being resolved or recovered at a time. The next sweep finds the others. */
@@ -89,18 +91,21 @@ export class Sweeper {
     const found: Found = { garbage: [], removable: [], unfinished: [], intents: [] };
     const span = { start: this.#cursor ?? bounds.start, end: bounds.end };
     let visited = 0;
+    let bytes = 0;
     this.#cursor = null;
-    rows.scan(span, (key, row) => {
+    scanPending(rows, span, (key, row) => {
       const count = found.garbage.length + found.removable.length + found.unfinished.length + found.intents.length;
-      if (visited++ === ROWS_MAX || count >= FOUND_MAX) this.#cursor = key;
+      if (visited++ === ROWS_MAX || count >= FOUND_MAX || bytes >= BYTES_MAX) this.#cursor = key;
       else this.#examine(key, row, found, now, threshold);
+      bytes += bytesOfValues(row);
       return this.#cursor === null;
     });
     return found;
   }
 
-  #examine(key: Bytes, { history, intent, record }: Row, found: Found, now: Timestamp, threshold: Timestamp): void {
-    if (intent !== null || record !== null || history?.older !== null || history.value === null) this.#tidyIndex = null;
+  #examine(key: Bytes, row: Row, found: Found, now: Timestamp, threshold: Timestamp): void {
+    const { history, intent, record } = row;
+    if (isPending(row)) this.#tidyIndex = null;
     if (hasGarbage(history, threshold)) found.garbage.push(key);
     if (intent !== null && now >= intent.owner.expires)
       found.intents.push({ key, timestamp: intent.timestamp, owner: intent.owner });

@@ -14,6 +14,7 @@ type Read = { readonly span: Span; readonly timestamp: Timestamp; readonly txn: 
 
 /** Every write looks through all spans that are wider than one key. */
 const SPANS_MAX = 128;
+const NODE_ENTRIES_MAX = 131_072;
 
 export class TimestampCache {
   readonly #entriesMax: number;
@@ -26,6 +27,12 @@ export class TimestampCache {
   constructor(floor: Timestamp, entriesMax: number) {
     this.#floor = floor;
     this.#entriesMax = entriesMax;
+  }
+
+  /** Forgets entries if this cache has more than its share of those of a node. */
+  shareWith(caches: ReadonlySet<TimestampCache>): void {
+    const share = Math.max(this.#entriesMax, NODE_ENTRIES_MAX) / caches.size;
+    while (this.#points.size > share) this.#forgetOlderHalf(this.#points);
   }
 
   add(span: Span, timestamp: Timestamp, txn: Bytes): void {

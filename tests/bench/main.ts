@@ -23,6 +23,7 @@ import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
 import { benchSql } from "./sql.ts";
+import { benchSqlSize } from "./sql-size.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
 import { benchTry } from "./try.ts";
@@ -54,6 +55,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["gateway", benchGateway],
   ["mysql", benchMysql],
   ["sql", benchSql],
+  ["sql-size", benchSqlSize],
 ];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));

@@ -31,6 +31,8 @@ export type Server = {
 export type System = {
   /** Names the format of the data directory, and of the datagrams. */
   readonly name: string;
+  /** Of the data directory. Default: 1. */
+  readonly formatVersion?: number;
   /** Further TCP addresses that `start` listens on. If given, TCP is for its clients, and has no cluster key. */
   readonly listens?: readonly Address[];
   /** The system opens only the peer port, and addresses its peers by "host:port" itself. */
@@ -81,7 +83,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
   const running = runProgram(program, {
     directory,
     name,
-    format: { name: system.name, version: 1 },
+    format: { name: system.name, version: system.formatVersion ?? 1 },
     address: peer.host,
     resolve: (host) => host,
     ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },

@@ -45,11 +45,15 @@ export function valueEndOf(bytes: Uint8Array, at: number): number {
 
 export class BatchEncoder {
   readonly #families: Families;
+  readonly #valueBytesMax: number;
+  readonly #batchBytesMax: number;
   readonly #pool = new Slab(POOL_BYTES);
   #buffer = new Growing();
 
-  constructor(families: Families) {
+  constructor(families: Families, bytesMax?: number) {
     this.#families = families;
+    this.#valueBytesMax = bytesMax ?? VALUE_BYTES_MAX;
+    this.#batchBytesMax = bytesMax ?? BATCH_BYTES_MAX;
   }
 
   /** Checks and copies a batch. `sealFrame` completes its frame. */
@@ -61,7 +65,8 @@ export class BatchEncoder {
     try {
       for (const write of writes) {
         if (this.#append(write, defaultFamily) === DELETE_RANGE) rangeDeletes += 1;
-        if (buffer.length > BATCH_BYTES_MAX) throw invalid(`A batch may have at most ${BATCH_BYTES_MAX} bytes.`);
+        if (buffer.length > this.#batchBytesMax)
+          throw invalid(`A batch may have at most ${this.#batchBytesMax} bytes.`);
       }
       return { frame: this.#pool.copy(buffer.bytes, 0, buffer.length), changes: writes.length, rangeDeletes };
     } finally {
@@ -81,11 +86,11 @@ export class BatchEncoder {
     let kind: number;
     if (write.type === undefined) {
       kind = write.value === null ? DELETE : PUT;
-      if (write.value !== null) appendData(buffer, write.value, "value", VALUE_BYTES_MAX);
+      if (write.value !== null) appendData(buffer, write.value, "value", this.#valueBytesMax);
     } else if (write.type === "merge") {
       kind = MERGE;
       this.#families.checkMerges(family);
-      appendData(buffer, write.value, "merge operand", VALUE_BYTES_MAX);
+      appendData(buffer, write.value, "merge operand", this.#valueBytesMax);
     } else if (write.type === "delete-range") {
       kind = DELETE_RANGE;
       if (write.end === undefined) appendKey(buffer, family + 1, "");

@@ -51,8 +51,9 @@ export class Writer {
   }
 
   #admit({ frame, rangeDeletes }: Batch): void {
-    if (this.#queuedBytes + frame.length > QUEUE_BYTES_MAX || this.#queue.length >= QUEUE_BATCHES_MAX)
-      throw invalid(`At most ${QUEUE_BATCHES_MAX} batches or ${QUEUE_BYTES_MAX} bytes may wait. Await earlier writes.`);
+    const { bytesMax = QUEUE_BYTES_MAX } = this.#tree.context;
+    if (this.#queuedBytes + frame.length > bytesMax || this.#queue.length >= QUEUE_BATCHES_MAX)
+      throw invalid(`At most ${QUEUE_BATCHES_MAX} batches or ${bytesMax} bytes may wait. Await earlier writes.`);
     if (rangeDeletes > 0 && this.#tree.rangeDeletes + this.#queuedRangeDeletes + rangeDeletes > RANGE_DELETES_MAX)
       throw invalid(`At most ${RANGE_DELETES_MAX} range deletes may be pending. Release old snapshots.`);
     this.#queuedBytes += frame.length;

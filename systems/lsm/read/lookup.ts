@@ -6,6 +6,7 @@ import { publicError } from "../files.ts";
 import { CHANGE_HEADER, keyEndOf, valueEndOf } from "../log/batch.ts";
 import { type Memtable, NO_NODE } from "../memtable.ts";
 import { hashKey } from "../table/bloom.ts";
+import type { SyncFiles } from "../table/sync-files.ts";
 import type { Table } from "../table/table.ts";
 import type { Tree } from "../tree.ts";
 import { firstReaching } from "../version.ts";
@@ -77,6 +78,19 @@ export class Lookup {
     } finally {
       version.release();
     }
+  }
+
+  /** The whole search, with blocking reads. */
+  finishSync(files: SyncFiles): Uint8Array | undefined {
+    for (let table = this.advance(); table !== null; table = this.advance()) {
+      const index = table.index ?? files.loadIndex(table);
+      if (!index.mayContain(this.#hash)) continue;
+      const block = index.blockOf(this.#key);
+      const bytes = files.readBlocks(table, block, block + 1);
+      files.cache.add(index, block, bytes);
+      this.#searchBlock(bytes, 0, bytes.length);
+    }
+    return this.result();
   }
 
   result(): Uint8Array | undefined {

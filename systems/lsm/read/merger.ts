@@ -22,6 +22,16 @@ export class Merger {
     return new Merger(runs, isReverse);
   }
 
+  /** For sources that never wait. */
+  static openSync(sources: readonly Source[], isReverse: boolean): Merger {
+    const runs = sources.map((source) => new Run(source));
+    for (const run of runs) void run.source.fill(run);
+    return new Merger(
+      runs.filter(({ count }) => count > 0),
+      isReverse,
+    );
+  }
+
   /** The run whose current entry is next; null at the end. */
   get top(): Run | null {
     return this.#heap.length === 0 ? null : this.#heap[0]!;

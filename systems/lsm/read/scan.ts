@@ -2,12 +2,14 @@
 import type { Entry } from "../../storage/store.ts";
 import { Growing } from "../bytes.ts";
 import { MERGE, PUT } from "../entry.ts";
+import type { SyncFiles } from "../table/sync-files.ts";
+import type { TableFiles } from "../table/table-files.ts";
 import type { Tree } from "../tree.ts";
 import { overlapping } from "../version.ts";
 import type { View } from "../view.ts";
 import { MemtableSource } from "./memtable-source.ts";
 import { Merger } from "./merger.ts";
-import type { Run, Span, Wait } from "./run.ts";
+import type { Run, Source, Span, Wait } from "./run.ts";
 import { TableSource } from "./table-source.ts";
 
 /** One call returns no further entry after this many bytes. */
@@ -38,7 +40,7 @@ export class Scan {
 
   /** At most `count` entries; none only at the end. */
   async read(count: number): Promise<Entry[]> {
-    this.#merger ??= await this.#open();
+    this.#merger ??= await Merger.open(this.#sources(this.#tree.files), this.#span.isReverse);
     this.#results = [];
     this.#resultBytes = 0;
     for (let wait = this.#collect(this.#merger, count); wait !== null; wait = this.#collect(this.#merger, count))
@@ -46,14 +48,22 @@ export class Scan {
     return this.#results;
   }
 
-  #open(): Promise<Merger> {
+  /** As `read`, which must not be used on the same scan. */
+  readSync(files: SyncFiles, count: number): Entry[] {
+    this.#merger ??= Merger.openSync(this.#sources(files), this.#span.isReverse);
+    this.#results = [];
+    this.#resultBytes = 0;
+    void this.#collect(this.#merger, count);
+    return this.#results;
+  }
+
+  #sources(files: TableFiles | SyncFiles): Source[] {
     const span = this.#span;
     const { memtables, version } = this.#view;
-    const sources = [
+    return [
       ...memtables.map((memtable) => new MemtableSource(memtable, span)),
-      ...version.runs.map((run) => new TableSource(this.#tree.files, overlapping(run, span), span, false)),
+      ...version.runs.map((run) => new TableSource(files, overlapping(run, span), span, false)),
     ];
-    return Merger.open(sources, span.isReverse);
   }
 
   #collect(merger: Merger, count: number): Wait {

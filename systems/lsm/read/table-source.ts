@@ -1,6 +1,7 @@
 /** Reads tables that do not overlap, a block at a time, from one end of a span on. */
 import { Growing, NO_BYTES } from "../bytes.ts";
 import { BlockReader } from "../table/block.ts";
+import type { SyncFiles } from "../table/sync-files.ts";
 import type { Table, TableIndex } from "../table/table.ts";
 import type { TableFiles } from "../table/table-files.ts";
 import type { Run, Source, Span, Wait } from "./run.ts";
@@ -8,7 +9,7 @@ import type { Run, Source, Span, Wait } from "./run.ts";
 const READ_AHEAD_BYTES_MAX = 65_536;
 
 export class TableSource implements Source {
-  readonly #files: TableFiles;
+  readonly #files: TableFiles | SyncFiles;
   /** Those not yet finished. The current one is the last. */
   readonly #tables: Table[];
   readonly #span: Span;
@@ -27,8 +28,8 @@ export class TableSource implements Source {
   readonly #keys = new Growing();
   readonly #reader = new BlockReader();
 
-  /** `tables` ascend. With `readsAll`, reads are long from the start. */
-  constructor(files: TableFiles, tables: readonly Table[], span: Span, readsAll: boolean) {
+  /** `tables` ascend. With `readsAll`, reads are long from the start. With SyncFiles, `fill` never waits. */
+  constructor(files: TableFiles | SyncFiles, tables: readonly Table[], span: Span, readsAll: boolean) {
     this.#files = files;
     this.#tables = span.isReverse ? [...tables] : tables.toReversed();
     this.#span = span;
@@ -48,8 +49,9 @@ export class TableSource implements Source {
   #fillOrLoad(run: Run): Wait {
     for (let table = this.#tables.at(-1); table !== undefined; table = this.#tables.at(-1)) {
       if (this.#index === null) {
-        if (table.index === null) return this.#files.loadIndex(table).then((index) => this.#enter(index));
-        this.#enter(table.index);
+        const loaded = table.index ?? this.#files.loadIndex(table);
+        if (loaded instanceof Promise) return loaded.then((index) => this.#enter(index));
+        this.#enter(loaded);
       }
       const index = this.#index!;
       const block = this.#block;
@@ -58,7 +60,11 @@ export class TableSource implements Source {
         this.#index = null;
         continue;
       }
-      if (!this.#openBlock(index, block)) return this.#read(table, index, block);
+      if (!this.#openBlock(index, block)) {
+        const wait = this.#read(table, index, block);
+        if (wait !== null) return wait;
+        continue;
+      }
       this.#block += this.#span.isReverse ? -1 : 1;
       if (this.#decode(run)) return null;
     }
@@ -89,17 +95,22 @@ export class TableSource implements Source {
     return true;
   }
 
-  async #read(table: Table, index: TableIndex, block: number): Promise<void> {
+  #read(table: Table, index: TableIndex, block: number): Wait {
     let [first, end] = [block, block + 1];
     while (index.startOf(end) - index.startOf(first) < this.#readAheadBytes) {
       if (this.#span.isReverse ? first === 0 : end === index.blocks) break;
       if (this.#span.isReverse) first -= 1;
       else end += 1;
     }
-    this.#chunk = await this.#files.readBlocks(table, first, end);
-    [this.#chunkFirst, this.#chunkEnd] = [first, end];
-    if (this.#readAheadBytes === 0) this.#files.cache.add(index, block, this.#chunk);
-    this.#readAheadBytes = Math.min(READ_AHEAD_BYTES_MAX, 2 * Math.max(this.#readAheadBytes, this.#chunk.length));
+    const keep = (chunk: Uint8Array): void => {
+      [this.#chunk, this.#chunkFirst, this.#chunkEnd] = [chunk, first, end];
+      if (this.#readAheadBytes === 0) this.#files.cache.add(index, block, chunk);
+      this.#readAheadBytes = Math.min(READ_AHEAD_BYTES_MAX, 2 * Math.max(this.#readAheadBytes, chunk.length));
+    };
+    const chunk = this.#files.readBlocks(table, first, end);
+    if (chunk instanceof Promise) return chunk.then(keep);
+    keep(chunk);
+    return null;
   }
 
   /** False if all entries of the block are before the span. */

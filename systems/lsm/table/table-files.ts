@@ -52,11 +52,7 @@ export class TableFiles {
       const { file, index } = handle.opened ?? (await handle.opening);
       const offset = index.startOf(first);
       const bytes = await readExactly(file, offset, index.startOf(end) - offset);
-      for (let block = first, at = 0; block < end; at += index.lengthOf(block++)) {
-        if (this.#context.checksum(bytes, at, at + index.lengthOf(block), 0) !== index.checksumOf(block))
-          throw corruption(file.path, `the block at byte ${offset + at} fails its checksum`);
-      }
-      return bytes;
+      return verifiedBlocks(this.#context, file.path, index, first, bytes);
     } finally {
       this.#release(table, handle);
     }
@@ -120,7 +116,7 @@ export class TableFiles {
   }
 
   async #open(table: Table): Promise<Opened> {
-    const { host, directory, checksum } = this.#context;
+    const { host, directory } = this.#context;
     const { info } = table;
     const path = numberedPath(directory, info.number, "table");
     const file = await host.disk.open(path).catch((error: unknown) => {
@@ -128,10 +124,7 @@ export class TableFiles {
     });
     try {
       const bytes = await readExactly(file, info.indexStart, info.bytes - info.indexStart);
-      if (checksum(bytes, 0, bytes.length, 0) !== info.indexChecksum)
-        throw corruption(path, "its index fails its checksum");
-      checkVersion(path, bytes[0]!);
-      table.index = new TableIndex(bytes);
+      table.index = verifiedIndex(this.#context, path, table, bytes);
     } catch (error) {
       await closeQuietly(file);
       throw error;
@@ -139,4 +132,26 @@ export class TableFiles {
     this.indexBytes += table.index.memoryBytes;
     return (this.#handles.get(table)!.opened = { file, index: table.index });
   }
+}
+
+export function verifiedIndex({ checksum }: Context, path: string, { info }: Table, bytes: Uint8Array): TableIndex {
+  if (checksum(bytes, 0, bytes.length, 0) !== info.indexChecksum)
+    throw corruption(path, "its index fails its checksum");
+  checkVersion(path, bytes[0]!);
+  return new TableIndex(bytes);
+}
+
+/** `bytes` are whole blocks, from `first` on. */
+export function verifiedBlocks(
+  { checksum }: Context,
+  path: string,
+  index: TableIndex,
+  first: number,
+  bytes: Uint8Array,
+): Uint8Array {
+  for (let block = first, at = 0; at < bytes.length; at += index.lengthOf(block++)) {
+    if (checksum(bytes, at, at + index.lengthOf(block), 0) !== index.checksumOf(block))
+      throw corruption(path, `the block at byte ${index.startOf(block)} fails its checksum`);
+  }
+  return bytes;
 }

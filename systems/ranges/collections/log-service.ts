@@ -4,7 +4,7 @@ import type { Timestamp } from "../../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../errors.ts";
 import { intersection, type Span } from "../keys.ts";
 import { checkInteger } from "../options.ts";
-import type { Call, Handler, ReadRows, Service, Tenure } from "../service.ts";
+import { type Call, type Handler, type ReadRows, type Service, scanPending, type Tenure } from "../service.ts";
 import { expectKind, ORDINAL_MAX, ordinalOf, PAGE_BYTES, ROW_OVERHEAD_BYTES } from "./data.ts";
 import {
   ARCHIVE,
@@ -50,6 +50,7 @@ export function logService({
     addsData: ({ kind }) => kind === "append" || kind === "store",
     open: (tenure) => new LogHandler(tenure, { tailBytes, archiveUs }),
     apply: applyLogCommand,
+    isPending: ({ kind }) => kind === "tail",
     boundaryOf: (key) => (key.startsWith(stemOf(key) + TAIL) ? stemOf(key) + TAIL : key),
   };
 }
@@ -67,7 +68,7 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   constructor(tenure: LogTenure, options: Required<LogServiceOptions>) {
     this.#tenure = tenure;
     this.#options = options;
-    tenure.rows.scan(tenure.bounds, (key, row) => {
+    scanPending(tenure.rows, tenure.bounds, (key, row) => {
       if (row.kind === "tail") this.#tails.add(key);
       return true;
     });

@@ -3,7 +3,7 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import { RangesError } from "../errors.ts";
 import { spanOf } from "../keys.ts";
 import { checkInteger } from "../options.ts";
-import type { Call, Handler, Service, Tenure } from "../service.ts";
+import { type Call, type Handler, type Service, scanPending, type Tenure } from "../service.ts";
 import { ORDINAL_MAX } from "./data.ts";
 import {
   applyObjectCommand,
@@ -44,7 +44,12 @@ export function objectService({
     addsData: ({ kind }) => kind === "begin" || kind === "store" || kind === "commit",
     open: (tenure) => new ObjectHandler(tenure, { uploadUs, keepUs }),
     apply: applyObjectCommand,
+    isPending,
   };
+}
+
+function isPending(row: ObjectRow): boolean {
+  return row.kind === "head" && row.hidden.length > 0;
 }
 
 class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
@@ -56,8 +61,8 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
   constructor(tenure: ObjectTenure, options: Required<ObjectServiceOptions>) {
     this.#tenure = tenure;
     this.#options = options;
-    tenure.rows.scan(tenure.bounds, (key, row) => {
-      if (row.kind === "head" && row.hidden.length > 0) this.#heads.add(key);
+    scanPending(tenure.rows, tenure.bounds, (key, row) => {
+      if (isPending(row)) this.#heads.add(key);
       return true;
     });
   }

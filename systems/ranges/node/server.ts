@@ -1,6 +1,7 @@
 /** `seedbed serve ranges`: a node with the three collections and transactions, and its administration over HTTP. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { never } from "../../kit/nested-life.ts";
 import { HttpError, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
 import { transactionService } from "../../transactions/index.ts";
@@ -10,11 +11,13 @@ import {
   adminOf,
   type Descriptor,
   type RangeLimits,
+  type RangeNode,
   RangesError,
   type Router,
   startRangeNode,
 } from "../index.ts";
 import { REGISTRY_PATH } from "../registry.ts";
+import { SERVED_ENGINE } from "./engine.ts";
 
 export type RangesServerOptions = {
   readonly cluster: string;
@@ -37,6 +40,7 @@ export function hasNodeData(directory: string): boolean {
 export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: RangesServerOptions): System {
   return {
     name: "ranges",
+    formatVersion: 2,
     hasOwnPort: true,
     needsRoom: true,
     offsetUsMax,
@@ -49,7 +53,12 @@ export function rangesSystem({ cluster, contacts, isNew, offsetUsMax, limits }: 
         hasBackOff: true,
         cluster,
         limits,
+        engine: SERVED_ENGINE,
         services: [...collectionServices(), transactionService()],
+      }).catch((error: unknown) => {
+        if (!(error instanceof RangeError)) throw error;
+        host.exit(error.message);
+        return never<RangeNode>();
       });
       const send: Router["send"] = (protocol, key, request) =>
         node.router.send(protocol, key, request, { timeoutUs: ADMIN_US });

@@ -7,6 +7,7 @@ import type { NodeDefaults } from "../../kit/node/flags.ts";
 import { runServer, type ServerOptions } from "../../kit/node/server.ts";
 import { RANGE_LIMITS } from "../options.ts";
 import { OFFSET_US_MAX } from "./defaults.ts";
+import { limitHeapGrowth } from "./engine.ts";
 import { hasNodeData, rangesSystem } from "./server.ts";
 
 type RangesArguments = NodeArguments & { readonly join: readonly string[]; readonly init: boolean } & Readonly<
@@ -29,6 +30,7 @@ export async function start(args: RangesArguments, defaults: NodeDefaults): Prom
   };
   const offsetUsMax = microsecondsOf("--max-offset", args.maxOffset) ?? OFFSET_US_MAX;
   const isNew = isFounder(args.init, contacts, options);
+  limitHeapGrowth();
   await runServer(rangesSystem({ cluster: options.cluster, contacts, isNew, offsetUsMax, limits }), options);
   return 0;
 }

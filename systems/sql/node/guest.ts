@@ -32,6 +32,7 @@ const { values } = parseArgs({
   options: {
     listen: { type: "string", default: "127.0.0.1:5432" },
     "data-dir": { type: "string", default: "sqldata" },
+    engine: { type: "string" },
     join: { type: "string" },
     "cluster-name": { type: "string", default: CLUSTER },
     "max-offset-us": { type: "string", default: String(OFFSET_US_MAX) },
@@ -43,7 +44,7 @@ const listen = readAddress(values.listen);
 if (listen === null) throw new RangeError(`--listen: expected host:port, found ${values.listen}.`);
 const store =
   values.join === undefined
-    ? { directory: values["data-dir"] }
+    ? { directory: values["data-dir"], engine: values.engine === undefined ? undefined : JSON.parse(values.engine) }
     : { nodes: values.join.split(","), cluster: values["cluster-name"], offsetUsMax: Number(values["max-offset-us"]) };
 const settings = values.set.map((text) => [text.split("=")[0]!, text.slice(text.indexOf("=") + 1)] as const);
 const password = process.env[PASSWORD_VARIABLE] ?? null;

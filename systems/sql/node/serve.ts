@@ -11,18 +11,20 @@ import {
 import type { Address, Host, Net } from "../../../sim/host.ts";
 import { diskProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
-import { adminOf, openRouter, RangesError } from "../../ranges/index.ts";
+import { adminOf, type EngineOptions, openRouter, RangesError } from "../../ranges/index.ts";
 import { startEmbeddedStore, type TransactionClient, transactionClient } from "../../transactions/index.ts";
 import { type SqlEngineOptions, sqlEngine } from "../session/engine.ts";
 import { serveSql } from "../wire/server.ts";
 import { loadParser } from "./parser.ts";
 import { scramAuthenticator } from "./scram.ts";
 
+/** Without `engine`, all rows are in memory. */
+type OwnStore = { readonly directory: string; readonly engine?: EngineOptions | undefined };
 type Cluster = { readonly nodes: readonly string[]; readonly cluster: string; readonly offsetUsMax: number };
 
 export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
   readonly listen: Address;
-  readonly store: { readonly directory: string } | Cluster;
+  readonly store: OwnStore | Cluster;
   /** Null accepts every client. */
   readonly password: string | null;
   /** Statements to run before the first client is accepted. */
@@ -41,7 +43,6 @@ type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog" | "clusterKey"
 };
 
 export const PASSWORD_VARIABLE = "SEEDBED_SQL_PASSWORD";
-const FORMAT = { name: "sql", version: 1 };
 const JOIN_PAUSE_US = 200_000;
 /** For running commits: below the 10 s after which Docker kills a container, and less on a full disk. */
 const DRAIN_US = 8_000_000;
@@ -60,7 +61,7 @@ export async function runFrontEnd(
   const parse = await loadParser();
   const authenticator = password === null ? undefined : scramAuthenticator(password);
   const program = async (host: Host): Promise<void> => {
-    const db = await ("directory" in store ? openStore(host, store.directory) : joinCluster(host, store));
+    const db = await ("directory" in store ? openStore(host, store) : joinCluster(host, store));
     if (db === null) return;
     if (hasUpkeep && "directory" in store) startUpkeep(await running, store.directory, () => diskProblemOf(host));
     const channel: Host["channel"] = (kind) => ({ ...host.channel(kind), hasSubscribers: observed.includes(kind) });
@@ -91,16 +92,16 @@ export async function runFrontEnd(
       ? runProgram(program, {
           ...(bindsLate ? { ...hooks, address: listen.host } : common),
           directory: store.directory,
-          format: FORMAT,
+          format: { name: "sql", version: store.engine === undefined ? 1 : 2 },
           hasFreeBytes: hasUpkeep,
         })
       : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
   await running;
 }
 
-async function openStore(host: Host, directory: string): Promise<TransactionClient | null> {
+async function openStore(host: Host, { directory, engine }: OwnStore): Promise<TransactionClient | null> {
   try {
-    return (await startEmbeddedStore(host, { encoding: "latin1" })).db;
+    return (await startEmbeddedStore(host, { encoding: "latin1" }, engine)).db;
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     host.exit(`In ${join(directory, "data")}, ${error.message} Restore the whole directory from a backup.`);

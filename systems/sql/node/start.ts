@@ -8,6 +8,7 @@ import { type ClusterKeyArguments, readClusterKey } from "../../kit/node/cluster
 import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { addressText } from "../../kit/single-port.ts";
 import { OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
+import { limitHeapGrowth, SERVED_ENGINE } from "../../ranges/node/engine.ts";
 import { SQL_LIMITS } from "../limits.ts";
 import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
 import { bindTls } from "./tls.ts";
@@ -25,6 +26,7 @@ export async function start(args: SqlArguments & DataLossArguments & TlsArgument
   if ("directory" in options.store) requireData(options.store.directory, args);
   else if (args.acceptDataLoss === true)
     throw new UsageError("With --join the cluster keeps the data, so omit --accept-data-loss.");
+  if ("directory" in options.store) limitHeapGrowth();
   const port = tls && (await bindTls(options.listen, tls, options.limits?.connectionsMax ?? CONNECTIONS_MAX));
   await runFrontEnd(options, { hasUpkeep: true, clusterKey, listenTls: port?.listen }).catch((error: unknown) => {
     port?.close();
@@ -63,7 +65,7 @@ function storeOf({ join, dataDir, clusterName, clusterKeyFile, maxOffset }: SqlA
     if (clusterKeyFile !== undefined) throw new UsageError("--cluster-key-file needs --join.");
     if (clusterName !== undefined || maxOffset !== undefined)
       throw new UsageError(`--${maxOffset === undefined ? "cluster-name" : "max-offset"} needs --join.`);
-    return { directory: dataDir ?? "sql-data" };
+    return { directory: dataDir ?? "sql-data", engine: SERVED_ENGINE };
   }
   if (dataDir !== undefined) throw new UsageError("With --join the cluster keeps the data, so omit --data-dir.");
   const nodes = destinationsOf("--join", join).map(addressText);

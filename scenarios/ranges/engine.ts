@@ -1,0 +1,25 @@
+/** The settings for the range store's engine. It is tiny, so that saves, flushes, compactions and misses are common. */
+import type { EngineOptions } from "../../systems/ranges/options.ts";
+
+export const ENGINE_SETTINGS = {
+  hasEngine: {
+    kind: "boolean",
+    truePerMillion: 750_000,
+    inOlderRepros: false,
+    about: "rows are kept in the LSM engine, as in the servers",
+  },
+  memtableBytes: { kind: "choice", of: [1_024, 4_096], about: "size at which the engine flushes a memtable" },
+  unsavedBytes: { kind: "choice", of: [8_192, 65_536], about: "memory for changes, beyond which a node saves ranges" },
+  rowCacheBytes: { kind: "choice", of: [0, 2_048], about: "memory for rows that were read from the engine" },
+} as const;
+
+type Settings = { readonly hasEngine: boolean } & Readonly<
+  Record<"memtableBytes" | "unsavedBytes" | "rowCacheBytes", number>
+>;
+
+export function engineOptions(settings: Settings): EngineOptions | undefined {
+  if (!settings.hasEngine) return undefined;
+  const { memtableBytes, unsavedBytes, rowCacheBytes: cacheBytes } = settings;
+  const tables = { blockBytes: 256, tableBytes: 2 * memtableBytes, level0Tables: 3, level1Bytes: 2 * memtableBytes };
+  return { cacheBytes, unsavedBytes, lsm: { ...tables, memtableBytes, cacheBytes }, isChecked: true };
+}

@@ -1,0 +1,104 @@
+/**
+ * What the engine holds. A range's rows are on one of two sides, and a snapshot is received on the other.
+ *
+ *     "h", range (4)                       the head: all of the replica's state but its rows, with Raft's position
+ *     "r", range (4), side (1), whole key  a row
+ *     "p", range (4), side (1), whole key  empty; the row is pending (`Service.isPending`)
+ */
+import { arrayOfBytes, type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
+import { getU32 } from "../../kit/bytes.ts";
+import { BLOB, decode, encode, type Shape, struct, UINT } from "../../kit/shape.ts";
+import type { LsmWrite, Snapshot } from "../../lsm/types.ts";
+import type { Holding } from "../registry.ts";
+import { versioned } from "../version.ts";
+import type { Engine } from "./engine.ts";
+
+export const ROWS = "r";
+export const PENDING = "p";
+const HEADS = "h";
+/** Of a key before its whole key. */
+export const SPACE_BYTES = 6;
+export const NO_VALUE: Uint8Array = new Uint8Array(0);
+
+/** `front` is encoded as in a snapshot, and `bytes` is the size of the rows. */
+export type StoredHead = {
+  readonly member: number;
+  readonly side: number;
+  readonly bytes: number;
+  readonly position: Uint8Array;
+  readonly front: Uint8Array;
+};
+
+export type Space = { readonly range: number; readonly side: number };
+
+const HEAD: Shape<StoredHead> = versioned(
+  struct<StoredHead>({ member: UINT, side: UINT, bytes: UINT, position: BLOB, front: BLOB }),
+);
+
+function nameOf(range: number): Bytes {
+  return String.fromCharCode(range >>> 24, (range >>> 16) & 255, (range >>> 8) & 255, range & 255);
+}
+
+/** What the keys of a space begin with. Those of the next side follow them. */
+export function prefixOf(kind: typeof ROWS | typeof PENDING, { range, side }: Space): Bytes {
+  return kind + nameOf(range) + String.fromCharCode(side);
+}
+
+export function endOf(kind: typeof ROWS | typeof PENDING, { range, side }: Space): Bytes {
+  return prefixOf(kind, { range, side: side + 1 });
+}
+
+export function readHead(engine: Engine, range: number, snapshot?: Snapshot): StoredHead | null {
+  const bytes = engine.get(HEADS + nameOf(range), snapshot);
+  return bytes === undefined ? null : decode(HEAD, bytes);
+}
+
+export function headWrite(range: number, head: StoredHead | null): LsmWrite {
+  return { key: arrayOfBytes(HEADS + nameOf(range)), value: head === null ? null : encode(HEAD, head) };
+}
+
+/** None for an empty space, since every range delete slows reads for a while. */
+export function spaceDeletes(engine: Engine, space: Space): LsmWrite[] {
+  return ([ROWS, PENDING] as const).flatMap((kind): LsmWrite[] => {
+    const [start, end] = [prefixOf(kind, space), endOf(kind, space)];
+    if (engine.scan({ start, end })() === undefined) return [];
+    return [{ type: "delete-range", key: arrayOfBytes(start), end: arrayOfBytes(end) }];
+  });
+}
+
+/** Removes all of a replica that has stopped, after the writes that it has begun. */
+export function removeRange(engine: Engine, range: number): Promise<void> {
+  return engine.guard(async () => {
+    await engine.write([headWrite(range, null)], { sync: true });
+    await engine.write(
+      [0, 1].flatMap((side) => spaceDeletes(engine, { range, side })),
+      { sync: false },
+    );
+  });
+}
+
+/** Removes what an interrupted creation, snapshot or destruction has left. */
+export function removeOrphans(engine: Engine, holdings: ReadonlyMap<number, Holding>): Promise<void> {
+  return engine.guard(async () => {
+    const sides = new Map<number, number>();
+    const orphans: LsmWrite[] = [];
+    const next = engine.scan({ start: HEADS, end: `${HEADS}\xff\xff\xff\xff\0` });
+    for (let entry = next(); entry !== undefined; entry = next()) {
+      const [range, { member, side }] = [getU32(entry[0], 1), decode(HEAD, entry[1])];
+      if (holdings.get(range)?.member === member) sides.set(range, side);
+      else orphans.push(headWrite(range, null));
+    }
+    if (orphans.length > 0) await engine.write(orphans, { sync: true });
+    for (let start: Bytes = ROWS; ; ) {
+      const [key] = engine.scan({ start, end: `${ROWS}\xff\xff\xff\xff\xff` })() ?? [];
+      if (key === undefined) return;
+      const space = { range: getU32(key, 1), side: key[SPACE_BYTES - 1]! };
+      if (sides.get(space.range) !== space.side) await engine.write(spaceDeletes(engine, space), { sync: false });
+      start = endOf(ROWS, space);
+    }
+  });
+}
+
+export function wholeKeyOf(stored: Uint8Array): Bytes {
+  return bytesOfArray(stored.subarray(SPACE_BYTES));
+}

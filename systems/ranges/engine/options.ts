@@ -1,0 +1,34 @@
+/** The settings of a node's engine, with their defaults. */
+import type { Host } from "../../../sim/host.ts";
+import { crc32OfRange } from "../../kit/checksum.ts";
+import { settingsOf } from "../../lsm/options.ts";
+import { StorageError } from "../../storage/store.ts";
+import { checkInteger, type EngineOptions } from "../options.ts";
+
+export type EngineSettings = Required<EngineOptions>;
+
+const MIB = 1_048_576;
+const DEFAULTS: EngineSettings = {
+  cacheBytes: 32 * MIB,
+  unsavedBytes: 16 * MIB,
+  lsm: { cacheBytes: 16 * MIB, blockBytes: 4_096 },
+  checksum: crc32OfRange,
+  isChecked: false,
+};
+
+/** Throws RangeError for the first option that is invalid. */
+export function engineSettingsOf({ disk }: Pick<Host, "disk">, options: EngineOptions): EngineSettings {
+  if (typeof options !== "object" || options === null) throw new RangeError("The option engine must be an object.");
+  const unknown = Object.keys(options).find((name) => !Object.hasOwn(DEFAULTS, name));
+  if (unknown !== undefined) throw new RangeError(`The engine has no option ${unknown}.`);
+  if (disk.readSync === undefined) throw new RangeError("The option engine needs a disk with readSync.");
+  const settings = { ...DEFAULTS, ...options, lsm: { ...DEFAULTS.lsm, ...options.lsm } };
+  checkInteger("cacheBytes", settings.cacheBytes, 0);
+  checkInteger("unsavedBytes", settings.unsavedBytes, 1);
+  try {
+    settingsOf(settings.lsm);
+  } catch (error) {
+    throw error instanceof StorageError ? new RangeError(`In engine.lsm: ${error.message}`) : error;
+  }
+  return settings;
+}
