@@ -16,6 +16,10 @@ const OPTIONS = { argv: ["--listen", `0.0.0.0:${PORT}`], channels: ["sql.interna
 export const sqlUpgrade: Scenario = scenario({
   ...sqlServed,
   ...listed("sql-upgrade"),
+  settings: {
+    ...sqlServed.settings,
+    hasRenames: { kind: "boolean", truePerMillion: 0, about: "renames and enumerations; 27e29984 refuses them" },
+  },
   upgrade: { from: () => guest(oldServer(OLD_BUILD, "sql"), OPTIONS) },
   client: (host, given) => {
     const context = given as SqlContext; // it has the settings of sql-served
