@@ -37,6 +37,8 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
     }
     for (const field of FIELDS) {
       if (first[field] === record[field]) continue;
+      // A member whose store is on disk reports no hash, and one with a slow engine no size either.
+      if ((field === "hash" || field === "size") && (first[field] === null || record[field] === null)) continue;
       const message = `${host} has ${field} ${record[field]} after entry ${index}, but ${first.host} had ${first[field]}.`;
       this.violations.push({ message, host, evidence: { index } });
       return;

@@ -63,12 +63,13 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     settings: { ...ETCD_SETTINGS, ...variant.settings },
     node: (name, context) =>
       variant.node?.(name, context) ??
-      etcdServer({
-        members: membersOf(context),
-        settings: serverSettings(context.settings),
-        founders: variant.founders ?? context.nodes.length,
-        engine: (host) => engineOf(host, context.settings),
-      }),
+      ((host) =>
+        etcdServer({
+          members: membersOf(context),
+          settings: serverSettings(context.settings, host),
+          founders: variant.founders ?? context.nodes.length,
+          engine: (host) => engineOf(host, context.settings),
+        })(host)),
     client: (host, context) => {
       const onInvoke = variant.operate?.(host, context);
       const own = variant.client?.(host, new ObservedClient(host, clientOptions(context)));

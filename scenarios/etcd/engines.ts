@@ -5,21 +5,23 @@ import { MemoryEngine, pausing } from "../../systems/etcd/memory-engine.ts";
 import { instantQueue, type WorkQueue, waitingQueue } from "../../systems/etcd/work-queue.ts";
 import { openBlink } from "../../systems/blink/database.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
+import type { LsmOptions } from "../../systems/lsm/options.ts";
 import type { Store } from "../../systems/storage/store.ts";
 import type { EtcdContext } from "./settings.ts";
 
 const DIRECTORY = "/engine";
 
 /** The limits are small enough for a run to reach tables, compactions, splits and cleaning. */
+export const SMALL_LSM: LsmOptions = {
+  memtableBytes: 4_096,
+  blockBytes: 512,
+  tableBytes: 4_096,
+  level1Bytes: 16_384,
+  cacheBytes: 16_384,
+};
+
 const STORES: { readonly [name in "lsm" | "blink"]: (host: Host) => Promise<Store> } = {
-  lsm: (host) =>
-    openLsm(host, DIRECTORY, {
-      memtableBytes: 4_096,
-      blockBytes: 512,
-      tableBytes: 4_096,
-      level1Bytes: 16_384,
-      cacheBytes: 16_384,
-    }),
+  lsm: (host) => openLsm(host, DIRECTORY, SMALL_LSM),
   blink: (host) =>
     openBlink(host, DIRECTORY, { pageBytes: 512, segmentBytes: 16_384, bufferBytes: 2_048, cacheBytes: 16_384 }),
 };

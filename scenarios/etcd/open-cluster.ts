@@ -5,8 +5,9 @@
 import type { Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { peerUrlOf } from "../../systems/etcd/cluster.ts";
-import { eraseMember, MemberError, verifyDisk } from "../../systems/etcd/open/identity.ts";
+import { eraseMember, MemberError } from "../../systems/etcd/open/identity.ts";
 import { startMember } from "../../systems/etcd/open/member.ts";
+import { verifyDisk } from "../../systems/etcd/open/offline-backup.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { etcdScenario } from "./base.ts";
 import { OTHER_PEER_PORTS, VOTERS } from "./cluster-operator.ts";
@@ -29,7 +30,7 @@ export const kvOpenCluster: Scenario = etcdScenario({
     transport: { kind: "choice", of: ["connections"], about: "members share one port for Raft and for calls" },
     hasForwarding: { kind: "choice", of: [true], about: "followers forward writes to the leader" },
     hasRepair: { kind: "choice", of: [false], about: "a member with a damaged disk is replaced" },
-    engineUsMax: { kind: "choice", of: [0], about: "the store is in memory" },
+    engineUsMax: { kind: "choice", of: [0], about: "the memory engine is synchronous" },
     hasInputChecks: { kind: "choice", of: [false], about: "the checks of Raft's inputs do not model commit notices" },
   },
   node: (_name, context) => (host) => runHost(host, context),
@@ -41,7 +42,7 @@ async function runHost(host: Host, context: EtcdContext): Promise<void> {
   const self = hosts.find((each) => each.host === host.name)!; // it is a node
   const isJoining = !host.boot.isClusterFirst || self.id > VOTERS;
   const listedHosts = isJoining ? hosts : hosts.slice(0, VOTERS);
-  const settings = serverSettings(context.settings);
+  const settings = serverSettings(context.settings, host);
   const options = {
     name: host.name,
     peerPort: self.raftPort,
@@ -50,7 +51,7 @@ async function runHost(host: Host, context: EtcdContext): Promise<void> {
     isJoining,
     settings: {
       ...settings,
-      raft: { ...settings.raft, hasCommitNotices: true, snapshotThresholdBytes: SNAPSHOT_BYTES },
+      raft: { ...settings.raft, hasCommitNotices: true, snapshotThresholdBytes: SNAPSHOT_BYTES, hasEagerBacklog: true },
     },
   };
   if ((await orExit(host, () => orNull(verifyDisk(host.disk).then(() => true)))) === null)

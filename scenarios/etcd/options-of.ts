@@ -1,14 +1,18 @@
 /** The options of the store's members and clients, and the limits that the monitors hold them to, from a run's settings. */
 import type { ClientLimits } from "../../checkers/etcd/clients-monitor.ts";
 import type { EtcdLimits } from "../../checkers/etcd/group.ts";
+import type { Host } from "../../sim/host.ts";
 import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
 import type { EtcdMember } from "../../systems/etcd/cluster.ts";
 import type { EtcdServerSettings } from "../../systems/etcd/server.ts";
 import { raftOptions } from "../raft/options.ts";
+import { SMALL_LSM } from "./engines.ts";
 import { type EtcdContext, OPERATIONS_MAX } from "./settings.ts";
 
 const RAFT_PORT = 7000;
 const CLIENT_PORT = 7001;
+/** Some snapshots need the journal. */
+const BATCH_BYTES = 8_000;
 /** No workload has this many commands, or bytes of commands, pending at once. */
 const PENDING = { commandsMax: 1_000, bytesMax: 1_000_000 };
 
@@ -24,8 +28,15 @@ export function clientOptions(context: EtcdContext): EtcdClientOptions {
   };
 }
 
-export function serverSettings(settings: EtcdContext["settings"]): EtcdServerSettings {
+export function isOnDisk({ isOnDisk, engine }: EtcdContext["settings"]): boolean {
+  return isOnDisk && engine === "memory";
+}
+
+/** `host` is the one that boots with them. */
+export function serverSettings(settings: EtcdContext["settings"], host?: Host): EtcdServerSettings {
+  const hasDisk = isOnDisk(settings) && !(settings.beginsInMemory && host?.boot.isClusterFirst === true);
   return {
+    ...(hasDisk ? { disk: { ...SMALL_LSM, batchBytes: BATCH_BYTES } } : {}),
     hasForwarding: settings.hasForwarding,
     quotaBytes: settings.quotaBytes,
     hashCheckEveryUs: settings.hashCheckEveryUs,
@@ -58,7 +69,7 @@ export function limitsOf(context: EtcdContext): EtcdLimits {
     clusterId: String(raft.cluster),
     confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
     // An engine on the disk waits out a stall, which can last for the whole chaos phase.
-    engineUsMax: engine === "memory" ? engineUsMax : chaosUs,
+    engineUsMax: engine === "memory" && !isOnDisk(context.settings) ? engineUsMax : chaosUs,
     hasSessions: sessionTtl > 0,
     isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,
   };

@@ -56,7 +56,19 @@ const OWN_SETTINGS = {
     kind: "choice",
     of: ["memory"] as readonly ("memory" | "lsm" | "blink")[],
     others: ["lsm", "blink"],
-    about: "storage engine of each member: memory unless set to lsm or blink",
+    about: "engine that each boot fills from Raft's snapshot; lsm or blink overrides isOnDisk",
+  },
+  isOnDisk: {
+    kind: "boolean",
+    truePerMillion: 150_000,
+    inOlderRepros: false,
+    about: "the store is durable in an LSM tree, as in `seedbed serve etcd`, instead of the memory engine",
+  },
+  beginsInMemory: {
+    kind: "boolean",
+    truePerMillion: 300_000,
+    inOlderRepros: false,
+    about: "with isOnDisk, each member moves its store to the disk at its first restart",
   },
   engineUsMax: {
     kind: "choice",

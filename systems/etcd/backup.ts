@@ -3,11 +3,13 @@
  * anywhere on its way: Raft's snapshots hold one. A backup, which the Snapshot stream sends, is an image and its CRC-32.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { CHECKSUM_BYTES } from "../kit/checksum.ts";
+import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { Chunks } from "../raft/chunks.ts";
-import { ask, type Work } from "./engine.ts";
+import type { EngineEntry } from "../storage/engine.ts";
+import { chunksOfPages } from "./checkpoint.ts";
+import { ask, askEager, type Work } from "./engine.ts";
 import type { Store } from "./store.ts";
 
 export function* takeImage(): Work<readonly Uint8Array[]> {
@@ -30,6 +32,38 @@ export function* takeBackup(store: Store): Work<{ readonly revision: number; rea
   const seal = new ByteWriter(CHECKSUM_BYTES);
   seal.u32(new Chunks(image).checksum());
   return { revision: store.mvcc.revision, backup: new Chunks([...image, seal.finish()]) };
+}
+
+/** The image of these entries, a frame at a time. */
+export async function* imageOf(pages: AsyncIterable<readonly EngineEntry[]>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunksOfPages(pages)) yield streamFrame(chunk);
+}
+
+/** The backup of the store at one moment. A store on disk is read again by each call of `read`. */
+export type OpenBackup = {
+  readonly revision: number;
+  read(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  close(): void;
+};
+
+export function* openBackup(store: Store): Work<OpenBackup> {
+  const view = (yield* askEager())?.view();
+  if (view === undefined) {
+    const { revision, backup } = yield* takeBackup(store);
+    return { revision, read: () => backup.parts, close: () => undefined };
+  }
+  return { revision: store.mvcc.revision, read: () => sealed(imageOf(view.pages())), close: view.close };
+}
+
+async function* sealed(image: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let checksum = 0;
+  for await (const part of image) {
+    checksum = crc32(part, checksum);
+    yield part;
+  }
+  const seal = new ByteWriter(CHECKSUM_BYTES);
+  seal.u32(checksum);
+  yield seal.finish();
 }
 
 /** Throws DecodeError for a backup that is damaged or incomplete. */

@@ -9,15 +9,33 @@ const CHUNK_BYTES = 65_536;
 export function chunksOf(entries: Iterable<EngineEntry>, expectedBytes: number): readonly Uint8Array[] {
   const chunks: Uint8Array[] = [];
   let writer = new ByteWriter(Math.min(CHUNK_BYTES, expectedBytes));
-  for (const { key, value } of entries) {
-    writer.uint(key.length);
-    for (let i = 0; i < key.length; i++) writer.byte(key.charCodeAt(i));
-    writer.blob(value);
+  for (const entry of entries) {
+    writeEntry(writer, entry);
     if (writer.length < CHUNK_BYTES) continue;
     chunks.push(writer.finish());
     writer = new ByteWriter();
   }
   return writer.length === 0 ? chunks : [...chunks, writer.finish()];
+}
+
+/** The same chunks, one at a time. */
+export async function* chunksOfPages(pages: AsyncIterable<readonly EngineEntry[]>): AsyncGenerator<Uint8Array> {
+  let writer = new ByteWriter();
+  for await (const page of pages) {
+    for (const entry of page) {
+      writeEntry(writer, entry);
+      if (writer.length < CHUNK_BYTES) continue;
+      yield writer.finish();
+      writer = new ByteWriter(CHUNK_BYTES + CHUNK_BYTES / 4);
+    }
+  }
+  if (writer.length > 0) yield writer.finish();
+}
+
+function writeEntry(writer: ByteWriter, { key, value }: EngineEntry): void {
+  writer.uint(key.length);
+  for (let i = 0; i < key.length; i++) writer.byte(key.charCodeAt(i));
+  writer.blob(value);
 }
 
 /** Throws DecodeError for bytes that are not a chunk. */

@@ -90,8 +90,8 @@ export type Group = {
   confirm(): Promise<void>;
   /** The same for what only the leader knows; rejects with EtcdError on another member. */
   confirmLead(): Promise<void>;
-  /** Reads the store of this member. */
-  read<T>(work: Work<T>): Promise<T>;
+  /** Reads the store of this member. A promise that the work ends with does not hold up later works. */
+  read<T>(work: Work<T | Promise<T>>): Promise<T>;
   /** Resolves after the next change of the store. */
   changed(): Promise<void>;
 };

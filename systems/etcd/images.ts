@@ -28,7 +28,7 @@ export function observingImages(host: Host, machine: StateMachine, store: Store)
 }
 
 /** What the store keeps beside its engine, and has to make again of an image. */
-function summaryOf({ mvcc, lessor, alarms }: Store): string {
+export function summaryOf({ mvcc, lessor, alarms }: Store): string {
   const leases = lessor
     .list()
     .toSorted(compareBytes)

@@ -2,7 +2,7 @@
  * The index of the store: for each key its revisions, oldest first, with what is needed to decide without reading a
  * record. Values are in the engine.
  */
-import { type Bytes, FROM_KEY } from "./bytes.ts";
+import { type Bytes, detached, FROM_KEY } from "./bytes.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
 /** A transaction has one main revision; the sub-revision counts its writes. */
@@ -14,6 +14,8 @@ export type KeyState = Revision & {
   readonly created: number;
   /** Writes since it was created, 0 for a deletion. */
   readonly version: number;
+  /** Of its event in the engine. */
+  readonly bytes: number;
 };
 
 /** A range of keys as requests name it: one key, all in [key, range_end), or with "\0" all from the key on. */
@@ -53,19 +55,25 @@ export class KeyIndex {
   add(key: Bytes, state: KeyState): void {
     const states = this.#states.get(key);
     if (states === undefined) {
-      this.#states.set(key, [state]);
-      this.#keys.add(key);
+      const kept = detached(key);
+      this.#states.set(kept, [state]);
+      this.#keys.add(kept);
     } else states.push(state);
   }
 
+  /** Present or not, in order. */
+  keysFrom(from: Bytes, limit: number): readonly Bytes[] {
+    return this.#keys.between(from, null, limit);
+  }
+
   /**
-   * Forgets what no read at `main` or later can see, and returns it.
+   * Forgets what no read of these keys at `main` or later can see, and returns it.
    *
    * A deletion at `main` itself stays: a watch may begin there, and has to be told (etcd-io/etcd#18089).
    */
-  compact(main: number): readonly Revision[] {
-    const removed: Revision[] = [];
-    for (const key of [...this.#keys.all]) {
+  compact(main: number, keys: readonly Bytes[]): readonly KeyState[] {
+    const removed: KeyState[] = [];
+    for (const key of keys) {
       const states = this.#states.get(key)!; // #keys has no others
       let keep = 0;
       while (keep + 1 < states.length && states[keep + 1]!.main <= main) keep += 1;

@@ -5,7 +5,7 @@
  * the primary lessor alone, by its own monotonic clock: no other member can revoke one for being silent, and no clock is
  * compared with another.
  */
-import { type Bytes, compareBytes } from "./bytes.ts";
+import { type Bytes, compareBytes, detached } from "./bytes.ts";
 import { EtcdError } from "./errors.ts";
 import type { Id } from "./messages.ts";
 
@@ -99,8 +99,9 @@ export class Lessor {
     this.detach(key);
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
-    lease.keys.add(key);
-    this.#leaseOf.set(key, id);
+    const kept = detached(key);
+    lease.keys.add(kept);
+    this.#leaseOf.set(kept, id);
   }
 
   detach(key: Bytes): void {

@@ -66,8 +66,8 @@ export class LocalGroup implements Group {
 
   async confirmLead(): Promise<void> {}
 
-  read<T>(work: Work<T>): Promise<T> {
-    const done = this.#last.then(() => run(this.#engine, work));
+  read<T>(work: Work<T | Promise<T>>): Promise<T> {
+    const done = this.#last.then(() => run(this.#engine, work)) as Promise<T>;
     // A refusal is for its caller: those behind it go on.
     this.#last = done.catch(() => undefined);
     return done;

@@ -9,18 +9,23 @@ import { crc32 } from "../kit/checksum.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { arrayOfBytes, type Bytes } from "./bytes.ts";
 import type { EngineWrite } from "../storage/engine.ts";
-import { ask, type Work } from "./engine.ts";
+import { ask, type EagerEngine, pause, readView, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
-import { KeyIndex, type KeyRange, type KeyState, type Revision } from "./key-index.ts";
+import { EVENT_KEYS, EVENTS, eventKey, hashEntry, revisionOf } from "./event-keys.ts";
+import { KeyIndex, type KeyRange, type KeyState } from "./key-index.ts";
+import { NO_LEASE } from "./lessor.ts";
 import { type Event, type KeyValue, make } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
 
 /** Of an empty store, as in etcd. */
 const REVISION_FIRST = 1;
-const EVENTS = "e";
 const COMPACTED = "compacted";
 /** Events that one question to the engine asks for. */
 const PAGE_EVENTS = 1_000;
+/** Of the events that a watcher gets from a disk at a time. */
+const PAGE_BYTES = 4_194_304;
+/** Keys that a compaction goes through without a pause. */
+const SLICE_KEYS = 10_000;
 
 export type RangeResult = {
   readonly kvs: readonly KeyValue[];
@@ -81,11 +86,25 @@ export class Mvcc {
   *compact(revision: number): Work<void> {
     if (revision <= this.#compacted) throw new EtcdError("compacted");
     if (revision > this.#revision) throw new EtcdError("future-revision");
-    const removed = this.#index.compact(revision).map((at): EngineWrite => ({ key: eventKey(at), value: null }));
+    const removed = yield* this.#compactIndex(revision);
     const mark = new ByteWriter();
     mark.int(revision);
     yield* ask("write", [...removed, { key: COMPACTED, value: mark.finish() }]);
     this.#compacted = revision;
+  }
+
+  /** Removes the events of all slices of keys but the last, and returns the removals for that. */
+  *#compactIndex(revision: number): Work<readonly EngineWrite[]> {
+    for (let from = ""; ; ) {
+      const keys = this.#index.keysFrom(from, SLICE_KEYS);
+      const removed = this.#index
+        .compact(revision, keys)
+        .map((at) => ({ key: eventKey(at), value: null, bytes: at.bytes }));
+      if (keys.length < SLICE_KEYS) return removed;
+      yield* ask("write", removed);
+      yield* pause();
+      from = `${keys.at(-1)!}\0`;
+    }
   }
 
   /**
@@ -94,7 +113,7 @@ export class Mvcc {
    */
   *events(from: number, to: number, eventsMax: number): Work<readonly Event[]> {
     const range = { from: eventKey({ main: from, sub: 0 }), to: eventKey({ main: to + 1, sub: 0 }) };
-    const entries = yield* ask("range", { ...range, limit: eventsMax });
+    const entries = yield* ask("range", { ...range, limit: eventsMax, bytesMax: PAGE_BYTES });
     const events = entries.map(({ value }) => decode("Event", value));
     const last = events.at(-1)?.kv?.mod_revision ?? 0;
     if (events.length < eventsMax) return events;
@@ -111,20 +130,35 @@ export class Mvcc {
 
   /** CRC-32 of all events up to a revision (0: the newest) that are not compacted. */
   *hash(revision: number): Work<number> {
-    if (revision > 0 && revision <= this.#compacted) throw new EtcdError("compacted");
-    if (revision > this.#revision) throw new EtcdError("future-revision");
-    const to = eventKey({ main: Math.max(0, (revision === 0 ? this.#revision : revision) + 1), sub: 0 });
+    const to = this.#endOfHash(revision);
     let hash = crc32(arrayOfBytes(EVENTS));
     let from = EVENTS;
     for (;;) {
       const entries = yield* ask("range", { from, to, limit: PAGE_EVENTS });
-      for (const { key, value } of entries) hash = crc32(value, crc32(arrayOfBytes(key), hash));
+      hash = entries.reduce(hashEntry, hash);
       if (entries.length < PAGE_EVENTS) return hash;
       from = `${entries.at(-1)!.key}\0`;
     }
   }
 
-  /** Takes the state from the engine. `onPresent` hears of every key that is there. */
+  /** The same hash, read from a view of the present state. */
+  hashOfView(revision: number, engine: EagerEngine): Promise<number> {
+    const to = this.#endOfHash(revision);
+    return readView(engine.view(), async (view) => {
+      let hash = crc32(arrayOfBytes(EVENTS));
+      for await (const page of view.pages())
+        hash = page.filter(({ key }) => key >= EVENTS && key < to).reduce(hashEntry, hash);
+      return hash;
+    });
+  }
+
+  #endOfHash(revision: number): Bytes {
+    if (revision > 0 && revision <= this.#compacted) throw new EtcdError("compacted");
+    if (revision > this.#revision) throw new EtcdError("future-revision");
+    return eventKey({ main: Math.max(0, (revision === 0 ? this.#revision : revision) + 1), sub: 0 });
+  }
+
+  /** Takes the state from the engine. `onPresent` hears of every key that is there with a lease, maybe without its value. */
   *restore(onPresent: (kv: KeyValue) => void): Work<void> {
     const mark = yield* ask("get", COMPACTED);
     this.#index.clear();
@@ -134,14 +168,14 @@ export class Mvcc {
     const present = new Map<Bytes, KeyValue>();
     let from = EVENTS;
     for (;;) {
-      const entries = yield* ask("range", { from, to: `${EVENTS}\xff`, limit: PAGE_EVENTS });
-      for (const { key, value } of entries) {
+      const entries = yield* ask("range", { from, to: EVENT_KEYS.to, limit: PAGE_EVENTS, isOutline: true });
+      for (const { key, value, bytes = value.length } of entries) {
         const { type, kv } = decode("Event", value);
         if (kv === null) continue;
-        const at = revisionOf(key);
-        this.#index.add(kv.key, { ...at, created: kv.create_revision, version: kv.version });
-        this.#revision = Math.max(this.#revision, at.main);
-        if (type === "PUT") present.set(kv.key, kv);
+        const { main, sub } = revisionOf(key);
+        this.#index.add(kv.key, { main, sub, created: kv.create_revision, version: kv.version, bytes });
+        this.#revision = Math.max(this.#revision, main);
+        if (type === "PUT" && kv.lease !== NO_LEASE) present.set(kv.key, kv);
         else present.delete(kv.key);
       }
       if (entries.length < PAGE_EVENTS) break;
@@ -200,8 +234,10 @@ export class MvccWriter {
   }
 
   #add(event: Event, kv: KeyValue): void {
-    const state = { main: this.#before + 1, sub: this.batch.length, created: kv.create_revision, version: kv.version };
-    this.batch.push({ key: eventKey(state), value: encode("Event", event) });
+    const value = encode("Event", event);
+    const { create_revision: created, version } = kv;
+    const state = { main: this.#before + 1, sub: this.batch.length, created, version, bytes: value.length };
+    this.batch.push({ key: eventKey(state), value });
     this.#index.add(kv.key, state);
     this.#changed.set(kv.key, kv);
   }
@@ -227,22 +263,4 @@ function* recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
   if (kv === null)
     throw new Error(`The index has revision ${state.main} of ${JSON.stringify(key)}, the engine has not.`);
   return kv;
-}
-
-/** Sorts as revisions do. */
-function eventKey({ main, sub }: Revision): Bytes {
-  const high = Math.floor(main / 0x1_0000_0000);
-  // In one call: a text that was joined from parts has to be copied before it can be compared or looked up.
-  // biome-ignore format: a word in each line
-  return String.fromCharCode(
-    EVENTS.charCodeAt(0),
-    high >>> 24, (high >>> 16) & 255, (high >>> 8) & 255, high & 255,
-    main >>> 24, (main >>> 16) & 255, (main >>> 8) & 255, main & 255,
-    sub >>> 24, (sub >>> 16) & 255, (sub >>> 8) & 255, sub & 255,
-  );
-}
-
-function revisionOf(key: Bytes): Revision {
-  const reader = new ByteReader(arrayOfBytes(key.slice(EVENTS.length)));
-  return { main: reader.u64(), sub: reader.u32() };
 }

@@ -132,8 +132,13 @@ export class Replica implements Group, StateMachine {
     return this.#options.queue.run(takeImage());
   }
 
-  async restore(chunks: readonly Uint8Array[]): Promise<void> {
-    await this.read(restoreImage(this.#store, chunks));
+  restore(chunks: readonly Uint8Array[]): Promise<void> {
+    return this.replace(restoreImage(this.#store, chunks));
+  }
+
+  /** Runs a work that replaces the store by a snapshot. */
+  async replace(work: Work<void>): Promise<void> {
+    await this.read(work);
     // Whether they are part of the snapshot is not known.
     for (const unanswered of [this.#waiting, this.#forwarded]) {
       for (const waiting of unanswered.values()) this.#refuse(waiting, "timeout");
@@ -252,8 +257,8 @@ export class Replica implements Group, StateMachine {
     this.#store.lessor.promote(this.#host.clock.monotonicUs(), this.#options.leaseExtraUs);
   }
 
-  async read<T>(work: Work<T>): Promise<T> {
-    return this.#options.queue.run(work);
+  async read<T>(work: Work<T | Promise<T>>): Promise<T> {
+    return this.#options.queue.run(work) as T | Promise<T>; // promises do not nest
   }
 
   changed(): Promise<void> {

@@ -2,18 +2,22 @@
  * A server of the etcd store: one member of a Raft group, and a port for clients.
  *
  * Any member answers reads, which are linearizable unless the client says otherwise; the time of leases and changes of
- * the members are the leader's. Only Raft's log and snapshots have to be durable: each boot fills the engine from them.
+ * the members are the leader's. With the setting `disk`, the store is in files of its own (stored/). Otherwise only Raft's
+ * log and snapshots are durable, and each boot fills the engine from them.
  *
  * Observations: "etcd.applied" for each command, and those of port.ts and replica.ts (checkers/etcd/record.ts).
  */
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
 import type { Address, Host, Program } from "../../sim/host.ts";
+import type { DurableMachine } from "../raft/durable-machine.ts";
 import { hostOf } from "../raft/identities.ts";
 import type { Entry } from "../raft/message.ts";
-import { startRaftNode } from "../raft/node.ts";
+import { type RaftNode, startRaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";
+import type { StateMachine } from "../raft/state-machine.ts";
 import { imageOfBackup } from "./backup.ts";
 import type { EtcdMember, Roster } from "./cluster.ts";
+import { eagerQueue } from "./eager-queue.ts";
 import { ask } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { type Answerer, Handler } from "./handler.ts";
@@ -25,6 +29,9 @@ import type { Command } from "./messages.ts";
 import { ClientPort } from "./port.ts";
 import { Replica, type ReplicaOptions } from "./replica.ts";
 import { kindOf, Store } from "./store.ts";
+import { BATCH_BYTES, type DiskSettings } from "./stored/database.ts";
+import { StoreDisk } from "./stored/disk.ts";
+import { exitOnFailure, storedMachine } from "./stored/machine.ts";
 import { WatchStreams } from "./watch-streams.ts";
 import { instantQueue, type WorkQueue } from "./work-queue.ts";
 
@@ -32,6 +39,8 @@ export type EtcdServerSettings = Omit<ReplicaOptions, "clusterId" | "queue"> & {
   /** Its `cluster` is the cluster id in every answer, too. */
   readonly raft: RaftOptions;
   readonly quotaBytes: number;
+  /** Keeps the store in an LSM tree with these settings. Absent: in memory. */
+  readonly disk?: DiskSettings;
   /** How often members compare their keys with the leader's; one that differs raises the alarm CORRUPT. 0: never. */
   readonly hashCheckEveryUs: number;
   /** Seconds; of a lease. */
@@ -59,7 +68,7 @@ export type EtcdServerOptions = {
   readonly settings: EtcdServerSettings;
   /** This many hosts form the group; the others wait until a member is added for them. Default: all. */
   readonly founders?: number;
-  /** An empty engine, for each boot. Default: one in memory that answers at once. */
+  /** An empty engine, for each boot, unless the store is on disk. Default: one in memory that answers at once. */
   readonly engine?: (host: Host) => WorkQueue;
   /** What the Snapshot stream of another cluster has sent: a new group begins with that store. */
   readonly backup?: readonly Uint8Array[];
@@ -91,12 +100,12 @@ export function etcdServer(options: EtcdServerOptions): Program {
         addressOf: (id) => addressOf(hostOf(hosts, id)!), // no member has the id 0
       },
       options: settings.raft,
-      stateMachine: observingImages(host, server.replica, server.store),
+      stateMachine: server.machine,
       directory: DIRECTORY,
       ...first,
     });
     if (node === null) return;
-    server.replica.join(node);
+    server.join(node);
     server.serve(self.clientPort);
     host.spawn("successor", () => makeWayForSuccessor(host, { node, self, hosts, directory: DIRECTORY }));
   };
@@ -110,6 +119,10 @@ export class EtcdServer {
   readonly store: Store;
   readonly handler: Handler;
   readonly streams: WatchStreams;
+  readonly machine: StateMachine | DurableMachine;
+  /** Null for a store in memory. */
+  readonly disk: StoreDisk | null;
+  #node: RaftNode | null = null;
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
@@ -119,7 +132,9 @@ export class EtcdServer {
 
   constructor(host: Host, { members: hosts, settings, engine }: EtcdServerOptions, parts: ServerParts = {}) {
     const nowUs = (): number => host.clock.monotonicUs();
-    const queue = engine?.(host) ?? instantQueue(new MemoryEngine());
+    const disk = settings.disk && new StoreDisk(host, settings.disk, exitOnFailure(host, settings.raft.hasRepair));
+    const queue = disk ? eagerQueue(disk.engine) : (engine?.(host) ?? instantQueue(new MemoryEngine()));
+    this.disk = disk ?? null;
     this.#host = host;
     this.#hosts = hosts;
     this.#settings = settings;
@@ -138,6 +153,15 @@ export class EtcdServer {
     const roster = parts.rosterOf === undefined ? {} : { roster: parts.rosterOf(this.replica) };
     this.handler = new Handler(this.store, this.replica, { ...settings, hosts, nowUs, newLeaseId, ...roster });
     this.streams = new WatchStreams(this.store.mvcc, queue, settings);
+    this.machine = disk
+      ? storedMachine(host, disk, this.replica, this.store)
+      : observingImages(host, this.replica, this.store);
+  }
+
+  /** To be called once, before any request. */
+  join(node: RaftNode): void {
+    this.#node = node;
+    this.replica.join(node);
   }
 
   portOf(handler: Answerer): ClientPort {
@@ -172,6 +196,9 @@ export class EtcdServer {
 
   #tick(): void {
     const { checkpointEveryUs } = this.#settings;
+    // A compaction is a small command, so it brings no snapshot about by itself.
+    if ((this.disk?.engine.freedBytes ?? 0) > (this.#settings.disk?.batchBytes ?? BATCH_BYTES))
+      this.#node?.requestSnapshot();
     this.replica.dropOverdue();
     this.replica.followForwarded();
     this.streams.settle();
@@ -203,7 +230,9 @@ export class EtcdServer {
       const request = command[kind] ?? {};
       const session = command.session === null ? undefined : `${command.session.lease}/${command.session.sequence}`;
       const expiredIn = kind === "lease_revoke" && command.nonce !== NO_NONCE ? term : undefined;
-      const size = this.#queue.isInstant ? (this.#queue.run(ask("size")) as number) : null;
+      const size = this.#queue.isInstant
+        ? (this.#queue.run(ask("size")) as number)
+        : (this.disk?.engine.size() ?? null);
       const done = { nonce: command.nonce, answer: refused === null ? outcome : undefined, refused, size };
       return { host: this.#host.name, index, kind, request, session, expiredIn, ...done, revision, compacted, hash };
     });

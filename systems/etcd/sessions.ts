@@ -13,6 +13,9 @@ import { decode, encode } from "./protobuf.ts";
 
 export type Session = Message<"Session">;
 
+/** A longer answer could not be sent, or stored on disk. */
+const ANSWER_BYTES_MAX = 16_000_000;
+
 export function sessionKey(lease: Id): Bytes {
   return `s${lease}`;
 }
@@ -31,6 +34,8 @@ export function* recall({ lease, sequence }: Session, kind: string, lessor: Less
 export function* remember({ lease, sequence }: Session, kind: string, lessor: Lessor, answer: Bytes): Work<void> {
   // The command may have ended its own session.
   if (lessor.find(lease) === null) return;
-  const value = encode("SessionRecord", { sequence, answer, kind });
+  // No command is of the empty kind, so a repetition is refused.
+  const kept = answer.length > ANSWER_BYTES_MAX ? { answer: "", kind: "" } : { answer, kind };
+  const value = encode("SessionRecord", { sequence, ...kept });
   yield* ask("write", [{ key: sessionKey(lease), value }]);
 }

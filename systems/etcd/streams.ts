@@ -1,5 +1,6 @@
 /** Methods that answer one request with many responses. Watches, which take many requests too, are in watch.ts. */
-import { takeBackup } from "./backup.ts";
+import { blocksOf } from "../raft/chunks.ts";
+import { openBackup } from "./backup.ts";
 import { bytesOfArray } from "./bytes.ts";
 import { leaderAfter } from "./concurrency.ts";
 import { look } from "./engine.ts";
@@ -41,13 +42,21 @@ export const STREAMERS: {
 } = {
   "maintenance/snapshot": async ({ store, group }, _request, sink) => {
     await group.confirm();
-    const { revision, backup } = await group.read(takeBackup(store));
+    const { revision, read, close } = await group.read(openBackup(store));
     const header = make("ResponseHeader", { revision });
-    let remaining = backup.length;
-    for (const blob of backup.blocks(BLOB_BYTES)) {
-      if (!sink.isOpen()) return;
-      remaining -= blob.length;
-      await sink.send({ header, remaining_bytes: remaining, blob: bytesOfArray(blob) });
+    try {
+      let remaining = 0;
+      for await (const part of read()) {
+        if (!sink.isOpen()) return;
+        remaining += part.length;
+      }
+      for await (const blob of blocksOf(read(), BLOB_BYTES)) {
+        if (!sink.isOpen()) return;
+        remaining -= blob.length;
+        await sink.send({ header, remaining_bytes: remaining, blob: bytesOfArray(blob) });
+      }
+    } finally {
+      close();
     }
   },
 

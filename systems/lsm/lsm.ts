@@ -20,6 +20,8 @@ export type Platform = {
   readonly checksum?: Checksum;
   /** By default, a checkpoint goes to the same host. */
   readonly openDestination?: (directory: string) => Promise<Destination>;
+  /** Changes no file of an existing database, and refuses all writes. */
+  readonly isReadOnly?: boolean;
 } & Pick<Context, "bytesMax">;
 
 /** A database, with what a system that is built on it needs beyond its interface. */
@@ -44,7 +46,7 @@ export async function openLsmParts(
   host: LsmHost,
   directory: string,
   options: LsmOptions,
-  { checksum = crc32OfRange, openDestination, bytesMax }: Platform,
+  { checksum = crc32OfRange, openDestination, bytesMax, isReadOnly = false }: Platform,
 ): Promise<LsmParts> {
   const context = { host, directory: checkDirectory(directory), settings: settingsOf(options), checksum, bytesMax };
   const onSameHost = async (path: string): Promise<Destination> => ({
@@ -52,7 +54,7 @@ export async function openLsmParts(
     directory: checkDirectory(path),
     close: async () => {},
   });
-  return partsOf(await recover(context).catch(rethrow), openDestination ?? onSameHost);
+  return partsOf(await recover(context, isReadOnly).catch(rethrow), openDestination ?? onSameHost);
 }
 
 function partsOf(tree: Tree, openDestination: (directory: string) => Promise<Destination>): LsmParts {
@@ -80,7 +82,7 @@ function partsOf(tree: Tree, openDestination: (directory: string) => Promise<Des
     tree.isClosed = true;
     tree.changes.notify();
     try {
-      await flushMemtables();
+      if (!tree.isReadOnly) await flushMemtables();
     } finally {
       await tree.end();
       await logs.close();

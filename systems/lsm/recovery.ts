@@ -26,7 +26,7 @@ const EMPTY: Manifest = {
   rangeDeletes: [],
 };
 
-export async function recover(context: Context): Promise<Tree> {
+export async function recover(context: Context, isReadOnly: boolean = false): Promise<Tree> {
   const { host, directory, settings } = context;
   const names = await host.disk.list(directory).catch((error: unknown): readonly string[] => {
     if (hasCode(error, "ENOENT")) return [];
@@ -37,7 +37,7 @@ export async function recover(context: Context): Promise<Tree> {
   let stored = EMPTY;
   if (names.includes(MANIFEST)) stored = decodeManifest(path, await readWhole(host, path));
   else if (files.length > 0) throw corruption(directory, "it has tables or logs, but no manifest");
-  else await makeDirectory(host.disk, directory);
+  else if (!isReadOnly) await makeDirectory(host.disk, directory);
 
   const live = new Set(stored.levels.flat().map(({ number }) => number));
   const present = new Set(files.filter(({ kind }) => kind === "table").map(({ number }) => number));
@@ -54,6 +54,8 @@ export async function recover(context: Context): Promise<Tree> {
   const tree = new Tree(context, { ...stored, families }, Math.max(stored.logNumber, (files.at(-1)?.number ?? 0) + 1));
   const { memtable } = tree;
   await replayLogs(context, logs, memtable);
+  if (isReadOnly)
+    return Object.assign(tree, { isReadOnly, failure: invalid("The database is open for reading only.") });
 
   // Nothing was changed up to here. The previous process may have ended before it synced the manifest's name.
   await host.disk.syncDir(directory);

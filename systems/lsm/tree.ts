@@ -43,6 +43,8 @@ export class Tree {
   /** The error that stopped all writes. */
   failure: unknown = null;
   isClosed = false;
+  /** Then `failure` is set from the start. */
+  isReadOnly = false;
   /** Of the tables in any version. */
   tableBytes = 0;
   #nextNumber: number;

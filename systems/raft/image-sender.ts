@@ -33,8 +33,8 @@ type Transfer = {
   /** What the follower has acknowledged, and what the core waits for. */
   match: number;
   wanted: number;
-  /** Since the core's last offer. */
-  hasProgressed: boolean;
+  /** Of the last chunk or part of the backlog; null if none is unanswered. */
+  sentUs: number | null;
   requestedUs: number;
 };
 
@@ -54,13 +54,14 @@ export class ImageSender {
   offer({ to, term, snapshotIndex: wanted }: SnapshotChunk): void {
     const transfer = this.#transferTo(to, term, (known) => known.image !== null || this.#hasBacklogFor(known));
     if (transfer === null) return;
-    const isNew = transfer.wanted !== wanted;
     transfer.wanted = wanted;
-    const { image } = transfer;
-    if (image === null) {
-      if (isNew || !transfer.hasProgressed) this.#sendBacklog(transfer);
-    } else if (!transfer.hasProgressed) this.#sendChunk(transfer, image.isSent ? 0 : image.offset);
-    transfer.hasProgressed = false;
+    const { image, sentUs, requestedUs } = transfer;
+    const { transport, heartbeatUs, electionTimeoutUsMin } = this.#init.options;
+    // A connection seldom loses a message, and copies would slow down a follower that is busy.
+    if (sentUs !== null && requestedUs - sentUs < (transport === "datagrams" ? heartbeatUs : electionTimeoutUsMin))
+      return;
+    if (image === null) this.#sendBacklog(transfer);
+    else this.#sendChunk(transfer, image.isSent ? 0 : image.offset);
   }
 
   donate({ from, index, offset }: RepairRequest): void {
@@ -74,7 +75,6 @@ export class ImageSender {
     // A duplicated reply must not start a second chain of chunks; 0 is a follower that lost what it had.
     const { offset } = transfer.image;
     if (nextOffset === offset || (nextOffset < offset && nextOffset !== 0)) return;
-    transfer.hasProgressed = true;
     this.#sendChunk(transfer, nextOffset);
   }
 
@@ -83,7 +83,7 @@ export class ImageSender {
     if (transfer?.term !== term || !isSuccess || index <= transfer.match || index < (transfer.image?.index ?? 0))
       return;
     transfer.image?.close();
-    Object.assign(transfer, { image: null, match: index, hasProgressed: true });
+    Object.assign(transfer, { image: null, match: index, sentUs: null });
     if (index < transfer.wanted && this.#hasBacklogFor(transfer)) this.#sendBacklog(transfer);
   }
 
@@ -127,7 +127,7 @@ export class ImageSender {
   /** A new backlog would hold the entries after `baseIndex`. */
   #begin(start: Pick<Transfer, "to" | "term" | "image" | "match">, baseIndex: number): Transfer {
     const { host, directory } = this.#init;
-    const transfer = { ...start, wanted: 0, hasProgressed: false, requestedUs: host.clock.monotonicUs() };
+    const transfer = { ...start, wanted: 0, sentUs: null, requestedUs: host.clock.monotonicUs() };
     this.#transfers.set(start.to, transfer);
     if (start.term !== REPAIR)
       this.#backlog ??= new Backlog(host, `${directory}/${BACKLOG_PREFIX}${this.#backlogCount++}`, baseIndex);
@@ -156,8 +156,10 @@ export class ImageSender {
     this.#init.host.timers.after(0, () => backlog.remove());
   }
 
-  #sendChunk({ to, term, image }: Transfer, offset: number): void {
-    const { core, send } = this.#init;
+  #sendChunk(transfer: Transfer, offset: number): void {
+    const { host, core, send } = this.#init;
+    const { to, term, image } = transfer;
+    transfer.sentUs = host.clock.monotonicUs();
     image?.request(offset, (part) => {
       if (term === REPAIR) send({ kind: "repair-chunk", from: core.id, to, term: core.term, ...part });
       else if (this.#leads(term)) send({ kind: "snapshot-chunk", from: core.id, to, term, ...part });
@@ -169,6 +171,7 @@ export class ImageSender {
     const { to, term, match } = transfer;
     const backlog = this.#backlog!; // the caller has checked it
     transfer.requestedUs = host.clock.monotonicUs();
+    transfer.sentUs = transfer.requestedUs;
     host.timers.after(0, async () => {
       const message = await backlog.read(match);
       if (!this.#isCurrent(transfer) || !this.#leads(term)) return;

@@ -3,10 +3,11 @@
 /** One character for each byte, so that the order of strings is the order of bytes. */
 export type EngineKey = string;
 
-export type EngineEntry = { readonly key: EngineKey; readonly value: Uint8Array };
+/** `bytes` is the length of the whole value, if `value` is an outline. */
+export type EngineEntry = { readonly key: EngineKey; readonly value: Uint8Array; readonly bytes?: number };
 
-/** Null removes the key. */
-export type EngineWrite = { readonly key: EngineKey; readonly value: Uint8Array | null };
+/** Null removes the key. `bytes` is the length of the value that it removes, which saves an engine on disk a read. */
+export type EngineWrite = { readonly key: EngineKey; readonly value: Uint8Array | null; readonly bytes?: number };
 
 export type EngineRange = {
   /** Inclusive. */
@@ -14,6 +15,10 @@ export type EngineRange = {
   /** Exclusive. */
   readonly to: EngineKey;
   readonly limit: number;
+  /** An engine on disk may end after this many bytes of values, between two revisions of the etcd store. */
+  readonly bytesMax?: number;
+  /** An engine on disk may leave out the values within the etcd store's events. */
+  readonly isOutline?: boolean;
 };
 
 /** An engine that returns at once. */

@@ -7,18 +7,11 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { Histogram } from "../../runtime/histogram/index.ts";
-import { takeImage } from "../../systems/etcd/backup.ts";
-import { runNow } from "../../systems/etcd/engine.ts";
-import { MemoryEngine } from "../../systems/etcd/memory-engine.ts";
-import { make } from "../../systems/etcd/messages.ts";
-import { DEFAULT_TUNING } from "../../systems/etcd/open/settings.ts";
-import { Store } from "../../systems/etcd/store.ts";
-import { Chunks } from "../../systems/raft/chunks.ts";
-import { encodeSnapshot } from "../../systems/raft/snapshot-file.ts";
 import { GrpcClient } from "../../cli/targets/etcd/grpc-client.ts";
 import { ETCD, type Member, Servers } from "../etcd/servers.ts";
 import { repository, stage } from "../package/pack.ts";
-import { headline, medianOf, secondsOf } from "./measure.ts";
+import { headline } from "./measure.ts";
+import { benchLargeStore } from "./serve-large.ts";
 
 const STREAMS = 64;
 const KEYS = 1_000;
@@ -26,6 +19,8 @@ const VALUE = "v".repeat(100);
 /** In each round. One more round before these warms the servers up. */
 const REQUESTS = Number(process.env["SERVE_REQUESTS"] ?? 8_000);
 const ROUNDS = 3;
+/** Of the large stores, in MB. */
+const SIZES = (process.env["SERVE_MB"] ?? "100,1000").split(",").filter(Boolean).map(Number);
 /** The unit of times in /proc. */
 const TICK_US = 10_000;
 
@@ -115,22 +110,7 @@ export async function compareWithEtcd(command: readonly string[]): Promise<void>
   }
 }
 
-/** The part of a snapshot that runs without a break, for a store that has reached the default quota. */
-export async function snapshotPause(): Promise<void> {
-  const engine = new MemoryEngine();
-  const store = new Store({ ttlMin: 1, nowUs: () => 0 });
-  for (let i = 0; engine.size() < DEFAULT_TUNING.quotaBytes; i++)
-    runNow(engine, store.apply(make("Command", { put: make("PutRequest", { key: `key/${i}`, value: VALUE }) })));
-  const take = (): void => {
-    const data = new Chunks(runNow(engine, takeImage()));
-    encodeSnapshot({ index: 1, term: 1, data, checksum: data.checksum() });
-  };
-  const seconds = await medianOf(3, () => secondsOf(take));
-  headline("snapshot of a full store", `${seconds.toFixed(2)} s`, `${store.mvcc.revision - 1} keys`);
-}
-
 export async function benchServe(): Promise<void> {
-  await snapshotPause();
   if (process.platform !== "linux" || spawnSync("etcd", ["--version"]).status !== 0) {
     process.stdout.write("  skipped: it needs Linux and etcd (Debian's etcd-server)\n");
     return;
@@ -141,7 +121,9 @@ export async function benchServe(): Promise<void> {
     const staged = path.join(base, "staged");
     stage(staged);
     fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
-    await compareWithEtcd([process.execPath, path.join(staged, "dist/cli/main.js"), "serve", "etcd"]);
+    const command = [process.execPath, path.join(staged, "dist/cli/main.js"), "serve", "etcd"];
+    await compareWithEtcd(command);
+    for (const megabytes of SIZES) await benchLargeStore(command, megabytes);
   } finally {
     fs.rmSync(base, { recursive: true, force: true });
   }

@@ -133,7 +133,7 @@ test("a start that fails gives one message, and changes nothing on disk", async 
     fs.writeFileSync(file, intact);
   };
   await edited("raft/wal-0000000001", (bytes) => bytes.write("X", bytes.indexOf("acknowledged")), /is damaged: wal-/);
-  await edited("etcd/identity", (bytes) => sealChecksum(bytes.fill(2, 4, 5)), /written by a newer version/);
+  await edited("etcd/identity", (bytes) => sealChecksum(bytes.fill(3, 4, 5)), /written by a newer version/);
   await member.start().healthy();
   expect((await clientOf(member.url).call("kv/range", { key: "k" })).kvs[0]?.value).toBe("acknowledged");
 

@@ -4,9 +4,7 @@ import path from "node:path";
 import { UsageError } from "../../../runtime/errors.ts";
 import { printable } from "../../../runtime/printable.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
-import { backUpMember } from "../open/offline-backup.ts";
-import { writeBackup } from "./backup-file.ts";
-import { readStoppedMember } from "./stopped-member.ts";
+import { saveStoppedMember } from "./stopped-member.ts";
 
 type BackupArguments = { readonly directory: string; readonly out: string | undefined; readonly json: boolean };
 
@@ -20,10 +18,8 @@ export async function backupCommand({ directory, out, json }: BackupArguments): 
       `${directory} holds data of etcd itself, and this command reads only that of seedbed serve etcd. ` +
         "Run etcdctl snapshot save against a running member.",
     );
-  const saved = await readStoppedMember(directory, backUpMember);
-  if (saved === null) throw new StartError("empty", `The data directory ${directory} holds no log.`);
-  const { backup, ...found } = saved;
-  if (out !== undefined) writeBackup(out, backup);
+  const found = await saveStoppedMember(directory, out);
+  if (found === null) throw new StartError("empty", `The data directory ${directory} holds no log.`);
   const { cluster, member, term, index, revision } = found;
   const lines = [
     `Member ${member} of cluster ${cluster}: term ${term}, index ${index}, revision ${revision}.`,

@@ -7,13 +7,14 @@ import fs from "node:fs";
 import { dirname } from "node:path";
 import { syncDirectory } from "../../../runtime/real/directory.ts";
 import { messageOf, StartError } from "../../../runtime/real/errors.ts";
-import { DecodeError } from "../../kit/decode-error.ts";
-import { imageOfBackup } from "../backup.ts";
+import { CHECKSUM_BYTES, crc32 } from "../../kit/checksum.ts";
+import { StorageError } from "../../storage/store.ts";
 import type { Bytes } from "../bytes.ts";
 
 const BLOCK_BYTES = 512;
 const COUNT_BYTES = 2;
 const HASH_BYTES = 32;
+const PART_BYTES = 1_048_576;
 
 export class BackupSealer {
   readonly #hash = createHash("sha256");
@@ -31,47 +32,74 @@ export class BackupSealer {
   }
 }
 
-/** After a crash the file is complete or absent; a file with the suffix `.part` may remain. Throws StartError. */
-export function writeBackup(file: string, backup: readonly Uint8Array[]): void {
+/** After a crash the file is complete or absent; a file with the suffix `.part` may remain. Rejects with StartError. */
+export async function writeBackup(
+  file: string,
+  backup: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): Promise<void> {
   const temporary = `${file}.${randomUUID().slice(0, 8)}.part`;
   let fd: number | undefined;
   try {
     fd = fs.openSync(temporary, "wx", 0o600);
     const sealer = new BackupSealer();
-    for (const part of backup) fs.writeFileSync(fd, sealer.pass(Buffer.from(part).toString("latin1"), false), "latin1");
+    for await (const part of backup)
+      fs.writeFileSync(fd, sealer.pass(Buffer.from(part).toString("latin1"), false), "latin1");
     fs.writeFileSync(fd, sealer.pass("", true), "latin1");
     fs.fsyncSync(fd);
     fs.renameSync(temporary, file);
     syncDirectory(dirname(file));
   } catch (error) {
     if (fd !== undefined) fs.rmSync(temporary, { force: true });
+    if (error instanceof StorageError) throw error;
     throw new StartError("disk", `${file} cannot be written: ${messageOf(error)}`);
   } finally {
     if (fd !== undefined) fs.closeSync(fd);
   }
 }
 
-/** The store's backup in a saved file. Throws StartError. */
-export function readBackup(file: string): readonly Uint8Array[] {
+/** Verifies a saved file. The result yields the image in it, at each call. Throws StartError. */
+export function openBackupFile(file: string): () => AsyncIterable<Uint8Array> {
   const refuse = (problem: string): StartError => new StartError("options", `--restore-from: ${file} ${problem}`);
-  let bytes: Buffer;
+  let imageBytes: number | string;
   try {
-    bytes = fs.readFileSync(file);
+    imageBytes = measureImage(file);
   } catch (error) {
     throw refuse(`cannot be read: ${messageOf(error)}`);
   }
-  const blocks = bytes.subarray(0, -HASH_BYTES);
-  const hash = createHash("sha256").update(blocks).digest();
-  if (blocks.length < BLOCK_BYTES || !hash.equals(bytes.subarray(-HASH_BYTES)))
-    throw refuse("is incomplete, damaged or not a snapshot.");
-  const end = blocks.length - COUNT_BYTES;
-  const backup = [new Uint8Array(blocks.buffer, blocks.byteOffset, Math.max(4, end - blocks.readUInt16BE(end)))];
+  if (typeof imageBytes === "string") throw refuse(imageBytes);
+  const end = imageBytes;
+  return async function* () {
+    yield* partsOf(file, 0, end);
+  };
+}
+
+/** The length of the image, or what is wrong with the file. */
+function measureImage(file: string): number | string {
+  const bytesAt = (start: number, count: number): Buffer => Buffer.concat([...partsOf(file, start, start + count)]);
+  const end = fs.statSync(file).size - HASH_BYTES;
+  const hash = createHash("sha256");
+  for (const part of partsOf(file, 0, end)) hash.update(part);
+  if (end < BLOCK_BYTES || !hash.digest().equals(bytesAt(end, HASH_BYTES)))
+    return "is incomplete, damaged or not a snapshot.";
+  const zeros = bytesAt(end - COUNT_BYTES, COUNT_BYTES).readUInt16BE();
+  const imageBytes = Math.max(0, end - COUNT_BYTES - zeros - CHECKSUM_BYTES);
+  let checksum = 0;
+  for (const part of partsOf(file, 0, imageBytes)) checksum = crc32(part, checksum);
+  const isOwn = checksum === bytesAt(imageBytes, CHECKSUM_BYTES).readUInt32BE();
+  return isOwn ? imageBytes : "is not a snapshot of this server. Those of etcd cannot be read.";
+}
+
+function* partsOf(file: string, start: number, end: number): Generator<Uint8Array> {
+  const fd = fs.openSync(file, "r");
   try {
-    imageOfBackup(backup);
-    return backup;
-  } catch (error) {
-    throw error instanceof DecodeError
-      ? refuse("is not a snapshot of this server. Those of etcd cannot be read.")
-      : error;
+    for (let at = start; at < end; ) {
+      const part = new Uint8Array(Math.min(PART_BYTES, end - at));
+      const count = fs.readSync(fd, part, 0, part.length, at);
+      if (count === 0) throw new Error(`${file} ends at byte ${at}.`);
+      at += count;
+      yield part.subarray(0, count);
+    }
+  } finally {
+    fs.closeSync(fd);
   }
 }

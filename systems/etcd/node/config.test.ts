@@ -51,7 +51,7 @@ test.each<[EtcdFlags, string]>([
   [{ "listen-client-urls": "http://0.0.0.0:1" }, "--advertise-client-urls: others cannot connect"],
   [{ "listen-client-urls": "https://localhost:1" }, "needs --cert-file"],
   [{ "election-timeout": "400" }, "at least 5 times"],
-  [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 268435456"],
+  [{ "quota-backend-bytes": "8e9" }, "expected an integer from 1024 to 3221225472"],
   [{ "watch-progress-notify-interval": "5s", "experimental-watch-progress-notify-interval": "6s" }, "another value"],
   [{ "log-level": "loud" }, "expected one of debug, info"],
   [{ "host-whitelist": "a:1" }, "expected a host name without a port"],

@@ -6,7 +6,7 @@ import type { LogLevel } from "../../../runtime/real/log.ts";
 import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";
 import type { NamedPeer } from "../open/founding.ts";
 import type { MemberOptions } from "../open/member.ts";
-import { DEFAULT_TUNING, productionSettings } from "../open/settings.ts";
+import { DISK_TUNING, productionSettings } from "../open/settings.ts";
 import { type MemberUrl, parseUrl, URLS_MAX } from "../open/urls.ts";
 import type { EtcdServerSettings } from "../server.ts";
 import type { Retention } from "./auto-compaction.ts";
@@ -155,23 +155,27 @@ function parsed(url: string): MemberUrl {
   return parseUrl(url)!; // it was checked
 }
 
+/** Raft sends snapshots of up to 4 GiB, and an image has a few bytes more for each entry. */
+const QUOTA_BYTES_MAX = 3_072 * MIB;
+
 function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   const count = (flag: Flag, otherwise: number, min: number, max: number): number =>
     integerOf(`--${flag}`, flags[flag], min, max) ?? otherwise;
   // As in etcd.
   const orDefault: typeof count = (flag, otherwise, min, max) =>
     flags[flag] === "0" ? otherwise : count(flag, otherwise, min, max);
-  const heartbeatUs = 1_000 * count("heartbeat-interval", DEFAULT_TUNING.heartbeatUs / 1_000, 1, 10_000);
-  const electionTimeoutUs = 1_000 * count("election-timeout", DEFAULT_TUNING.electionTimeoutUs / 1_000, 5, 50_000);
+  const heartbeatUs = 1_000 * count("heartbeat-interval", DISK_TUNING.heartbeatUs / 1_000, 1, 10_000);
+  const electionTimeoutUs = 1_000 * count("election-timeout", DISK_TUNING.electionTimeoutUs / 1_000, 5, 50_000);
   if (electionTimeoutUs < 5 * heartbeatUs)
     refuse("election-timeout", "it must be at least 5 times --heartbeat-interval.");
   return productionSettings({
+    isOnDisk: true,
     heartbeatUs,
     electionTimeoutUs,
-    snapshotCount: orDefault("snapshot-count", DEFAULT_TUNING.snapshotCount, 1, 1_000_000),
-    quotaBytes: orDefault("quota-backend-bytes", DEFAULT_TUNING.quotaBytes, 1_024, 256 * MIB),
-    requestBytesMax: count("max-request-bytes", DEFAULT_TUNING.requestBytesMax, 1_024, 10 * MIB),
-    operationsMax: count("max-txn-ops", DEFAULT_TUNING.operationsMax, 1, 10_000),
+    snapshotCount: orDefault("snapshot-count", DISK_TUNING.snapshotCount, 1, 1_000_000),
+    quotaBytes: orDefault("quota-backend-bytes", DISK_TUNING.quotaBytes, 1_024, QUOTA_BYTES_MAX),
+    requestBytesMax: count("max-request-bytes", DISK_TUNING.requestBytesMax, 1_024, 10 * MIB),
+    operationsMax: count("max-txn-ops", DISK_TUNING.operationsMax, 1, 10_000),
   });
 }
 

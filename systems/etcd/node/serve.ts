@@ -7,10 +7,11 @@ import type { Disk, Host } from "../../../sim/host.ts";
 import { diskProblemOf, type ProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
 import { EtcdError } from "../errors.ts";
 import { make } from "../messages.ts";
-import { MemberError, verifyDisk } from "../open/identity.ts";
-import { type MemberOptions, type RunningMember, startMember } from "../open/member.ts";
+import { MemberError } from "../open/identity.ts";
+import { type RunningMember, type StartOptions, startMember } from "../open/member.ts";
+import { verifyDisk } from "../open/offline-backup.ts";
 import { compactRegularly } from "./auto-compaction.ts";
-import { readBackup } from "./backup-file.ts";
+import { openBackupFile } from "./backup-file.ts";
 import type { EtcdConfig } from "./config.ts";
 import { HealthService } from "./health-service.ts";
 import { Listeners } from "./listeners.ts";
@@ -45,7 +46,7 @@ export async function serveEtcd(
   { hasUpkeep = false, ...overrides }: Overrides = {},
 ): Promise<RunningProgram> {
   const { member, directory, peerAddress, backupFile } = config;
-  const options = backupFile === null ? member : { ...member, backup: readBackup(backupFile) };
+  const options = backupFile === null ? member : { ...member, readImage: openBackupFile(backupFile) };
   const listeners = new Listeners(config);
   try {
     await listeners.bind();
@@ -96,7 +97,7 @@ async function catchUp(host: Host, { server }: RunningMember): Promise<void> {
 
 async function run(
   host: Host,
-  options: MemberOptions,
+  options: StartOptions,
   front: Front,
   upkept: (() => Promise<RunningProgram>) | null,
 ): Promise<void> {

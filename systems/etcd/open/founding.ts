@@ -1,10 +1,14 @@
 /** What the founders of an open cluster derive, each on its own, from the same list: ids and the first state. */
 import { crc32 } from "../../kit/checksum.ts";
+import { StreamFrames, streamFrame } from "../../kit/frame.ts";
 import { Chunks } from "../../raft/chunks.ts";
 import type { NodeId } from "../../raft/message.ts";
-import { restoreImage, takeImage } from "../backup.ts";
+import type { EngineEntry } from "../../storage/engine.ts";
+import { imageOf, restoreImage, takeImage } from "../backup.ts";
 import { arrayOfBytes, bytesOfText, compareBytes } from "../bytes.ts";
+import { chunksOf, entriesOf } from "../checkpoint.ts";
 import { ask, runNow, type Work } from "../engine.ts";
+import { EVENTS, isEventKey } from "../event-keys.ts";
 import { MEMBERS, writeMember } from "../members.ts";
 import { MemoryEngine } from "../memory-engine.ts";
 import { make } from "../messages.ts";
@@ -16,6 +20,8 @@ export type Founding = {
   readonly cluster: number;
   readonly founders: readonly (NamedPeer & { readonly id: NodeId })[];
   readonly firstState: readonly Uint8Array[];
+  /** Replaces `firstState` for a store on disk. */
+  readonly firstImage?: AsyncIterable<Uint8Array>;
 };
 
 /** Founders that differ in any argument, apart from the order of the list, get different cluster ids. */
@@ -24,8 +30,38 @@ export function foundingOf(peers: readonly NamedPeer[], token: string, image: re
     .toSorted((a, b) => compareBytes(a.name, b.name))
     .map(({ name, peerURLs }, place) => ({ id: place + 1, name, peerURLs: peerURLs.toSorted(compareBytes) }));
   const firstState = runNow(new MemoryEngine(), firstStateOf(founders, image));
-  const cluster = crc32(arrayOfBytes(bytesOfText(token)), new Chunks(firstState).checksum());
-  return { cluster: Math.max(1, cluster), founders, firstState };
+  return { cluster: clusterOf(token, new Chunks(firstState).checksum()), founders, firstState };
+}
+
+/** The same for an image that is too large for memory. Its events pass through unchanged. */
+export async function foundingOfLarge(
+  peers: readonly NamedPeer[],
+  token: string,
+  readImage: () => AsyncIterable<Uint8Array>,
+): Promise<Founding> {
+  const others: EngineEntry[] = [];
+  for await (const page of pagesOf(readImage()))
+    for (const entry of page) if (!isEventKey(entry.key)) others.push(entry);
+  const small = foundingOf(peers, token, chunksOf(others, 0).map(streamFrame));
+  const changed: EngineEntry[] = [];
+  for await (const page of pagesOf(small.firstState)) changed.push(...page);
+  async function* pages(): AsyncGenerator<readonly EngineEntry[]> {
+    yield changed.filter(({ key }) => key < EVENTS);
+    for await (const page of pagesOf(readImage())) yield page.filter(({ key }) => isEventKey(key));
+    yield changed.filter(({ key }) => key > EVENTS);
+  }
+  let checksum = 0;
+  for await (const part of imageOf(pages())) checksum = crc32(part, checksum);
+  return { ...small, cluster: clusterOf(token, checksum), firstImage: imageOf(pages()) };
+}
+
+async function* pagesOf(image: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<EngineEntry[]> {
+  const frames = new StreamFrames(Number.POSITIVE_INFINITY);
+  for await (const part of image) yield* frames.push(part).map(entriesOf);
+}
+
+function clusterOf(token: string, stateChecksum: number): number {
+  return Math.max(1, crc32(arrayOfBytes(bytesOfText(token)), stateChecksum));
 }
 
 /** The image of a backup holds the members and alarms of another cluster. */

@@ -1,18 +1,18 @@
 /**
  * The file that says whose disk this is: CRC-32 (4) | format (1) | an Identity message. Later formats keep the first five
- * bytes. `id` is 0 until a cluster has given this disk one, and `hasLog` is false until Raft's files are complete.
+ * bytes. In format 2 the store is on disk, or is moved there by the next boot. `id` is 0 until a cluster has given this disk one, and `hasLog` is false until Raft's files are complete.
  */
-import type { Disk } from "../../../sim/host.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { type DiskHost, listFolder, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
-import { UntrustedDiskError } from "../../raft/recovery.ts";
-import { discardStorage, verifyStorage } from "../../raft/storage.ts";
+import { removeTree } from "../../kit/folders.ts";
+import { discardStorage } from "../../raft/storage.ts";
 import type { Message } from "../messages.ts";
 import { decode, encode } from "../protobuf.ts";
+import { STORE_DIRECTORY } from "../stored/directory.ts";
 
-export type Identity = Message<"Identity">;
+export type Identity = Message<"Identity"> & { readonly isOnDisk?: boolean };
 
 /** A member cannot start with the data or options that it has. The message is for its operator. */
 export class MemberError extends Error {
@@ -22,7 +22,7 @@ export class MemberError extends Error {
 export const RAFT_DIRECTORY = "/raft" as const;
 const PLACE = { folder: "/etcd", name: "identity" };
 /** Of all files of a member. */
-const FORMAT = 1;
+const FORMATS = { inMemory: 1, onDisk: 2 };
 
 export function damaged(reason: string): MemberError {
   const advice = "Remove this member from the cluster, and add a new one with an empty directory.";
@@ -39,8 +39,10 @@ export async function readIdentity(host: DiskHost): Promise<Identity | null> {
   try {
     const reader = openChecksum(bytes);
     const format = reader.byte();
-    if (format === FORMAT) return decode("Identity", reader.raw(reader.remaining));
-    const formats = `format ${format}; this version reads format ${FORMAT}`;
+    const isOnDisk = format === FORMATS.onDisk;
+    if (isOnDisk || format === FORMATS.inMemory)
+      return { ...decode("Identity", reader.raw(reader.remaining)), isOnDisk };
+    const formats = `format ${format}; this version reads up to format ${FORMATS.onDisk}`;
     throw new MemberError(`The data directory was written by a newer version of Seedbed (${formats}).`);
   } catch (error) {
     throw error instanceof DecodeError ? damaged("The identity of the member does not match its checksum.") : error;
@@ -50,7 +52,7 @@ export async function readIdentity(host: DiskHost): Promise<Identity | null> {
 export async function writeIdentity(host: DiskHost, identity: Identity): Promise<void> {
   const writer = new ByteWriter();
   writer.skip(CHECKSUM_BYTES);
-  writer.byte(FORMAT);
+  writer.byte(identity.isOnDisk === true ? FORMATS.onDisk : FORMATS.inMemory);
   writer.raw(encode("Identity", identity));
   await makeFolder(host, PLACE.folder);
   await replaceFile(host, PLACE, sealChecksum(writer.finish()));
@@ -61,18 +63,6 @@ export async function eraseMember(host: DiskHost): Promise<void> {
   await discardStorage(host, RAFT_DIRECTORY);
   if ((await listFolder(host.disk, RAFT_DIRECTORY)) !== null) await host.disk.rmdir(RAFT_DIRECTORY);
   await host.disk.syncDir("/");
+  if ((await listFolder(host.disk, STORE_DIRECTORY)) !== null) await removeTree(host, STORE_DIRECTORY);
   await discardStorage(host, PLACE.folder);
-}
-
-/** Reads all that a boot would rely on, and writes nothing. Rejects with MemberError or DiskError. */
-export async function verifyDisk(disk: Disk): Promise<Identity | null> {
-  // Only a write waits for a timer.
-  const host = { disk, mark: () => undefined, timers: {} as DiskHost["timers"] };
-  const identity = await readIdentity(host);
-  try {
-    if (identity?.hasLog === true) await verifyStorage(host, RAFT_DIRECTORY, identity.id);
-    return identity;
-  } catch (error) {
-    throw error instanceof UntrustedDiskError ? damaged(error.message) : error;
-  }
 }

@@ -11,14 +11,13 @@ import { imageOfBackup } from "../backup.ts";
 import { runNow } from "../engine.ts";
 import { EtcdError } from "../errors.ts";
 import type { Answerer } from "../handler.ts";
-import { observingImages } from "../images.ts";
 import { findMember } from "../members.ts";
 import { MemoryEngine } from "../memory-engine.ts";
 import { make } from "../messages.ts";
 import { EtcdServer, type EtcdServerSettings } from "../server.ts";
 import { instantQueue } from "../work-queue.ts";
 import { claimMember } from "./admission.ts";
-import { type Founding, foundingOf, type NamedPeer } from "./founding.ts";
+import { type Founding, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
 import { gatewayOf } from "./gateway.ts";
 import { damaged, type Identity, MemberError, RAFT_DIRECTORY, readIdentity, writeIdentity } from "./identity.ts";
 import { PatientReplica } from "./patient-replica.ts";
@@ -40,9 +39,15 @@ export type MemberOptions = {
   readonly token?: string;
   /** What the Snapshot stream of another cluster has sent: the founders begin with its keys and leases. */
   readonly backup?: readonly Uint8Array[];
-  /** Default: `productionSettings()`. The id of the cluster replaces `raft.cluster`. */
+  /**
+   * Default: `productionSettings()`. The id of the cluster replaces `raft.cluster`. With `disk`, a store in memory moves to
+   * the disk; it stays there, with or without that setting.
+   */
   readonly settings?: EtcdServerSettings;
 };
+
+/** `readImage` replaces `backup` for a store on disk: it yields the backup without its checksum, at each call. */
+export type StartOptions = MemberOptions & { readonly readImage?: () => AsyncIterable<Uint8Array> };
 
 export type RunningMember = {
   readonly server: EtcdServer;
@@ -82,13 +87,14 @@ export function etcdMember(options: MemberOptions & { readonly clientPort: numbe
 }
 
 /** Rejects with MemberError. Ends the boot if the disk fails. */
-export async function startMember(host: Host, options: MemberOptions): Promise<RunningMember> {
+export async function startMember(host: Host, options: StartOptions): Promise<RunningMember> {
   const { identity, founding } = await orExit(host, () => identify(host, options));
   const given = options.settings ?? productionSettings();
-  const settings = { ...given, raft: { ...given.raft, cluster: identity.cluster } };
+  const disk = identity.isOnDisk === true ? { disk: given.disk ?? {} } : {};
+  const settings = { ...given, ...disk, raft: { ...given.raft, cluster: identity.cluster } };
   const engine = new MemoryEngine();
-  const recordOf: RecordOf = (id) => runNow(engine, findMember(String(id)));
-  const server = new EtcdServer(
+  const recordOf: RecordOf = (id) => runNow(server.disk?.engine.others ?? engine, findMember(String(id)));
+  const server: EtcdServer = new EtcdServer(
     host,
     { members: [], settings, engine: () => instantQueue(engine) },
     { Replica: PatientReplica, rosterOf: (replica) => recordedMembers(replica, recordOf) },
@@ -98,6 +104,8 @@ export async function startMember(host: Host, options: MemberOptions): Promise<R
     dismiss = resolve;
   });
   const objectionTo = ({ id, boot }: Identity): Dismissal | null => {
+    // The store is ahead of the configuration then.
+    if (server.disk !== null && node?.isInstalling === true) return null;
     // A disk claims its id after the member was added, so one that has a claim and is not listed was removed.
     const claimed = recordOf(id)?.boot ?? 0;
     if (claimed === 0) return null;
@@ -106,22 +114,23 @@ export async function startMember(host: Host, options: MemberOptions): Promise<R
   };
   const urlsOf = (id: number): readonly string[] => recordOf(id)?.peerURLs ?? [];
   const peers = new PeerPort(host, { identity, urlsOf, objectionTo, onDismissed: dismiss });
-  const node = await startRaftNode(host, {
+  const node: RaftNode | null = await startRaftNode(host, {
     id: identity.id,
     members: (founding?.founders ?? []).map(({ id }) => ({ id, address: { host: "", port: id } })),
     ...(founding === null ? {} : { firstState: founding.firstState }),
+    ...(founding?.firstImage === undefined ? {} : { firstImage: founding.firstImage }),
     isNew: !identity.hasLog,
     transport: (onMessage) => peers.transport(onMessage),
     onRefused: (reason) => {
       throw damaged(reason);
     },
     options: settings.raft,
-    stateMachine: observingImages(host, server.replica, server.store),
+    stateMachine: server.machine,
     directory: RAFT_DIRECTORY,
   });
   // The disk has failed, and the boot has ended.
   if (node === null) return new Promise(() => undefined);
-  server.replica.join(node);
+  server.join(node);
   // The port opens afterwards, so no promise is made while an empty log would pass for a new one.
   if (!identity.hasLog) await orExit(host, () => writeIdentity(host, { ...identity, hasLog: true }));
   const calls = server.portOf(server.handler);
@@ -154,14 +163,20 @@ export async function startMember(host: Host, options: MemberOptions): Promise<R
 /** Who this disk is, and what it begins with if it has no log yet and founds the cluster. */
 async function identify(
   host: Host,
-  { name, initialCluster, isJoining = false, token = "", backup }: MemberOptions,
+  { name, initialCluster, isJoining = false, token = "", backup, readImage, settings }: StartOptions,
 ): Promise<{ identity: Identity; founding: Founding | null }> {
   const known = await readIdentity(host);
-  if (known?.hasLog === true) return { identity: known, founding: null };
+  const isOnDisk = settings?.disk !== undefined || known?.isOnDisk === true;
+  if (known?.hasLog === true) {
+    const identity = { ...known, isOnDisk };
+    // Before any other file changes, so that an older version refuses the disk. An earlier write may not be durable.
+    if (isOnDisk) await writeIdentity(host, identity);
+    return { identity, founding: null };
+  }
   const self = initialCluster.find((peer) => peer.name === name);
   if (self === undefined) throw new MemberError(`The initial cluster has no member named ${JSON.stringify(name)}.`);
   const boot = known?.boot ?? 1 + host.random.uint32() * 0x1_0000 + host.random.below(0x1_0000);
-  const fresh = make("Identity", { boot });
+  const fresh = { ...make("Identity", { boot }), isOnDisk };
   if (isJoining) {
     const others = initialCluster.flatMap((peer) => (peer === self ? [] : peer.peerURLs));
     if (others.length === 0) throw new MemberError("To join a cluster, the initial cluster must list its members.");
@@ -171,7 +186,10 @@ async function identify(
     await prepare(host, identity);
     return { identity, founding: null };
   }
-  const founding = foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup));
+  const founding =
+    readImage === undefined
+      ? foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup))
+      : await foundingOfLarge(initialCluster, token, readImage);
   const { id } = founding.founders.find((founder) => founder.name === name)!; // it is in the list
   const identity = { ...fresh, cluster: founding.cluster, id };
   await prepare(host, identity);

@@ -11,10 +11,12 @@ export type Tuning = {
   readonly electionTimeoutUs: number;
   /** Entries between two snapshots. */
   readonly snapshotCount: number;
-  /** A snapshot stops the thread for a time that grows with the store, and must stay below the election timeout. */
+  /** In memory, a snapshot stops the thread for a time that grows with the store, and must stay below the election timeout. */
   readonly quotaBytes: number;
   readonly requestBytesMax: number;
   readonly operationsMax: number;
+  /** Keeps the store in an LSM tree, with the defaults of etcd 3.6 for `snapshotCount` and `quotaBytes`. Default: false. */
+  readonly isOnDisk?: boolean;
 };
 
 /** etcd's defaults, apart from the quota. */
@@ -27,10 +29,30 @@ export const DEFAULT_TUNING: Tuning = {
   operationsMax: 128,
 };
 
+export const DISK_TUNING: Tuning = {
+  ...DEFAULT_TUNING,
+  snapshotCount: 10_000,
+  quotaBytes: 2_048 * MIB,
+  isOnDisk: true,
+};
+
+/** A snapshot writes only the changes since the last one, which wait in memory. */
+function onDisk(settings: EtcdServerSettings): EtcdServerSettings {
+  const { raft } = settings;
+  const kept = {
+    snapshotKeepEntries: raft.snapshotThresholdEntries,
+    snapshotKeepBytes: 16 * MIB,
+    hasEagerBacklog: true,
+  };
+  const disk = { cacheBytes: 16 * MIB, blockBytes: 8_192 };
+  return { ...settings, disk, raft: { ...raft, ...kept, snapshotThresholdBytes: 4 * MIB } };
+}
+
 /** Timeouts follow the election timeout as they do in etcd. */
 export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSettings {
-  const { heartbeatUs, electionTimeoutUs, snapshotCount, ...limits } = { ...DEFAULT_TUNING, ...tuning };
-  return {
+  const defaults = tuning.isOnDisk === true ? DISK_TUNING : DEFAULT_TUNING;
+  const { heartbeatUs, electionTimeoutUs, snapshotCount, isOnDisk, ...limits } = { ...defaults, ...tuning };
+  const settings: EtcdServerSettings = {
     ...limits,
     hasForwarding: true,
     requestTimeoutUs: 5 * SECOND_US + 2 * electionTimeoutUs,
@@ -61,4 +83,5 @@ export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSett
       transport: "connections",
     },
   };
+  return isOnDisk === true ? onDisk(settings) : settings;
 }

@@ -2,11 +2,10 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { codeOf, messageOf, StartError } from "../../../runtime/real/errors.ts";
-import { writeBackup } from "../../etcd/node/backup-file.ts";
 import { configOf } from "../../etcd/node/config.ts";
 import { ETCD_FLAGS } from "../../etcd/node/flags.ts";
-import { readStoppedMember } from "../../etcd/node/stopped-member.ts";
-import { backUpMember, readLogPosition } from "../../etcd/open/offline-backup.ts";
+import { readStoppedMember, saveStoppedMember } from "../../etcd/node/stopped-member.ts";
+import { readLogPosition } from "../../etcd/open/offline-backup.ts";
 import type { LogPosition, MemberStatus } from "../driver.ts";
 import { CALL_MS_MAX, call } from "./calls.ts";
 import { etcdPosition, reseedEtcd } from "./etcd-directory.ts";
@@ -61,9 +60,8 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
         throw error;
       }),
     reseed: async (source, target) => {
-      const saved = await readStoppedMember(source, backUpMember);
+      const saved = await saveStoppedMember(source, `${target}.backup`);
       if (saved === null) throw new Error(`${source} holds no log.`);
-      writeBackup(`${target}.backup`, saved.backup);
       // Members get the first state in one snapshot.
       return { flags: [`--restore-from=${target}.backup`], indexMin: 0 };
     },

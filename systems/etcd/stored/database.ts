@@ -1,0 +1,173 @@
+/**
+ * One LSM database with the entries of an etcd store. The default family has them as they are, "outlines" has the outline
+ * of each event, and "own" has the head and the journal.
+ *
+ * A commit that exceeds one batch is first written to the journal. The head that counts its parts is the commit point, and
+ * whoever finds such a head writes them (again).
+ */
+import { patientDisk } from "../../kit/patient-disk.ts";
+import { BLOB, BYTES, decode, encode, listOf, nullable, struct, UINT } from "../../kit/shape.ts";
+import type { LsmHost } from "../../lsm/files.ts";
+import { openLsm } from "../../lsm/lsm.ts";
+import type { Tuning } from "../../lsm/options.ts";
+import type { Lsm, LsmWrite, Snapshot } from "../../lsm/types.ts";
+import type { EngineEntry, EngineWrite } from "../../storage/engine.ts";
+import { arrayOfBytes, type Bytes, bytesOfArray } from "../bytes.ts";
+import { isEventKey } from "../event-keys.ts";
+import { entryOfOutline, outlineOf } from "./outline.ts";
+
+export type DiskSettings = Partial<Tuning> & {
+  /** Of one batch, counting 400 bytes more for each entry. At most 12 MiB, the default. */
+  readonly batchBytes?: number;
+};
+
+export type Head = {
+  /** Raft's; null in a new database. */
+  readonly position: Uint8Array | null;
+  /** Of all keys and values. */
+  readonly size: number;
+  /** No stored event has a higher key. */
+  readonly lastEvent: Bytes;
+  /** Parts of the journal that belong to this state. */
+  readonly journal: number;
+};
+
+export type Span = { readonly from: Bytes; readonly to: Bytes; readonly isOutline?: boolean | undefined };
+
+export const BATCH_BYTES: number = 12_582_912;
+export const EMPTY_HEAD: Head = { position: null, size: 0, lastEvent: "", journal: 0 };
+/** Keeps a batch of many small entries from stopping the thread. */
+const ENTRY_WEIGHT = 400;
+const PAGE_ENTRIES = 256;
+const OUTLINES = "outlines";
+const OWN = "own";
+const HEAD_KEY = "head";
+const HEAD = struct<Head>({ position: nullable(BLOB), size: UINT, lastEvent: BYTES, journal: UINT });
+const PART = listOf(struct<Pick<EngineWrite, "key" | "value">>({ key: BYTES, value: nullable(BLOB) }));
+
+/** All methods reject with StorageError. */
+export class Database {
+  readonly lsm: Lsm;
+  head: Head = EMPTY_HEAD;
+  readonly #host: LsmHost;
+  readonly #batchBytes: number;
+
+  private constructor(host: LsmHost, lsm: Lsm, batchBytes: number) {
+    this.#host = host;
+    this.lsm = lsm;
+    this.#batchBytes = batchBytes;
+  }
+
+  /** Completes an interrupted commit, unless it is read-only. */
+  static async open(host: LsmHost, directory: string, settings: DiskSettings, isReadOnly: boolean): Promise<Database> {
+    const { batchBytes = BATCH_BYTES, ...tuning } = settings;
+    if (!(batchBytes >= 1 && batchBytes <= BATCH_BYTES))
+      throw new RangeError(`batchBytes is ${batchBytes}: it has to be from 1 to ${BATCH_BYTES}.`);
+    const patient: LsmHost = {
+      disk: patientDisk(host),
+      timers: host.timers,
+      channel: (kind) => host.channel(kind),
+      mark: (name) => host.mark(name),
+      // The engine's own scenarios must reach its rare states.
+      sometimes: () => undefined,
+      always: (...given) => host.always?.(...given),
+    };
+    const lsm = await openLsm(
+      patient,
+      directory,
+      { ...tuning, families: { [OUTLINES]: {}, [OWN]: {} } },
+      { isReadOnly },
+    );
+    const database = new Database(host, lsm, batchBytes);
+    const head = await lsm.family(OWN).get(HEAD_KEY);
+    if (head !== undefined) database.head = decode(HEAD, head);
+    if (database.head.journal > 0 && !isReadOnly) await database.#redo();
+    return database;
+  }
+
+  /** Atomic, and durable when it resolves. Each key is written once. */
+  async commit(writes: readonly EngineWrite[], head: Head): Promise<void> {
+    const parts = this.#partsOf(writes);
+    if (parts.length <= 1) return await this.#setHead(head, changesOf(writes));
+    for (const [i, part] of parts.entries()) {
+      await this.lsm.family(OWN).put(`journal-${i}`, encode(PART, part));
+      await this.#host.timers.sleep(0);
+    }
+    await this.#setHead({ ...head, journal: parts.length }, []);
+    this.#host.mark("etcd.journal-written");
+    await this.#redo();
+  }
+
+  /** Neither atomic nor durable: for a database that is not in use yet. */
+  async fill(writes: readonly EngineWrite[]): Promise<void> {
+    for (const part of this.#partsOf(writes)) {
+      await this.lsm.write(changesOf(part));
+      await this.#host.timers.sleep(0);
+    }
+  }
+
+  async *journal(): AsyncGenerator<readonly EngineWrite[]> {
+    for (let i = 0; i < this.head.journal; i++) yield decode(PART, (await this.lsm.family(OWN).get(`journal-${i}`))!); // written before the head
+  }
+
+  /** Sees the state at its first step, or that of the snapshot. It yields to the event loop between pages. */
+  async *pages({ from, to, isOutline }: Span, snapshot?: Snapshot): AsyncGenerator<readonly EngineEntry[]> {
+    const family = isOutline === true ? this.lsm.family(OUTLINES) : this.lsm;
+    const cursor = family.iterator({ gte: arrayOfBytes(from), lt: arrayOfBytes(to) }, { snapshot });
+    try {
+      for (
+        let page = await cursor.nextMany(PAGE_ENTRIES);
+        page.length > 0;
+        page = await cursor.nextMany(PAGE_ENTRIES)
+      ) {
+        yield page.map(([key, value]) =>
+          isOutline === true ? entryOfOutline(bytesOfArray(key), value) : { key: bytesOfArray(key), value },
+        );
+        await this.#host.timers.sleep(0);
+      }
+    } finally {
+      cursor.close();
+    }
+  }
+
+  async #redo(): Promise<void> {
+    for await (const part of this.journal()) await this.fill(part);
+    const removals = Array.from({ length: this.head.journal }, (_, i) => ({
+      family: OWN,
+      key: `journal-${i}`,
+      value: null,
+    }));
+    await this.#setHead({ ...this.head, journal: 0 }, removals);
+  }
+
+  async #setHead(head: Head, changes: LsmWrite[]): Promise<void> {
+    changes.push({ family: OWN, key: HEAD_KEY, value: encode(HEAD, head) });
+    await this.lsm.write(changes, { sync: true });
+    this.head = head;
+  }
+
+  #partsOf(writes: readonly EngineWrite[]): readonly (readonly EngineWrite[])[] {
+    const parts: EngineWrite[][] = [];
+    let room = -1;
+    for (const write of writes) {
+      const weight = ENTRY_WEIGHT + (write.value?.length ?? 0);
+      if (weight > room) {
+        parts.push([]);
+        room = this.#batchBytes;
+      }
+      parts.at(-1)!.push(write);
+      room -= weight;
+    }
+    return parts;
+  }
+}
+
+function changesOf(writes: readonly EngineWrite[]): LsmWrite[] {
+  const changes: LsmWrite[] = [];
+  for (const { key: name, value } of writes) {
+    const key = arrayOfBytes(name);
+    changes.push({ key, value });
+    if (isEventKey(name)) changes.push({ family: OUTLINES, key, value: value === null ? null : outlineOf(value) });
+  }
+  return changes;
+}

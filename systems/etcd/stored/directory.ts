@@ -1,0 +1,51 @@
+/**
+ * The folder of a store on disk: databases in numbered folders, and the file `current`, which names the one in use:
+ * CRC-32 (4) | number (4). An image is received into a new database, so replacing that file installs it.
+ */
+import { ByteWriter } from "../../kit/bytes.ts";
+import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
+import { type DiskHost, listFolder, readFile, removeFile, replaceFile } from "../../kit/files.ts";
+import { removeTree } from "../../kit/folders.ts";
+import { corruption, MANIFEST } from "../../lsm/files.ts";
+
+export const STORE_DIRECTORY = "/store" as const;
+const PLACE = { folder: STORE_DIRECTORY, name: "current" };
+
+export function folderOf(number: number): string {
+  return `${STORE_DIRECTORY}/${number}`;
+}
+
+/** Null if there is none. Rejects with DecodeError or StorageError for a damaged one. */
+export async function readCurrent(host: DiskHost): Promise<number | null> {
+  const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
+  if (bytes === null) return null;
+  const number = openChecksum(bytes).u32();
+  if ((await listFolder(host.disk, folderOf(number)))?.includes(MANIFEST) === true) return number;
+  throw corruption(folderOf(number), "it has no manifest");
+}
+
+export function writeCurrent(host: DiskHost, number: number): Promise<void> {
+  const writer = new ByteWriter();
+  writer.skip(CHECKSUM_BYTES);
+  writer.u32(number);
+  return replaceFile(host, PLACE, sealChecksum(writer.finish()));
+}
+
+/** The next boot finds no store. */
+export async function removeCurrent(host: DiskHost): Promise<void> {
+  await removeFile(host.disk, `${PLACE.folder}/${PLACE.name}`);
+  await host.disk.syncDir(PLACE.folder);
+}
+
+export async function listDatabases(host: DiskHost): Promise<readonly number[]> {
+  return ((await listFolder(host.disk, STORE_DIRECTORY)) ?? []).filter((name) => /^\d+$/.test(name)).map(Number);
+}
+
+/** Yields to the event loop between files. */
+export async function removeDatabase(host: DiskHost, number: number): Promise<void> {
+  for (const name of (await listFolder(host.disk, folderOf(number))) ?? []) {
+    await removeFile(host.disk, `${folderOf(number)}/${name}`);
+    await host.timers.sleep(0);
+  }
+  await removeTree(host, folderOf(number));
+}
