@@ -39,7 +39,7 @@ test("a number of a session that is used again for another kind of command is re
 test("a key with more revisions than a call takes arguments can be compacted", () => {
   const index = new KeyIndex();
   for (let main = 1; main <= 200_000; main++) index.add("a", { main, sub: 0, created: 1, version: main });
-  expect(index.compact(200_000).length).toBe(199_999);
+  expect(index.compact(200_000, ["a"]).length).toBe(199_999);
 });
 
 test("an image with a record that is longer than any message can be restored", async () => {
