@@ -15,6 +15,8 @@ export type Moment = {
   readonly incarnation: number;
   /** True if the host's disk lost data that peers rely on. Its messages then reach no peer. */
   readonly isQuarantined: boolean;
+  /** When the host's latest blocking call ends or ended, in virtual time. No timer fires before. Absent if it made none. */
+  readonly blockedUntilUs?: number;
 };
 
 /** A handler for each kind of record. `Records` maps each kind to its type. */

@@ -23,9 +23,13 @@ function byKind(tables: readonly object[]): ReadonlyMap<string, readonly Listene
   return found;
 }
 
-function momentOf(control: Control, host: string, incarnation: number): Moment {
+function momentOf(control: Control, machine: Machine, incarnation: number): Moment {
   const { nowUs: timeUs, quarantined } = control;
-  return { timeUs, host, incarnation, isQuarantined: quarantined.size > 0 && quarantined.has(host) };
+  const host = machine.name;
+  const isQuarantined = quarantined.size > 0 && quarantined.has(host);
+  const blockedUntilUs = machine.incarnation?.busyUntilUs ?? 0;
+  if (blockedUntilUs === 0) return { timeUs, host, incarnation, isQuarantined };
+  return { timeUs, host, incarnation, isQuarantined, blockedUntilUs };
 }
 
 type Delivery = { readonly before: (machine: Machine) => void; readonly after: (host: string) => void };
@@ -36,8 +40,9 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
   for (const [kind, ofKind] of listeners) {
     if (kind.startsWith("host.")) continue;
     control.world.onObservation(kind, (host, incarnation, record, hostIndex) => {
-      steps.before(control.hosts[hostIndex]!); // only hosts of this run observe
-      const moment = momentOf(control, host, incarnation);
+      const machine = control.hosts[hostIndex]!; // only hosts of this run observe
+      steps.before(machine);
+      const moment = momentOf(control, machine, incarnation);
       for (const listener of ofKind) listener(record, moment);
       steps.after(host);
     });
@@ -48,7 +53,7 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
     if (!nodes.includes(host)) return;
     const machine = control.host(host);
     if (change === "up") steps.before(machine);
-    const moment = momentOf(control, host, machine.incarnationNumber);
+    const moment = momentOf(control, machine, machine.incarnationNumber);
     for (const listener of listeners.get(`host.${change}`) ?? []) listener(host, moment);
   });
 }

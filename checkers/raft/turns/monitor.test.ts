@@ -78,7 +78,7 @@ function play(changes = {}) {
     const turn = { afterUs: 10, sent: [], steps: [], outcomes: [], ...line, ...changes[name] };
     nowUs += turn.afterUs;
     after = { ...after, ...turn.after };
-    const moment = { host: "n1", timeUs: nowUs, incarnation: 1, isQuarantined: false };
+    const moment = { host: "n1", timeUs: nowUs, incarnation: 1, isQuarantined: false, blockedUntilUs: turn.blockedUntilUs };
     const tell = ([name, ...args]) => listens["raft.step"]({ host: "n1", name, args }, moment);
     if (turn.isResumed) listens["host.resumed"]("n1", moment);
     turn.steps.forEach(tell);
@@ -99,6 +99,11 @@ test("accepts a node that is elected, replicates, reads, compacts and hands over
 test("accepts a late timeout only from a node that was paused", () => {
   expect(play({ timeout: { afterUs: 900_000, isResumed: true } })).toEqual([]);
   expect(play({ timeout: { afterUs: 900_000 } })[0]).toMatch(/elections: n1 has heard no leader for 900000 us/);
+});
+
+test("accepts a late timeout at the end of a blocking call, and no later", () => {
+  expect(play({ timeout: { afterUs: 900_000, blockedUntilUs: 900_000 } })).toEqual([]);
+  expect(play({ timeout: { afterUs: 900_000, blockedUntilUs: 898_000 } })[0]).toMatch(/has heard no leader/);
 });
 
 test.each([

@@ -32,7 +32,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
     return this.#judged;
   }
 
-  #onTurn(record: RaftTurnRecord, { host, timeUs, isQuarantined }: Moment): void {
+  #onTurn(record: RaftTurnRecord, { host, timeUs, isQuarantined, blockedUntilUs }: Moment): void {
     // After a violation the rules no longer know the node's state. A quarantined node may have lost part of it.
     if (this.violations.length > 0 || isQuarantined) {
       this.#nodes.delete(host);
@@ -41,8 +41,8 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
     this.#judged += 1;
     const { input } = record;
     if (input.kind !== "boot") {
-      const resumedUs = this.#resumedUs.get(host);
-      this.#nodes.get(host)?.onTurn(record, resumedUs !== undefined && timeUs <= resumedUs + TIMER_SLACK_US);
+      const resumedUs = Math.max(this.#resumedUs.get(host) ?? -Infinity, blockedUntilUs ?? -Infinity);
+      this.#nodes.get(host)?.onTurn(record, timeUs <= resumedUs + TIMER_SLACK_US);
       return;
     }
     const report = (property: TurnProperty, what: string): void => {

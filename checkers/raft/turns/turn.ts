@@ -22,7 +22,7 @@ export type Turn = RaftTurnRecord & {
   readonly steps: readonly RaftStepRecord[];
   /** The terms of the log before the input, by index. Use termAt. */
   readonly terms: readonly number[];
-  /** The process has just resumed from a pause, so its timers may be overdue. */
+  /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
   readonly isResuming: boolean;
   /** `what` continues a sentence that begins with the host's name. */
   readonly report: (property: TurnProperty, what: string) => void;
