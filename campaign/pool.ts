@@ -48,7 +48,7 @@ type Runner = {
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
   startedMs: number;
-  /** Booting a runner is not the time of a run. */
+  /** It has started a run. The time before, to boot and load a scenario, has its own limit. */
   isReady: boolean;
   killing: KillReason | null;
 };
@@ -192,7 +192,7 @@ export class Pool {
   #onMessage(runner: Runner, message: FromRunner): void {
     if (message.type === "ready" || message.type === "start") {
       runner.startedMs = Date.now();
-      runner.isReady = true;
+      if (message.type === "start") runner.isReady = true;
       return;
     }
     if (message.type === "coverage") {

@@ -47,9 +47,10 @@ async function work(): Promise<void> {
 }
 
 async function runJob(job: Job): Promise<void> {
-  send({ type: "start", id: job.id });
   try {
     const scenario = await scenarioOf(job);
+    // Loading the scenario does not count against the run's time limit.
+    send({ type: "start", id: job.id });
     const start = process.hrtime.bigint();
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;

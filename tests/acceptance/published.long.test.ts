@@ -10,7 +10,7 @@ const project = Project.create({
 });
 
 beforeAll(() => project.expect(`${NPM_INSTALL} --ignore-scripts ${tarball()}`), 300_000);
-afterAll(() => project.remove(), 60_000);
+afterAll(() => project.remove(), 300_000);
 
 /** Runs a server, if there is one, and then a script. Prints the script's output and the digest. */
 const SIMULATE = `import { guest } from "seedbed/guests";
