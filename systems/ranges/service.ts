@@ -103,7 +103,7 @@ export type Tenure<Row, Response, Command> = {
   ): Promise<Response>;
 };
 
-/** If the node's engine has failed, `get` and the scans throw RetryError, and the node exits. */
+/** With an engine, `get` and the scans throw RetryError if it has failed, and may do so after the tenure has ended. */
 export type ReadRows<Row> = {
   /** A number of the service for the whole range, at first 0. A split copies it, and a merge takes the larger one. */
   readonly threshold: number;

@@ -102,6 +102,7 @@ export class StoredMachine implements DurableMachine {
           const { writes, front, bytes } = parser.finish();
           const head = { member, side: space.side, bytes, position, front };
           const deletes = old === undefined ? [] : spaceDeletes(engine, old);
+          this.#rows?.retire();
           await engine.write([...writes, headWrite(range, head), ...deletes], { sync: true });
           if (!this.#isClosed) this.#load(head);
         }),
@@ -112,6 +113,7 @@ export class StoredMachine implements DurableMachine {
   /** The replica has stopped. No write begins from now on. */
   close(): void {
     this.#isClosed = true;
+    this.#rows?.retire();
     this.#forgetUnsaved();
     for (const snapshot of this.#snapshots) snapshot.release();
     this.#snapshots.clear();

@@ -3,6 +3,7 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 import { decode } from "../../kit/shape.ts";
 import type { LsmWrite } from "../../lsm/types.ts";
+import { RetryError } from "../errors.ts";
 import type { Span } from "../keys.ts";
 import { type Item, type RowTable, SortedRows, type Visit } from "../sorted-rows.ts";
 import type { Services } from "../state.ts";
@@ -34,6 +35,7 @@ export class StoredRows implements RowTable {
   #count: number;
   #bytes: number;
   #unsavedBytes = 0;
+  #isRetired = false;
 
   constructor(engine: Engine, services: Services, space: Space, { count, bytes }: Size) {
     this.space = space;
@@ -97,6 +99,11 @@ export class StoredRows implements RowTable {
     for (const item of right.items) this.put(item);
   }
 
+  /** The engine is about to delete these rows. Work of an ended tenure may still read them, and gets RetryError. */
+  retire(): void {
+    this.#isRetired = true;
+  }
+
   /** Writes the changes so far, atomically with `head`. They stay readable meanwhile. One save at a time. */
   async save(head: LsmWrite): Promise<void> {
     const saved = this.#changes.items as Change[];
@@ -135,9 +142,14 @@ export class StoredRows implements RowTable {
     return writes;
   }
 
+  #checkReadable(): void {
+    this.#engine.checkHealthy();
+    if (this.#isRetired) throw new RetryError("The replica has been replaced or removed.");
+  }
+
   #itemOf(key: Bytes): Item {
     const engine = this.#engine;
-    engine.checkHealthy();
+    this.#checkReadable();
     const change = this.#changes.itemOf(key);
     if (change !== undefined) return change;
     const cached = engine.cache.get(this.#name, key);
@@ -179,6 +191,7 @@ export class StoredRows implements RowTable {
 
   /** Visits the changes and the engine's entries of one kind, in order. `visit` may replace rows. */
   #merge(kind: typeof ROWS | typeof PENDING, span: Span, visit: Visit, isBackward: boolean): void {
+    this.#checkReadable();
     if (span.end !== null && span.end <= span.start) return;
     const prefix = prefixOf(kind, this.space);
     const end = span.end === null ? endOf(kind, this.space) : prefix + span.end;
