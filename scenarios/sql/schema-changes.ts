@@ -44,15 +44,21 @@ function drawRename(random: Random, table: string): string[] {
     what(name, `${name}_old`),
     what(`${name}_old`, name),
   ];
-  return random.pick([
-    andBack((from, to) => `ALTER TABLE ${from} RENAME TO ${to}`, table),
+  const create = [
+    `CREATE TYPE ${type} AS ENUM ('0')`,
+    `ALTER TABLE ${table} ADD COLUMN ${column} ${type} NOT NULL DEFAULT '0'`,
+    `CREATE INDEX ON ${table} (${column})`,
+  ];
+  const alter = random.pick([
     andBack((from, to) => `ALTER TYPE ${type} RENAME VALUE '${from}' TO '${to}'`, "0"),
     [`ALTER TYPE ${type} ADD VALUE '${random.between(1, 20)}' BEFORE '0'`],
-    [
-      `CREATE TYPE ${type} AS ENUM ('0')`,
-      `ALTER TABLE ${table} ADD COLUMN ${column} ${type} NOT NULL DEFAULT '0'`,
-      `CREATE INDEX ON ${table} (${column})`,
-    ],
+  ]);
+  // A run has few of these, so the type seldom exists unless the same transaction creates it.
+  return random.pick([
+    andBack((from, to) => `ALTER TABLE ${from} RENAME TO ${to}`, table),
+    alter,
+    create,
+    [...create, ...alter],
   ]);
 }
 
