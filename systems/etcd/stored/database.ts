@@ -3,7 +3,7 @@
  * of each event, and "own" has the head and the journal.
  *
  * A commit that exceeds one batch is first written to the journal. The head that counts its parts is the commit point, and
- * whoever finds such a head writes them (again).
+ * a boot that finds such a head writes them again.
  */
 import { patientDisk } from "../../kit/patient-disk.ts";
 import { BLOB, BYTES, decode, encode, listOf, nullable, struct, UINT } from "../../kit/shape.ts";
@@ -148,15 +148,15 @@ export class Database {
 
   #partsOf(writes: readonly EngineWrite[]): readonly (readonly EngineWrite[])[] {
     const parts: EngineWrite[][] = [];
-    let room = -1;
+    let freeBytes = -1;
     for (const write of writes) {
       const weight = ENTRY_WEIGHT + (write.value?.length ?? 0);
-      if (weight > room) {
+      if (weight > freeBytes) {
         parts.push([]);
-        room = this.#batchBytes;
+        freeBytes = this.#batchBytes;
       }
       parts.at(-1)!.push(write);
-      room -= weight;
+      freeBytes -= weight;
     }
     return parts;
   }

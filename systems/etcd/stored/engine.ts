@@ -131,12 +131,12 @@ export class StoredEngine implements EagerEngine {
     if (range.from > (this.#database?.head.lastEvent ?? "")) return this.#eventsOf(range).added.slice(0, range.limit);
     return this.#later(async () => {
       const found: EngineEntry[] = [];
-      let room = range.bytesMax ?? Number.POSITIVE_INFINITY;
+      let leftBytes = range.bytesMax ?? Number.POSITIVE_INFINITY;
       for await (const page of pagesOf(this.#database!, this.#eventsOf(range))) {
         for (const entry of page) {
-          if (room < 0 && !isSameRevision(entry.key, found.at(-1)!.key)) return found;
+          if (leftBytes < 0 && !isSameRevision(entry.key, found.at(-1)!.key)) return found;
           if (found.push(entry) === range.limit) return found;
-          room -= entry.value.length;
+          leftBytes -= entry.value.length;
         }
       }
       return found;

@@ -1,4 +1,4 @@
-/** The SQL functions that describe the server and its catalogue. There are no roles: whoever asks owns everything. */
+/** The SQL functions that describe the server and its catalogue. There are no roles: the current user owns everything. */
 import { FIRST_ID } from "../catalog/database.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { SessionRoutine } from "../expressions/scope.ts";
