@@ -32,7 +32,10 @@ export function eagerQueue(engine: EagerEngine): WorkQueue {
       return new Promise((resolve, reject) => {
         turns.push(() => {
           try {
-            resolve(start(work));
+            const result = start(work);
+            // Resolving with a promise would queue a job, which a synchronous handler must not do.
+            if (result instanceof Promise) result.then(resolve, reject);
+            else resolve(result);
           } catch (error) {
             reject(error);
           }
