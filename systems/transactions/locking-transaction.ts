@@ -171,8 +171,6 @@ export class LockingAttempt implements LockingTransaction, Reads {
   #end(outcome: "committed" | "aborted" | "ambiguous", timestamp: Timestamp, isReleased: boolean): void {
     this.#isOpen = false;
     this.isOver = true;
-    // The transaction may stay reachable, as from a cached SQL plan.
-    this.writes.rollBack(0);
     noteOutcome(this.coordinator, outcome, timestamp);
     this.#session.locker.endTransaction(isReleased);
   }

@@ -9,5 +9,5 @@ export const SERVED_ENGINE: EngineOptions = {
 
 /** Rows that leave the cache are garbage in the old generation, which V8 would let grow to four times its live size. */
 export function limitHeapGrowth(): void {
-  setFlagsFromString("--heap-growing-percent=100");
+  setFlagsFromString("--heap-growing-percent=50");
 }

@@ -17,13 +17,26 @@ export const routineOf: Catalog["routine"] = (name, types) =>
   sessionFunctionOf(name, types) ?? sequenceFunctionOf(name, types) ?? catalogueFunctionOf(name, types);
 
 export function catalogOf(tables: OpenTables, zoneUs: number): Catalog {
+  return catalogIn({ tables }, zoneUs);
+}
+
+/** It must not be used once `source` is empty. */
+function catalogIn(source: { tables: OpenTables | null }, zoneUs: number): Catalog {
   return {
     zoneUs,
-    type: (name) => tables.enumeration(name),
-    table: (name) => tables.table(name),
-    virtualTable: (name) => systemTableOf(name) ?? sequenceTableOf(name, tables),
+    type: (name) => source.tables!.enumeration(name),
+    table: (name) => source.tables!.table(name),
+    virtualTable: (name) => systemTableOf(name) ?? sequenceTableOf(name, source.tables!),
     routine: routineOf,
   };
+}
+
+/** A plan is cached and refers to its catalogue, which must not keep the transaction and its locks in memory. */
+function planDetached({ node }: Statement, tables: OpenTables, types: Declared, zoneUs: number): Compiled["plan"] {
+  const source: { tables: OpenTables | null } = { tables };
+  const plan = planStatement(node, catalogIn(source, zoneUs), types);
+  source.tables = null;
+  return plan;
 }
 
 /** Returns a promise only if the transaction lacks a lock, or the statement names an enumeration. */
@@ -53,7 +66,7 @@ export function compile(statement: Statement, tables: OpenTables, types: Declare
   const known = statement.compiled;
   if (known?.declared === declared && isValid(known, statement, tables, zoneUs)) return known;
   statement.compiled = {
-    plan: planStatement(statement.node, catalogOf(tables, zoneUs), types),
+    plan: planDetached(statement, tables, types, zoneUs),
     declared,
     zoneUs,
     tables: statement.uses!.map(({ relation }) => tables.find(relation)),
