@@ -4,6 +4,7 @@ import { textValues } from "../../../runtime/command/flags.ts";
 import { importPackage, requirePackages } from "../../../runtime/packages.ts";
 import { type DataLossArguments, requireData } from "../../kit/node/arguments.ts";
 import { type ClusterKeyArguments, readClusterKey, warnIfExposed } from "../../kit/node/cluster-key.ts";
+import { limitHeapGrowth } from "../../kit/node/heap.ts";
 import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { configOf } from "./config.ts";
 import { ETCD_FLAGS } from "./flags.ts";
@@ -20,6 +21,7 @@ export async function start(
     requireData(config.directory, args);
   const [installed] = requirePackages("serve etcd", ["@grpc/grpc-js"]);
   const { default: grpc } = await importPackage<{ default: typeof Grpc }>(installed!);
+  limitHeapGrowth();
   const running = await serveEtcd(grpc, config, { hasUpkeep: true, clusterKey });
   warnIfExposed(running, config.peerAddress, clusterKey);
   // The end of the boot exits the process.

@@ -4,10 +4,10 @@ import { quoted, UsageError } from "../../../runtime/errors.ts";
 import { refuseWiped } from "../../../runtime/real/wipe.ts";
 import { type NodeArguments, nodesOf, serverOptions } from "../../kit/node/arguments.ts";
 import type { NodeDefaults } from "../../kit/node/flags.ts";
+import { limitHeapGrowth } from "../../kit/node/heap.ts";
 import { runServer, type ServerOptions } from "../../kit/node/server.ts";
 import { RANGE_LIMITS } from "../options.ts";
 import { OFFSET_US_MAX } from "./defaults.ts";
-import { limitHeapGrowth } from "./engine.ts";
 import { hasNodeData, rangesSystem } from "./server.ts";
 
 type RangesArguments = NodeArguments & { readonly join: readonly string[]; readonly init: boolean } & Readonly<

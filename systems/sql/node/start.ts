@@ -8,7 +8,8 @@ import { type ClusterKeyArguments, readClusterKey } from "../../kit/node/cluster
 import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { addressText } from "../../kit/single-port.ts";
 import { OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
-import { limitHeapGrowth, SERVED_ENGINE } from "../../ranges/node/engine.ts";
+import { limitHeapGrowth } from "../../kit/node/heap.ts";
+import { SERVED_ENGINE } from "../../ranges/node/engine.ts";
 import { SQL_LIMITS } from "../limits.ts";
 import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
 import { bindTls } from "./tls.ts";
