@@ -4,6 +4,7 @@ import type { Cancellation } from "../transactions/cancellation.ts";
 import type { LockingTransaction, Reader, Waiting } from "../transactions/locking.ts";
 import type { Sequence } from "./catalog/definition.ts";
 import type { OpenTables } from "./catalog/open-tables.ts";
+import type { SortKey } from "./expressions/call-types.ts";
 import type { Expression } from "./expressions/expression.ts";
 import type { Catalog } from "./expressions/scope.ts";
 import type { Snapshot } from "./system-tables/snapshot.ts";
@@ -70,7 +71,7 @@ export type Cursor = {
 export type Outline = {
   readonly text: string;
   /** Lists of expressions, by their titles. */
-  readonly details?: { readonly [title: string]: readonly Expression[] };
+  readonly details?: { readonly [title: string]: readonly (Expression | SortKey)[] };
   readonly inputs?: readonly Outline[];
 };
 

@@ -45,6 +45,9 @@ test("EXPLAIN prints the plan, and runs nothing", () =>
               Index Key: a.id
               Filter: (a.id = 1)"
     `);
+    expect(await plan("select * from b order by n desc, s desc nulls last, n + 1 nulls first")).toContain(
+      "Sort Key: b.n DESC, b.s DESC NULLS LAST, (b.n + 1) NULLS FIRST",
+    );
     expect((await sql.error("explain analyze delete from a")).code).toBe("0A000");
     expect(await sql("select count(*) from a")).toEqual([["1"]]);
   }));

@@ -2,6 +2,7 @@
 import type { ExplainStmt } from "libpg-query";
 import { UnsupportedError } from "../errors.ts";
 import { cursorOf, type Outline, type Statement } from "../execution.ts";
+import type { SortKey } from "../expressions/call-types.ts";
 import type { Expression } from "../expressions/expression.ts";
 import { isOptionOn, optionsOf, textOfOption } from "../syntax.ts";
 import { TYPES } from "../types/index.ts";
@@ -22,7 +23,7 @@ export function explaining({ options: nodes = [] }: ExplainStmt, main: Outline, 
     lines.push(margin + arrow + outline.text);
     for (const [title, items] of Object.entries(outline.details ?? {}))
       if (items.length > 0)
-        lines.push(`${inner}${title}: ${items.map(textOf).join(title.endsWith("Key") ? ", " : " AND ")}`);
+        lines.push(`${inner}${title}: ${items.map(textOfDetail).join(title.endsWith("Key") ? ", " : " AND ")}`);
     for (const input of outline.inputs ?? []) print(input, inner, "->  ");
   };
   print(main, "", "");
@@ -34,6 +35,13 @@ export function explaining({ options: nodes = [] }: ExplainStmt, main: Outline, 
     outline: main,
     run: (execution) => cursorOf(batchesOf(rows, execution), () => "EXPLAIN"),
   };
+}
+
+function textOfDetail(item: Expression | SortKey): string {
+  if (!("isDescending" in item)) return textOf(item);
+  const { expression, isDescending, isNullsFirst } = item;
+  const nulls = isNullsFirst === isDescending ? "" : isNullsFirst ? " NULLS FIRST" : " NULLS LAST";
+  return `${textOf(expression)}${isDescending ? " DESC" : ""}${nulls}`;
 }
 
 function textOf({ label, operands, column, constant, type }: Expression): string {

@@ -153,7 +153,7 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   above(isGrouped, groups.length > 0 ? "HashAggregate" : "Aggregate", { "Group Key": groups, Filter: having });
   above(windows.length > 0, "WindowAgg");
   above(sets !== null && !expandsLast, "ProjectSet");
-  above(isSorted, "Sort", { "Sort Key": sortKeys });
+  above(isSorted, "Sort", { "Sort Key": order });
   above(distinctKeys !== null, "Unique");
   above(expandsLast, "ProjectSet");
   above(locks.length > 0, "LockRows");
