@@ -27,8 +27,8 @@ export function demandWords(words: readonly string[]): readonly string[] {
   // A shell that asks for completions passes unfinished words, the last of them often empty.
   if (isCompleting(words)) return words;
   const end = words.indexOf("--");
-  // What follows is the user's own command, and reaches `record` word for word.
-  if (end > 0 && commandIn(words.slice(0, end))?.name === "record")
+  // What follows is the user's own command or text, and reaches `record` and `organize add` word for word.
+  if (end > 0 && (commandIn(words.slice(0, end))?.name === "record" || words.slice(0, 2).join() === "organize,add"))
     return [...demandWords(words.slice(0, end)), ...words.slice(end)];
   const empty = words.indexOf("");
   if (empty >= 0) {
@@ -47,9 +47,11 @@ export function demandWords(words: readonly string[]): readonly string[] {
   if (!Object.hasOwn(COMMANDS, command)) throw unknownCommand(command, Object.keys(COMMANDS), "");
   if (command === "completion") return completionWords(words);
   const commands = COMMANDS[command]!;
-  if (commands.length > 0 && below !== undefined && !below.startsWith("-") && !commands.includes(below))
-    throw unknownCommand(below, commands, `${command} `);
-  return words;
+  if (commands.length === 0 || below === undefined || below.startsWith("-") || commands.includes(below)) return words;
+  // A command with both subcommands and an argument takes any word that is no mistyped subcommand.
+  if (commandIn(words)!.positionals !== undefined && (below.includes("/") || nearest(below, commands) === null))
+    return words;
+  throw unknownCommand(below, commands, `${command} `);
 }
 
 export function isCompleting(words: readonly string[]): boolean {

@@ -14,6 +14,7 @@ import { BUGS as ranges } from "./ranges/bugs/index.ts";
 import { BUGS as sql } from "./sql/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
+import { BUGS as organizer } from "./organizer/bugs/index.ts";
 
 /** By the name of the system's folder. `npm run layers` adds a new one. */
 export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
@@ -31,6 +32,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   sql,
   gateway,
   guests,
+  organizer,
 };
 
 export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();

@@ -16,6 +16,7 @@ import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 import * as sql from "./sql/index.ts";
 import * as txn from "./txn/index.ts";
+import * as organizer from "./organizer/index.ts";
 
 /** `npm run layers` adds a new folder. */
 const SYSTEMS = [
@@ -34,6 +35,7 @@ const SYSTEMS = [
   gateway,
   guests,
   lessons,
+  organizer,
 ];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);

@@ -17,6 +17,7 @@ import { DECLARATION as blink } from "./blink/declaration.ts";
 import { DECLARATION as raft } from "./raft/declaration.ts";
 import { DECLARATION as crdt } from "./crdt/declaration.ts";
 import { DECLARATION as transactions } from "./transactions/declaration.ts";
+import { DECLARATION as organizer } from "./organizer/declaration.ts";
 
 export type Declaration = {
   /** The name of the system's folder. */
@@ -76,4 +77,5 @@ export const DECLARATIONS: readonly Declaration[] = [
   raft,
   crdt,
   transactions,
+  organizer,
 ];

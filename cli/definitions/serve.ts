@@ -9,6 +9,7 @@ import * as balancer from "../../systems/balancer/node/command.ts";
 import * as crdtStore from "../../systems/crdt-store/node/command.ts";
 import * as gateway from "../../systems/gateway/node/command.ts";
 import * as mysql from "../../systems/mysql/node/command.ts";
+import * as organizer from "../../systems/organizer/node/command.ts";
 
 /** `SERVER` becomes `seedbed serve <name>`, and `COMMAND` a command of its own. `npm run layers` adds a new system. */
 const SYSTEMS: readonly { readonly SERVER?: Command; readonly COMMAND?: Command }[] = [
@@ -21,6 +22,7 @@ const SYSTEMS: readonly { readonly SERVER?: Command; readonly COMMAND?: Command 
   crdtStore,
   gateway,
   mysql,
+  organizer,
 ];
 
 export const SERVING: CommandGroup = {

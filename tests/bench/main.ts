@@ -18,6 +18,7 @@ import { benchMembership } from "./membership.ts";
 import { benchDependencies } from "./dependencies.ts";
 import { benchMongodb } from "./mongodb.ts";
 import { benchMysql } from "./mysql.ts";
+import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
@@ -54,6 +55,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["ranges", benchRanges],
   ["gateway", benchGateway],
   ["mysql", benchMysql],
+  ["organizer", benchOrganizer],
   ["sql", benchSql],
   ["sql-size", benchSqlSize],
 ];

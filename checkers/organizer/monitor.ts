@@ -1,0 +1,85 @@
+/** Checks every view of every device, and that no change is lost which a device has shown as saved. */
+import type { Moment, Monitor, Violation } from "../monitor.ts";
+import type { Counts, Intent, OrganizerRecords, View } from "./record.ts";
+import { checkView, includes } from "./view.ts";
+
+export class OrganizerMonitor implements Monitor<OrganizerRecords> {
+  readonly name = "organizer";
+  readonly violations: Violation[] = [];
+  readonly listens: Monitor<OrganizerRecords>["listens"] = {
+    "organizer-intent": (intent, moment) => this.#intend(intent, moment),
+    "organizer-view": (view, moment) => this.#view(view, moment),
+    "organizer-saved": (have, { host }) => this.#owe(host, have),
+    "organizer-synced": ({ peer, have }, moment) => this.#synced(peer, have, moment),
+    "host.up": (host) => void this.#owedAtBoot.set(host, new Map(this.#owed)),
+  };
+  readonly #isDamaged: (host: string) => boolean;
+  readonly #intents: Intent[] = [];
+  /** For each device, what it must have from now on. */
+  readonly #owed: Map<string, Counts> = new Map();
+  readonly #owedAtBoot: Map<string, ReadonlyMap<string, Counts>> = new Map();
+  readonly #latest: Map<string, Counts> = new Map();
+  /** The notes of the first view of each set of changes. */
+  readonly #firstViews: Map<string, string> = new Map();
+
+  /** A device whose disk `isDamaged` owes nothing, but what it shows must still be right. */
+  constructor(isDamaged: (host: string) => boolean) {
+    this.#isDamaged = isDamaged;
+  }
+
+  judged(): number {
+    return this.#firstViews.size;
+  }
+
+  #intend(intent: Intent, moment: Moment): void {
+    const isTaken = this.#intents.some(
+      ({ actor, sequence, seen }) => actor === intent.actor && sequence === intent.sequence && seen !== intent.seen,
+    );
+    if (isTaken) this.#report(moment, "unique-changes", `change ${intent.sequence} of ${intent.actor} was made twice.`);
+    this.#intents.push(intent);
+  }
+
+  #view(view: View, moment: Moment): void {
+    this.#latest.set(moment.host, view.have);
+    this.#demand(moment, moment.host, view.have, this.#owed.get(moment.host), "saved-edits-survive");
+    const [key, notes] = [keyOf(view.have), JSON.stringify(view.notes)];
+    const first = this.#firstViews.get(key);
+    if (first === undefined) {
+      this.#firstViews.set(key, notes);
+      const violation = checkView(view, this.#intents);
+      if (violation !== null) this.#report(moment, violation.property!, violation.message);
+    } else if (first !== notes)
+      this.#report(moment, "same-changes-same-notes", "it shows other notes than an earlier view of the same changes.");
+  }
+
+  #synced(peer: string, have: Counts, moment: Moment): void {
+    this.#owe(peer, have);
+    this.#demand(moment, peer, this.#latest.get(peer) ?? new Map(), have, "synced-means-synced");
+    if (this.#isDamaged(peer)) return;
+    this.#demand(moment, moment.host, have, this.#owedAtBoot.get(moment.host)?.get(peer), "synced-means-synced");
+  }
+
+  #owe(host: string, have: Counts): void {
+    const owed = new Map(this.#owed.get(host));
+    for (const [actor, count] of have) owed.set(actor, Math.max(count, owed.get(actor) ?? 0));
+    this.#owed.set(host, owed);
+  }
+
+  #demand(moment: Moment, host: string, have: Counts, owed: Counts | undefined, property: string): void {
+    const missing = [...(owed ?? [])].find(([actor, sequence]) => !includes(have, { actor, sequence }));
+    if (missing !== undefined && !this.#isDamaged(host))
+      this.#report(moment, property, `${host} lacks change ${missing[1]} of ${missing[0]}, which was shown as saved.`);
+  }
+
+  #report({ host, timeUs }: Moment, property: string, message: string): void {
+    this.violations.push({ property, message, host, timeUs });
+  }
+}
+
+/** Equal for equal sets of changes. */
+export function keyOf(have: Counts): string {
+  return [...have]
+    .map(([actor, count]) => `${actor}:${count}`)
+    .sort()
+    .join();
+}

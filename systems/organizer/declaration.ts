@@ -1,0 +1,7 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "organizer",
+  entryPoints: { "seedbed/organizer": "node" },
+  node: { imports: ["systems/storage/node", "runtime/json-document.ts"] },
+};

@@ -1,0 +1,139 @@
+/** The state of the screen: the view, the selection and the draft. It has no terminal. */
+import type { NoteId } from "../../change.ts";
+import { type Notebook, NotebookError } from "../../notebook.ts";
+import { type Note, type Outline, ROOT, TRASH } from "../../outline.ts";
+import type { Sync } from "../../sync.ts";
+import { DAY_NOTATION, dateOf, dayOf, readDay } from "../days.ts";
+import { withTag } from "../tags.ts";
+import type { Draft } from "./draft.ts";
+import type { Folds } from "./folds.ts";
+import { type Row, rowsOf, type View } from "./rows.ts";
+
+export class Session {
+  readonly notebook: Notebook;
+  readonly outline: Outline;
+  readonly folds: Folds;
+  readonly sync: Sync | null;
+  /** Called when something other than a key has changed the screen. */
+  onChange: () => void = () => {};
+  view: View = "outline";
+  focus: NoteId = ROOT;
+  search = "";
+  draft: Draft | null = null;
+  /** The note that the next move or link refers to. */
+  marked: NoteId | null = null;
+  /** Shown until the next key. */
+  message = "";
+  /** The first line of the help that is shown; null while it is closed. */
+  helpTop: number | null = null;
+  /** The first row on the screen. */
+  top = 0;
+  /** The number of rows on the screen. */
+  pageRows = 1;
+  isQuitting = false;
+  #rows: readonly Row[] = [];
+  #rowsKey = "";
+  #index = 0;
+  #changedInTrash = { version: -1, count: 0 };
+
+  constructor(notebook: Notebook, folds: Folds, sync: Sync | null) {
+    this.notebook = notebook;
+    this.outline = notebook.outline;
+    this.folds = folds;
+    this.sync = sync;
+    for (const source of [notebook.log, sync]) source?.listeners.add(() => this.onChange());
+  }
+
+  get today(): number {
+    return dayOf(this.notebook.nowMs());
+  }
+
+  /** When the rows change, the selection follows its note, or else stays where it is. */
+  get rows(): readonly Row[] {
+    if (!this.outline.isPresent(this.focus)) this.focus = ROOT;
+    const { view, focus, search, today } = this;
+    const key = [this.notebook.log.entries.length, this.folds.version, view, focus, today, search].join();
+    if (key !== this.#rowsKey) {
+      const before = this.#rows[this.#index];
+      this.#rows = rowsOf(this.outline, this.folds, { view, focus, search, today });
+      this.#rowsKey = key;
+      const same = this.#rows.findIndex(({ note, query }) => note && note === before?.note && query === before.query);
+      this.#settle(same < 0 ? this.#index : same, -1);
+    }
+    return this.#rows;
+  }
+
+  get index(): number {
+    return this.rows.length === 0 ? 0 : this.#index;
+  }
+
+  get selected(): Note | undefined {
+    return this.rows[this.index]?.note;
+  }
+
+  /** The number of deleted notes that have changed since their deletion. */
+  get changedInTrash(): number {
+    const version = this.notebook.log.entries.length;
+    if (this.#changedInTrash.version !== version) {
+      const changed = this.outline.childrenOf(TRASH).filter(({ id }) => this.outline.isChangedInTrash(id));
+      this.#changedInTrash = { version, count: changed.length };
+    }
+    return this.#changedInTrash.count;
+  }
+
+  /** Selects the nearest note from this row on, in `direction`. */
+  select(index: number, direction: 1 | -1 = 1): void {
+    if (this.rows.length > 0) this.#settle(index, direction);
+  }
+
+  /** Selects a note in its own place, and changes the view, the focus and the folds as far as that needs. */
+  reveal(id: NoteId): void {
+    const above = this.outline.lineageOf(id).slice(1);
+    if (!this.outline.isPresent(id)) this.view = "trash";
+    else if (this.view !== "map") this.view = "outline";
+    if (this.view !== "trash" && !above.includes(this.focus)) this.focus = ROOT;
+    for (const ancestor of above) this.folds.set(ancestor, false);
+    this.select(this.rows.findIndex(({ note, query }) => note?.id === id && query === undefined));
+  }
+
+  report(message: string): void {
+    this.message = message;
+    this.onChange();
+  }
+
+  /** Applies and closes the draft, and returns the note that it has added. If this throws, the draft stays. */
+  finishDraft(): NoteId | null {
+    if (this.draft === null) return null;
+    const { purpose, text } = this.draft;
+    let added: NoteId | null = null;
+    if (purpose.kind === "edit") this.notebook.edit(purpose.id, text, purpose.version);
+    else if (purpose.kind === "due") this.#setDue(purpose.id, text.trim().toLowerCase());
+    else if (purpose.kind === "new" && text.trim() !== "") {
+      added = this.notebook.add([{ text, status: purpose.status }], purpose.target)[0]!;
+      this.reveal(added);
+    }
+    this.draft = null;
+    return added;
+  }
+
+  /** Tagging a note with a priority or a due date makes it a task. */
+  setTaskTag(id: NoteId, name: "prio" | "due", value: string | null): void {
+    const note = this.outline.get(id)!;
+    this.notebook.edit(id, withTag(note.text, name, value));
+    if (value !== null && note.status === "note") this.notebook.setStatus(id, "open");
+  }
+
+  #setDue(id: NoteId, text: string): void {
+    const day = readDay(text, this.today, 1);
+    if (day === null && text !== "") throw new NotebookError(`Expected ${DAY_NOTATION}.`);
+    this.setTaskTag(id, "due", day === null ? null : dateOf(day));
+  }
+
+  #settle(wanted: number, direction: 1 | -1): void {
+    const rows = this.#rows;
+    let index = Math.max(0, Math.min(rows.length - 1, wanted));
+    while (rows[index]?.note === undefined && rows[index + direction] !== undefined) index += direction;
+    while (rows[index]?.note === undefined && index > 0) index -= 1;
+    this.#index = index;
+  }
+}

@@ -1,0 +1,79 @@
+/** The text of a note as operations on a Fugue list. The list itself is built only to merge or to edit. */
+import { fugueText } from "../crdt/lists/lists.ts";
+import type { OriginList } from "../crdt/lists/origin-list.ts";
+import type { TextOp } from "./change.ts";
+
+type Splice = { readonly position: number; count: number; text: string };
+
+/** A tag, a word or one other character, with the space before it. Concurrent edits of a word then keep both whole. */
+const TOKEN = /\s*(?:#\S+|[\w\u00c0-\u052f]+|\S)|\s+/gu;
+/** Beyond this size of the table of common subsequences, the whole differing middle is replaced. */
+const CELLS_MAX = 250_000;
+
+export function textOf(ops: readonly TextOp[]): string {
+  const [first] = ops;
+  return ops.length === 1 && first?.kind === "insert" ? first.content : listOf(ops).read();
+}
+
+/** The operations that turn the text of `base` into `text`. They also apply after operations that `base` lacks. */
+export function opsToward(base: readonly TextOp[], text: string, writer: string): TextOp[] {
+  const list = listOf(base);
+  const ops: TextOp[] = [];
+  const take = (op: TextOp): void => {
+    list.apply(op);
+    ops.push(op);
+  };
+  for (const splice of splicesOf(list.read(), text).reverse()) {
+    if (splice.count > 0) take(fugueText.delete(list, splice));
+    if (splice.text !== "") take(fugueText.insert(list, writer, splice.position, splice.text));
+  }
+  return ops;
+}
+
+function listOf(ops: readonly TextOp[]): OriginList<string> {
+  const list = fugueText.create();
+  for (const op of ops) list.apply(op);
+  return list;
+}
+
+/** In ascending order of their positions in `before`. */
+function splicesOf(before: string, after: string): Splice[] {
+  const [old, fresh]: string[][] = [before.match(TOKEN) ?? [], after.match(TOKEN) ?? []];
+  let start = 0;
+  while (start < old!.length && old![start] === fresh![start]) start += 1;
+  const [a, b] = [old!.slice(start), fresh!.slice(start)];
+  while (a.length > 0 && a.at(-1) === b.at(-1)) {
+    a.pop();
+    b.pop();
+  }
+  let position = old!.slice(0, start).join("").length;
+  if (a.length * b.length > CELLS_MAX) return [{ position, count: a.join("").length, text: b.join("") }];
+  const common = commonLengths(a, b);
+  const splices: Splice[] = [];
+  let open: Splice | null = null;
+  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
+    if (a[i] === b[j]) {
+      open = null;
+      position += a[i++]!.length;
+      j += 1;
+      continue;
+    }
+    if (open === null) splices.push((open = { position, count: 0, text: "" }));
+    if (i === a.length || (j < b.length && common[i]![j + 1]! >= common[i + 1]![j]!)) open.text += b[j++];
+    else {
+      open.count += a[i]!.length;
+      position += a[i++]!.length;
+    }
+  }
+  return splices;
+}
+
+/** At [i][j], the length of the longest common subsequence of `a` from i and `b` from j. */
+function commonLengths(a: readonly string[], b: readonly string[]): Uint16Array[] {
+  const rows = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
+  for (let i = a.length - 1; i >= 0; i--) {
+    const [row, next] = [rows[i]!, rows[i + 1]!];
+    for (let j = b.length - 1; j >= 0; j--) row[j] = a[i] === b[j] ? next[j + 1]! + 1 : Math.max(next[j]!, row[j + 1]!);
+  }
+  return rows;
+}
