@@ -10,6 +10,7 @@ import { type ChangeLog, STORE_OPTIONS } from "../../systems/organizer/change-lo
 import { Notebook } from "../../systems/organizer/notebook.ts";
 import { Sync, type SyncOptions } from "../../systems/organizer/sync.ts";
 import { StorageError } from "../../systems/storage/store.ts";
+import { FAULTY_ACTOR } from "./faulty-peer.ts";
 import { type Action, notesOf, User } from "./user.ts";
 
 export type DeviceOptions = SyncOptions & { readonly memtableBytes: number };
@@ -38,6 +39,7 @@ export async function runDevice(host: Host, { memtableBytes, ...options }: Devic
   let isActing = false;
   const onChange = (): void => {
     if (log.failure !== null) host.timers.after(host.random.below(50_000), () => host.exit("The disk failed."));
+    host.always(!log.have.has(FAULTY_ACTOR), "invalid-changes-refused");
     if (!isActing) report();
   };
   for (const source of [log, sync]) source.listeners.add(onChange);

@@ -4,12 +4,14 @@ import { type PlannedOperation, type Scenario, scenario } from "../../run/scenar
 import { floorsOf } from "../floors.ts";
 import { PACE_SETTING, paced } from "../pace.ts";
 import { runDevice, userClient } from "./device.ts";
+import { sendInvalid } from "./faulty-peer.ts";
 import { listed } from "./index.ts";
 import { SENTENCES } from "./sentences.ts";
 import { ACTIONS } from "./user.ts";
 import { watchDevices } from "./watch.ts";
 
 const SYNC_PORT = 7400;
+const GARBLE = "send-invalid";
 const DAMAGE_KINDS: readonly FaultKind[] = ["disk-rot", "disk-latent", ...UNDETECTABLE_KINDS];
 
 const SETTINGS = {
@@ -44,14 +46,20 @@ function organizerScenario(name: string, kinds: readonly FaultKind[], operations
       const peers = peersOf(node, nodes, topology).map((host) => ({ host, port: SYNC_PORT }));
       return (host) => runDevice(host, { port: SYNC_PORT, peers, pingUs, batchBytes, memtableBytes });
     },
-    client: userClient,
+    client: (host) => {
+      const user = userClient(host);
+      return {
+        invoke: (op) =>
+          op.f === GARBLE ? sendInvalid(host, { host: op.value as string, port: SYNC_PORT }) : user.invoke(op),
+      };
+    },
     operations: (random, { nodes, clients, settings }) => {
       const thinkUsMax = Math.floor((2 * settings.chaosUs) / operationsPerUser);
       const operations = Array.from({ length: operationsPerUser * clients.length }, (_, i): PlannedOperation => {
         const process = i % clients.length;
         // Quick actions overlap those of other devices even without a fault.
         const afterUs = random.below(random.chance(300_000) ? settings.latencyUs : thinkUsMax);
-        return { process, afterUs, f: random.pick(ACTIONS), value: nodes[process % nodes.length]! };
+        return { process, afterUs, f: random.pick([...ACTIONS, GARBLE]), value: nodes[process % nodes.length]! };
       });
       const asRead = ({ value }: PlannedOperation) => ({ f: "look", value });
       return paced(operations, random, settings, { operationUs: 2 * settings.latencyUs, asRead });

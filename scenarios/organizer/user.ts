@@ -5,7 +5,13 @@
 import type { Counts, Intent, ShownNote } from "../../checkers/organizer/record.ts";
 import type { Host } from "../../sim/host.ts";
 import { compareText } from "../../systems/kit/text.ts";
-import { type Notebook, NotebookError, type Target } from "../../systems/organizer/notebook.ts";
+import {
+  DEPTH_MAX,
+  type Notebook,
+  NotebookError,
+  type Target,
+  TEXT_LENGTH_MAX,
+} from "../../systems/organizer/notebook.ts";
 import { type Note, type Outline, ROOT, TRASH } from "../../systems/organizer/outline.ts";
 
 export const ACTIONS = [
@@ -21,6 +27,7 @@ export const ACTIONS = [
   "remove",
   "restore",
   "undo",
+  "misuse",
 ] as const;
 export type Action = (typeof ACTIONS)[number];
 
@@ -33,7 +40,7 @@ const UNDOABLE = ["add", "retype", "retype", "move", "status", "remove", "restor
 const POPULAR_COUNT = 4;
 
 export function notesOf(outline: Outline): ShownNote[] {
-  return [...outline.walk(ROOT), ...outline.walk(TRASH)].map(({ note: { id, text, status, createdMs } }) => {
+  return [...outline.all, ...outline.walk(TRASH)].map(({ note: { id, text, status, createdMs } }) => {
     return { id, parent: outline.parentOf(id)!, text, status, createdMs, isFlagged: outline.isChangedInTrash(id) };
   });
 }
@@ -61,10 +68,11 @@ export class User {
   act(action: Action): void {
     [this.#touches, this.#fresh] = [[], []];
     if (action === "undo") this.#tryAndUndo();
+    else if (action === "misuse") this.#misuse();
     else this.#do(action);
   }
 
-  #do(action: Exclude<Action, "undo"> | "retype"): void {
+  #do(action: Exclude<Action, "undo" | "misuse"> | "retype"): void {
     const note = this.#pick(action === "restore" ? TRASH : ROOT);
     if (action === "add" || note === undefined) this.#add();
     else if (action === "edit") this.#edit(note);
@@ -151,6 +159,34 @@ export class User {
     } catch (error) {
       if (!(error instanceof NotebookError)) throw error;
       this.#expect(isCycle, "refused move");
+    }
+  }
+
+  /** Each of these calls must be refused with a reason, and change nothing. */
+  #misuse(): void {
+    const notebook = this.#notebook;
+    const id = this.#pick(ROOT)?.id ?? "unknown";
+    const long = "x".repeat(TEXT_LENGTH_MAX + 1);
+    const levels = DEPTH_MAX + 1 - this.#outline.lineageOf(id).length;
+    const chain = Array.from({ length: levels }, (_, depth) => ({ text: "", depth }));
+    const calls = [
+      () => notebook.add(chain, { parent: id }),
+      () => notebook.add([{ text: long }]),
+      ...[-1, 0.5, 2].map((depth) => () => notebook.add([{ text: "" }, { text: "", depth }])),
+      () => notebook.edit(id, long),
+      () => notebook.move(id, { parent: TRASH }),
+      () => notebook.remove(ROOT),
+      () => notebook.restore(id),
+    ];
+    const count = notebook.log.entries.length;
+    for (const call of calls) {
+      try {
+        call();
+      } catch (error) {
+        if (!(error instanceof NotebookError)) throw error;
+        if (error.message !== "" && notebook.log.entries.length === count) continue;
+      }
+      this.#expect(false, "misuse");
     }
   }
 

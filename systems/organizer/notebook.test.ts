@@ -86,6 +86,18 @@ test("a note that was edited while it was deleted is marked, and can be restored
   expect(linesOf(b)).toEqual(["first", "plan", ".step", "last"]);
 });
 
+test("a child that leaves a deleted note does not hide an edit with the same logical time", async () => {
+  const [a, b, [id]] = await pair("plan");
+  const { notebook: c } = await device("c");
+  const [child] = a.add([{ text: "child" }], { parent: id! });
+  b.edit(id!, "plan B");
+  exchange(a, c);
+  c.move(child!, { parent: ROOT });
+  a.remove(id!);
+  for (const other of [b, c]) exchange(a, other);
+  expect(a.outline.isChangedInTrash(id!)).toBe(true);
+});
+
 test("the notes of two devices that start apart do not interleave", async () => {
   const [a, b] = await pair();
   for (const i of [1, 2, 3])

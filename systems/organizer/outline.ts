@@ -47,7 +47,7 @@ class NoteState implements Note {
   readonly createdMs: number;
   readonly ops: TextOp[] = [];
   readonly register: LwwRegister<StatusEdit> = REGISTER.create();
-  /** The sum of the times of the edits of its text and status. */
+  /** The sum of the hashes of the edits of its text and status. */
   stamp = 0;
   merged: string | null = null;
 
@@ -70,10 +70,16 @@ export class Outline {
   readonly #notes: Map<NoteId, NoteState> = new Map();
   readonly #sorted: Map<NoteId, readonly Note[]> = new Map();
   #nextTime = 1;
+  #all: readonly Visit[] | null = null;
 
   /** Above the time of every edit so far. */
   get nextTime(): number {
     return this.#nextTime;
+  }
+
+  /** The same as `walk()`, but kept until the next change of the tree. */
+  get all(): readonly Visit[] {
+    return (this.#all ??= this.walk());
   }
 
   /** Deleted notes are included. */
@@ -185,7 +191,7 @@ export class Outline {
     if (edit.kind === "create" && !this.#notes.has(edit.note))
       this.#notes.set(edit.note, new NoteState(edit.note, edit.createdMs));
     const note = this.#notes.get(edit.note)!;
-    note.stamp = (note.stamp + time) % STAMP_MODULUS;
+    note.stamp = (note.stamp + hashOf(change.actor, time)) % STAMP_MODULUS;
     note.merged = null;
     if (edit.kind === "text") for (const op of edit.ops) note.ops.push(op);
     else REGISTER.apply(note.register, { timeUs: time, actor: change.actor, value: edit });
@@ -199,6 +205,7 @@ export class Outline {
     moves.sort((a, b) => a.time - b.time || compareText(a.actor, b.actor));
     const isLate = moves[0]!.time <= TREE.trimming!.timeOf(this.#tree);
     const target = isLate ? TREE.create() : this.#tree;
+    this.#all = null;
     if (isLate) this.#sorted.clear();
     for (const move of moves) {
       if (this.#sorted.size > 0) {
@@ -209,6 +216,13 @@ export class Outline {
     }
     if (isLate) TREE.merge(this.#tree, target);
   }
+}
+
+/** Plain times would cancel out: a note that leaves a subtree can have the same sum as the edits that arrive. */
+function hashOf(actor: string, time: number): number {
+  let hash = time;
+  for (let i = 0; i < actor.length; i++) hash = Math.imul(hash ^ (hash >>> 15) ^ actor.charCodeAt(i), 0x2c1b3c6d);
+  return hash >>> 0;
 }
 
 /** The tree and the register hold the winning edit as their value. */
