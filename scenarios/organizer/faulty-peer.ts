@@ -12,7 +12,15 @@ export const FAULTY_ACTOR = "faulty";
 
 const LINGER_US = 20_000;
 const [NEW, UNKNOWN] = ["0000000000", "1111111111"];
-const CREATE: TreeEdit = { kind: "create", note: NEW, parent: ROOT, position: [1], text: "", status: "note", createdMs: 0 };
+const CREATE: TreeEdit = {
+  kind: "create",
+  note: NEW,
+  parent: ROOT,
+  position: [1],
+  text: "",
+  status: "note",
+  createdMs: 0,
+};
 const HELLO: Message = { kind: "hello", have: [] };
 
 export async function sendInvalid(host: Host, to: Address): Promise<Outcome> {

@@ -93,6 +93,13 @@ test("a day's use, from an empty directory to a kill", { timeout: TIMEOUT_MS }, 
   await expect.poll(() => organize("export -d day"), WAIT).toContain("- hung up\n- unfinished\n");
 });
 
+test("an uncaught error restores the terminal before it is printed", { timeout: TIMEOUT_MS }, async () => {
+  project.write({ "fail.cjs": 'process.on("SIGUSR2", () => { throw new Error("planted"); });' });
+  const { shows, signal } = await start("crash", "crash", "NODE_OPTIONS='-r ./fail.cjs'");
+  await signal("USR2");
+  await shows(/planted[\s\S]*exit [1-9]\d* restored/);
+});
+
 test("a copied directory and a new one edit offline, connect and converge", { timeout: TIMEOUT_MS }, async () => {
   project.write({ "plan.md": "- buy milk today\n- x\n- y\n- old\n", key: "k".repeat(40), other: "o".repeat(40) });
   await organize("import plan.md -d desk");

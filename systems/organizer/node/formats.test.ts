@@ -84,6 +84,14 @@ test.each([
   expect(linesOf(notebook).slice(2)).toEqual(["target", `see [[${copy}]]`]);
 });
 
+test.each(["2027-03-31T09:30:00Z", "2027-03-31 11:30:00+02:00", "2027-03-31T11:30+0200"])(
+  "%s is read as a time",
+  (created) => {
+    const [note] = readJson(JSON.stringify({ version: 1, notes: [{ text: "", created }] }), "f");
+    expect(note!.createdMs).toBe(Date.UTC(2027, 2, 31, 9, 30));
+  },
+);
+
 test.each([
   ["[]", "version: expected 1, found undefined"],
   ['{"version":2,"notes":[]}', "version: expected 1, found 2"],

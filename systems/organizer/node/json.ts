@@ -8,7 +8,7 @@ import { readDate } from "./days.ts";
 
 const VERSION = 1;
 const FIELDS = ["id", "depth", "text", "status", "created", "completed"];
-const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[-+]\d\d:\d\d)$/;
+const TIME = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[-+]\d\d:?\d\d)$/;
 
 export function writeJson(visits: readonly Visit[]): string {
   const timeOf = (ms: unknown): string | undefined =>

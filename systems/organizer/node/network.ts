@@ -1,5 +1,6 @@
 /** Reads the flags of sync, and runs it on the production host. */
 import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { UsageError } from "../../../runtime/errors.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";
 import type { Address } from "../../../sim/host.ts";
@@ -21,6 +22,9 @@ export type NetworkOptions = {
 };
 
 export type Network = { readonly sync: Sync; close(): Promise<unknown> };
+
+const LINGER_MS = 2_000;
+const POLL_MS = 10;
 
 /** Null if the flags ask for no sync. Throws UsageError. */
 export function readNetwork(args: NetworkArguments): NetworkOptions | null {
@@ -54,7 +58,10 @@ export async function startNetwork(
   });
   void opened.ended.then(({ kind, error }) => (kind === "stopped" ? undefined : Promise.reject(error)));
   const sync = new Sync(opened.host, log, { port: listen?.port, peers });
-  const close = (): Promise<unknown> => {
+  const close = async (): Promise<unknown> => {
+    // The last edits before a quit should reach the devices that are connected.
+    const isSending = (): boolean => log.failure === null && [...sync.links].some(({ isSynced }) => !isSynced);
+    for (let waitedMs = 0; waitedMs < LINGER_MS && isSending(); waitedMs += POLL_MS) await sleep(POLL_MS);
     sync.close();
     return opened.close();
   };

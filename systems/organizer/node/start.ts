@@ -1,4 +1,5 @@
 /** The commands that keep a directory open: the full-screen program, and sync without a screen. */
+import { setFlagsFromString } from "node:v8";
 import { UsageError } from "../../../runtime/errors.ts";
 import { printable } from "../../../runtime/printable.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
@@ -26,6 +27,8 @@ export function screenCommand(args: ScreenArguments): Promise<number> {
   const { stdin, stdout, env } = process;
   if (stdin.isTTY !== true || stdout.isTTY !== true || env["TERM"] === "dumb")
     throw new UsageError("organize needs a terminal. In a script, use organize add, list, done, import or export.");
+  // The log is replayed once, and on Node 20 optimizing that code costs more than it saves.
+  if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=600000");
   let session: Session | null = null;
   const warn = (message: string): void => session?.report(message);
   const directory = directoryOf({ dataDir: args.directory ?? args.dataDir });

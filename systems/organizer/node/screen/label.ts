@@ -2,7 +2,7 @@
 import { linksOf } from "../../notebook.ts";
 import type { Note, Outline } from "../../outline.ts";
 import { readDate } from "../days.ts";
-import { parse } from "../tags.ts";
+import { tagOf } from "../tags.ts";
 import { fitted } from "./cells.ts";
 
 const LINK_WIDTH_MAX = 30;
@@ -24,7 +24,7 @@ export function textWithLinks(outline: Outline, { text }: Note): string {
 /** What needs the user's attention; empty if nothing does. */
 export function warningOf(outline: Outline, note: Note, today: number): string {
   if (outline.isChangedInTrash(note.id)) return "changed after its deletion";
-  const due = note.status === "open" ? parse(note).tags.get("due") : undefined;
+  const due = note.status === "open" ? tagOf(note, "due") : undefined;
   if (due === undefined) return "";
   const day = readDate(due);
   return day === null ? "#due needs YYYY-MM-DD" : day < today ? "overdue" : day === today ? "due today" : "";

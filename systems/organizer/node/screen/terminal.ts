@@ -66,7 +66,7 @@ export async function showScreen(session: Session, hasColor: boolean, stop: Abor
   stdin.off("keypress", onKey).pause();
   restore();
   // A draft that could not be saved stays on the terminal.
-  if (session.draft !== null && session.notebook.log.failure !== null)
+  if (session.draft !== null && session.draft.purpose.kind !== "due")
     stdout.write(`Not saved: ${shown(session.draft.text)}\n`);
 }
 
