@@ -117,7 +117,9 @@ try {
   // Scripts ask for it often, and it needs no parser.
   if (words.length === 1 && words[0] === "--version") process.stdout.write(`${toolVersion()}\n`);
   else {
-    if (!isServing && !words.includes("--help")) (await import("./heap-watch.ts")).watchHeap();
+    // The organizer stays open all day, and the watcher's thread wakes every 20 ms.
+    if (!isServing && words[0] !== "organize" && !words.includes("--help"))
+      (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");
     process.exitCode = await main(words);
   }

@@ -161,8 +161,8 @@ function rowLines(session: Session, row: Row, isSelected: boolean, screen: Scree
   const parent = isResult ? outline.get(outline.parentOf(note.id)!) : undefined;
   const remark = fitted(warning ? ` (${warning})` : parent ? `  in ${fitted(parent.text, 24)}` : "", cells >> 1);
   const text = textWithLinks(outline, note);
-  const room = cells - widthOf(remark);
-  const lines = isSelected ? wrapped(text, room).lines : [fitted(text, room)];
+  const textCells = cells - widthOf(remark);
+  const lines = isSelected ? wrapped(text, textCells).lines : [fitted(text, textCells)];
   return lines.map((line, i) => {
     const tagged = line.replace(TAG, (tag) => paint(screen, "cyan", tag));
     const styled = isSelected
