@@ -144,6 +144,7 @@ test("commands run at the same time, round-trip, and refuse bad input", { timeou
   project.write({ "long.md": `- fits\n- ${"x".repeat(10_001)}\n` });
   expect(await organize("import long.md -d copy", 64)).toContain("at most 10000 characters");
   expect(await organize("export -d copy")).toBe(markdown);
+  expect(await organize("list -d copy -- '-e -p'")).toMatch(/^\w{10} {2}007\n$/);
   expect(await organize("copy", 64)).toContain("needs a terminal");
   expect(await organize("lst", 64)).toContain("Did you mean organize list?");
   expect(await organize("list -d missing", 64)).toContain("There are no notes");

@@ -33,7 +33,9 @@ export const COMMAND: Command = command({
     command({
       name: "list",
       summary: "print notes with their ids",
-      positionals: { query: optional("only those that match, such as 'is:open #work due:7d'") },
+      positionals: {
+        query: optional("only those that match, such as 'is:open #work due:7d'; after -- if it begins with a dash"),
+      },
       flags: { ...SUBTREE, trash: toggle("list the deleted notes instead"), json: JSON_OUTPUT },
       run: async (args) => (await scripts()).listCommand(args),
     }),

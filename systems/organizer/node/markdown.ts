@@ -70,6 +70,13 @@ export function readMarkdown(text: string): NewNote[] {
   return reader.blocks.map(({ lines, ...block }) => ({ ...block, text: lines.join("\n") }));
 }
 
+/** In text without bullets and headings, each line is a note, nested by its indentation. */
+export function readPasted(text: string): NewNote[] {
+  const lines = text.split(/\r\n?|\n/);
+  const isMarkdown = lines.some((line) => [BULLET, HEADING, FENCE].some((start) => start.test(line.trimStart())));
+  return readMarkdown(isMarkdown ? text : lines.map((line) => line.replace(/\S/, "- $&")).join("\n"));
+}
+
 class Reader {
   readonly blocks: Block[] = [];
   /** The levels of the open headings. */

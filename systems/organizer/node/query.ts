@@ -3,7 +3,7 @@ import { quoted } from "../../../runtime/errors.ts";
 import { NotebookError } from "../notebook.ts";
 import type { Note } from "../outline.ts";
 import { DAY_NOTATION, readDay } from "./days.ts";
-import { dayOfNote, dueDayOf, tagOf } from "./tags.ts";
+import { dayOfNote, dueDayOf, valuesOf } from "./tags.ts";
 
 export type Query = {
   readonly matches: (note: Note) => boolean;
@@ -32,7 +32,7 @@ export function readQuery(text: string, today: number): Query {
     if (/^-./.test(term)) return negated(term.slice(1), today);
     const [, tag, wanted] = /^#([^=]+)(?:=(.*))?$/.exec(term) ?? [];
     if (tag !== undefined)
-      return (note) => (wanted === undefined ? tagOf(note, tag) !== undefined : tagOf(note, tag) === wanted);
+      return (note) => valuesOf(note, tag).some((value) => wanted === undefined || value === wanted);
     const [, name, value = ""] = /^(is|id|due|since|until):(.*)$/.exec(term) ?? [];
     if (name === undefined) return (note) => note.text.toLowerCase().includes(term);
     if (name === "id") return ({ id }) => value.includes(id);

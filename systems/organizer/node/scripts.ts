@@ -3,14 +3,22 @@ import * as fs from "node:fs";
 import { quoted, shownPath, UsageError } from "../../../runtime/errors.ts";
 import { extensionOf, MIB, readTextFile } from "../../../runtime/text-file.ts";
 import { forward } from "./control.ts";
+import { dayOf } from "./days.ts";
 import { type DirectoryArguments, directoryOf, exitCodeOf, whenUnlocked } from "./directory.ts";
 import { readJson } from "./json.ts";
 import { readMarkdown } from "./markdown.ts";
 import { open } from "./open.ts";
 import { perform, type Request } from "./requests.ts";
+import { withDates } from "./tags.ts";
 
 type SubtreeArguments = DirectoryArguments & { readonly under: string | undefined };
 type FormatArguments = SubtreeArguments & { readonly format: string | undefined };
+type ListArguments = SubtreeArguments & {
+  readonly query: string | undefined;
+  readonly trash: boolean;
+  readonly json: boolean;
+  readonly "--"?: string[];
+};
 
 const FILE_BYTES_MAX = 32 * MIB;
 const WAIT_MS = 30_000;
@@ -20,13 +28,14 @@ export function addCommand(
 ): Promise<number> {
   const [text, ...more] = [args.note ?? [], args["--"] ?? []].flat();
   if (text === undefined || more.length > 0) throw new UsageError("add takes one text. Put it in quotes.");
-  return run(args, { kind: "add", under: args.under, notes: [{ text, status: args.task ? "open" : "note" }] });
+  const note = { text: withDates(text, dayOf(Date.now())), status: args.task ? "open" : "note" } as const;
+  return run(args, { kind: "add", under: args.under, notes: [note] });
 }
 
-export function listCommand(
-  args: SubtreeArguments & { readonly query: string | undefined; readonly trash: boolean; readonly json: boolean },
-): Promise<number> {
-  const { under, query, trash: isTrash, json } = args;
+export function listCommand(args: ListArguments): Promise<number> {
+  const { under, trash: isTrash, json } = args;
+  const terms = [args.query ?? [], args["--"] ?? []].flat();
+  const query = terms.length === 0 ? undefined : terms.join(" ");
   if (isTrash && under !== undefined) throw new UsageError("--trash and --under cannot be given together.");
   return run(args, { kind: "list", under, query, isTrash, format: json ? "json" : "text" });
 }
@@ -36,6 +45,8 @@ export function doneCommand(args: DirectoryArguments & { readonly taskId: string
 }
 
 export function importCommand(args: FormatArguments & { readonly file: string }): Promise<number> {
+  // The parser of arguments turns "-" into the empty text.
+  if (args.file === "") throw new UsageError("import needs the name of a file. For standard input, give /dev/stdin.");
   const format = formatOf(args.format ?? (extensionOf(args.file) === ".json" ? "json" : "markdown"));
   const text = readTextFile(args.file, { bytesMax: FILE_BYTES_MAX });
   if (text.includes("\0")) throw new UsageError(`${shownPath(args.file)} is not a text file.`);

@@ -155,7 +155,8 @@ export function restore(session: Session, { id }: Note): void {
 
 export function undo(session: Session): void {
   const id = session.notebook.undo() ?? refuse("There is nothing to undo.");
-  if (session.outline.isPresent(id) && session.selected?.id !== id) session.reveal(id);
+  if (!session.outline.isPresent(id)) session.message = "The note is now in the trash, which T shows.";
+  else if (session.selected?.id !== id) session.reveal(id);
 }
 
 export function complete({ notebook }: Session, { id, status }: Note): void {

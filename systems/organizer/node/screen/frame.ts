@@ -21,7 +21,7 @@ const PROMPTS = { new: "New: ", edit: "Edit: ", due: "Due (2027-03-31, tomorrow,
 const HINTS = {
   outline: "Enter new  a child  e edit  x done  / search  v map  ? keys  q quit",
   map: "arrows move  Space fold  f focus  v outline  ? keys  q quit",
-  trash: "r restore  Esc back",
+  trash: "r restore  d confirm a deletion  Esc back",
   search: "Enter go to the note  Esc back",
   new: "Enter save and add another  Tab indent  Ctrl-N new line  Esc save",
   edit: "Enter save  Ctrl-N new line",
@@ -77,7 +77,7 @@ function headerOf(session: Session, screen: Screen): string {
 function footerOf(session: Session, screen: Screen): string[] {
   const { notebook, changedInTrash, view, draft } = session;
   const { failure } = notebook.log;
-  const isAlerting = changedInTrash > 0 && view !== "trash";
+  const isAlerting = changedInTrash > 0 && view !== "trash" && draft === null;
   const alert = isAlerting ? `Deleted notes that were changed elsewhere: ${changedInTrash}. T shows the trash.` : "";
   const message =
     failure === null ? session.message || alert : `Nothing can be saved until a restart: ${failure.message}`;
@@ -170,7 +170,8 @@ function rowLines(session: Session, row: Row, isSelected: boolean, screen: Scree
       : typeof note.status === "number"
         ? paint(screen, "dim", line)
         : tagged;
-    return i === 0 ? head + styled + paint(screen, warning ? "red" : "dim", remark) : " ".repeat(head.length) + styled;
+    const tail = i === lines.length - 1 ? paint(screen, warning ? "red" : "dim", remark) : "";
+    return (i === 0 ? head : " ".repeat(head.length)) + styled + tail;
   });
 }
 

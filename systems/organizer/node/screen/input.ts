@@ -1,7 +1,7 @@
 /** Passes keys and pasted text to the help, the draft or the bindings. */
 import { StorageError } from "../../../storage/store.ts";
 import { NotebookError } from "../../notebook.ts";
-import { readMarkdown } from "../markdown.ts";
+import { readPasted } from "../markdown.ts";
 import { afterSelection, enter, goBack, shifted } from "./actions.ts";
 import { BINDINGS } from "./bindings.ts";
 import type { Draft } from "./draft.ts";
@@ -24,7 +24,7 @@ export function paste(session: Session, text: string): void {
     const { draft } = session;
     session.helpTop = null;
     if (draft === null) {
-      const [first] = session.notebook.add(readMarkdown(text), afterSelection(session));
+      const [first] = session.notebook.add(readPasted(text), afterSelection(session));
       if (first !== undefined) session.reveal(first);
       return;
     }

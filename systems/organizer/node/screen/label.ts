@@ -1,8 +1,7 @@
 /** How a note reads on the screen. */
 import { linksOf } from "../../notebook.ts";
 import type { Note, Outline } from "../../outline.ts";
-import { readDate } from "../days.ts";
-import { tagOf } from "../tags.ts";
+import { dueDayOf, numberOf, tagOf, valuesOf } from "../tags.ts";
 import { fitted } from "./cells.ts";
 
 const LINK_WIDTH_MAX = 30;
@@ -24,8 +23,11 @@ export function textWithLinks(outline: Outline, { text }: Note): string {
 /** What needs the user's attention; empty if nothing does. */
 export function warningOf(outline: Outline, note: Note, today: number): string {
   if (outline.isChangedInTrash(note.id)) return "changed after its deletion";
-  const due = note.status === "open" ? tagOf(note, "due") : undefined;
-  if (due === undefined) return "";
-  const day = readDate(due);
+  if (note.status !== "open") return "";
+  const repeated = ["due", "prio"].find((name) => new Set(valuesOf(note, name)).size > 1);
+  if (repeated !== undefined) return `several #${repeated}`;
+  if (tagOf(note, "prio") !== undefined && numberOf(note, "prio") === null) return "#prio needs a number";
+  if (tagOf(note, "due") === undefined) return "";
+  const day = dueDayOf(note);
   return day === null ? "#due needs YYYY-MM-DD" : day < today ? "overdue" : day === today ? "due today" : "";
 }

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { device, exchange, linesOf } from "../../devices.fixture.ts";
 import { TRASH } from "../../outline.ts";
+import { dateOf } from "../days.ts";
 import { readMarkdown } from "../markdown.ts";
 import { BINDINGS } from "./bindings.ts";
 import { fitted, widthOf, wrapped } from "./cells.ts";
@@ -128,4 +129,27 @@ test("no keys, size or remote change breaks the layout or lets a control charact
     }
   });
   await fc.assert(property, { seed: 1, numRuns: 25 });
+});
+
+test("pasted lines without bullets become nested notes", async () => {
+  const session = await sessionOf("");
+  paste(session, "Shopping\r\n  milk\r\n\r\n  eggs\r\nWork\r\n\treport");
+  expect(linesOf(session.notebook)).toEqual(["Shopping", ".milk", ".eggs", "Work", ".report"]);
+});
+
+test("a relative day is saved as a date", async () => {
+  const session = await sessionOf("- a #due=2d #DATE=1w #constructor=1d");
+  type(session, "e enter");
+  const [due, date] = [2, -7].map((days) => dateOf(session.today + days));
+  expect(linesOf(session.notebook)).toEqual([`a #due=${due} #DATE=${date} #constructor=1d`]);
+});
+
+test("of two due dates the earlier counts, and the task is marked until one is set", async () => {
+  const session = await sessionOf("- [ ] a #due=2097-02-01 #due=2097-03-01\n- [ ] b #prio=high");
+  expect(type(session, "")).toEqual([
+    "> • [ ] a #due=2097-02-01 #due=2097-03-01 (several #due)",
+    "  • [ ] b #prio=high (#prio needs a number)",
+  ]);
+  expect(type(session, `/ ${[..."due:2097-02-10"].join(" ")} enter`)).toHaveLength(1);
+  expect(type(session, `D ${[..."2097-04-01"].join(" ")} enter escape g`)[0]).toBe("> • [ ] a #due=2097-04-01");
 });

@@ -4,7 +4,7 @@ import { type Notebook, NotebookError } from "../../notebook.ts";
 import { type Note, type Outline, ROOT, TRASH } from "../../outline.ts";
 import type { Sync } from "../../sync.ts";
 import { DAY_NOTATION, dateOf, dayOf, readDay } from "../days.ts";
-import { withTag } from "../tags.ts";
+import { withDates, withTag } from "../tags.ts";
 import type { Draft } from "./draft.ts";
 import type { Folds } from "./folds.ts";
 import { type Row, rowsOf, type View } from "./rows.ts";
@@ -104,7 +104,8 @@ export class Session {
   /** Applies and closes the draft, and returns the note that it has added. If this throws, the draft stays. */
   finishDraft(): NoteId | null {
     if (this.draft === null) return null;
-    const { purpose, text } = this.draft;
+    const { purpose } = this.draft;
+    const text = withDates(this.draft.text, this.today);
     let added: NoteId | null = null;
     if (purpose.kind === "edit") this.notebook.edit(purpose.id, text, purpose.version);
     else if (purpose.kind === "due") this.#setDue(purpose.id, text.trim().toLowerCase());
