@@ -78,7 +78,13 @@ function play(changes = {}) {
     const turn = { afterUs: 10, sent: [], steps: [], outcomes: [], ...line, ...changes[name] };
     nowUs += turn.afterUs;
     after = { ...after, ...turn.after };
-    const moment = { host: "n1", timeUs: nowUs, incarnation: 1, isQuarantined: false, blockedUntilUs: turn.blockedUntilUs };
+    const moment = {
+      host: "n1",
+      timeUs: nowUs,
+      incarnation: 1,
+      isQuarantined: false,
+      blockedUntilUs: turn.blockedUntilUs,
+    };
     const tell = ([name, ...args]) => listens["raft.step"]({ host: "n1", name, args }, moment);
     if (turn.isResumed) listens["host.resumed"]("n1", moment);
     turn.steps.forEach(tell);
