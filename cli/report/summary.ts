@@ -71,8 +71,9 @@ export function countsLine({ totals, seeds, base }: CampaignReport): string {
 
 function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
   const { totals } = report;
+  const hasDiffered = report.determinism.differed > 0;
   const word = {
-    held: style.green.bold("held"),
+    held: hasDiffered ? style.red.bold("nondeterminism") : style.green.bold("held"),
     failed: style.red.bold("failed"),
     unknown: style.yellow.bold("unknown"),
   }[report.verdict];
