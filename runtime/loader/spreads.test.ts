@@ -50,6 +50,8 @@ it("finds no accessor in a literal with a spread, which it would turn into a val
   for (const folder of [...SOURCE_FOLDERS, ...BUNDLED_FOLDERS]) {
     for (const name of fs.readdirSync(path.join(root, folder), { recursive: true, encoding: "utf8" })) {
       if (!name.endsWith(BUNDLED_FOLDERS.includes(folder) ? ".js" : ".ts") || name.endsWith(".test.ts")) continue;
+      // The packages that guests' programs install are not compiled.
+      if (!BUNDLED_FOLDERS.includes(folder) && name.split(path.sep).includes("node_modules")) continue;
       const text = fs.readFileSync(path.join(root, folder, name), "utf8");
       if (!accessor.test(text) || !text.includes("...")) continue;
       found.push(...accessorsAfterSpread(await lowered(text)).map((literal) => `${folder}/${name}: ${literal}`));
