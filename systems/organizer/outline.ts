@@ -144,7 +144,7 @@ export class Outline {
     return notes.reduce((sum, { stamp }) => (sum + stamp) % STAMP_MODULUS, 0);
   }
 
-  /** True if this note was deleted, and its subtree is no longer what the deleting device saw. */
+  /** True if this note was deleted, and its subtree differs from what it was on the deleting device. */
   isChangedInTrash(id: NoteId): boolean {
     const place = this.placeOf(id);
     return place.kind === "delete" && place.stamp !== this.stampOf(id);

@@ -26,16 +26,20 @@ const OPENS_BLOCK =
 const UNSAFE =
   /[^\P{Cc}\t\n]|[\u2028\u2029\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]|&(?=#)|^\s|\s$|[^\S\n](?=\n)|(?<=^|\n *)(?:[•◦▪‣]|[^\S \n])/gu;
 
+/** The checkbox of a task, which the screen and `list` show too. */
+export function boxOf(status: Status): string {
+  return status === "note" ? "" : status === "open" ? "[ ] " : "[x] ";
+}
+
 export function writeMarkdown(visits: readonly Visit[]): string {
   const linked = new Set(visits.flatMap(({ note }) => linksOf(note.text)));
   const items = visits.map(({ note: { id, text, status }, depth }) => {
     const indent = "  ".repeat(depth);
-    const box = status === "note" ? "" : status === "open" ? "[ ] " : "[x] ";
     const safe = text.replace(UNSAFE, entityOf);
     // GitHub's parser takes a task for completed if "[x]" occurs anywhere in its line.
     const lines = (status === "open" ? safe.replace(/\[(?=x\])/gi, entityOf) : safe).split("\n");
     const [first, ...more] = lines.map(escapeLine);
-    const head = `${indent}- ${box}${first || EMPTY}${linked.has(id) ? ` ^${id}` : ""}\n`;
+    const head = `${indent}- ${boxOf(status)}${first || EMPTY}${linked.has(id) ? ` ^${id}` : ""}\n`;
     return head + more.map((line) => (line === "" ? "\n" : `${indent}  ${line}\n`)).join("");
   });
   return items.join("");

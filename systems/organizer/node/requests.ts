@@ -6,7 +6,7 @@ import { type NewNote, type Notebook, NotebookError } from "../notebook.ts";
 import { type Outline, ROOT, TRASH, type Visit } from "../outline.ts";
 import { dayOf } from "./days.ts";
 import { writeJson } from "./json.ts";
-import { writeMarkdown } from "./markdown.ts";
+import { boxOf, writeMarkdown } from "./markdown.ts";
 import { readQuery } from "./query.ts";
 
 /** `under` and `id` are ids, or unique beginnings of them. */
@@ -52,14 +52,13 @@ function outputOf(notebook: Notebook, request: Request): string {
 }
 
 function lineOf(outline: Outline, { note: { id, text, status }, depth }: Visit): string {
-  const box = status === "note" ? "" : status === "open" ? "[ ] " : "[x] ";
   const remark = outline.isChangedInTrash(id) ? " (changed after its deletion)" : "";
-  return `${id}  ${"  ".repeat(depth)}${box}${escapeControls(text).replaceAll("\n", "\\n")}${remark}\n`;
+  return `${id}  ${"  ".repeat(depth)}${boxOf(status)}${escapeControls(text).replaceAll("\n", "\\n")}${remark}\n`;
 }
 
 function find(outline: Outline, given: string): NoteId {
   if (given.length < ID_LENGTH_MIN) throw new NotebookError(`Give at least ${ID_LENGTH_MIN} characters of an id.`);
-  const found = outline.walk().filter(({ note }) => note.id.startsWith(given));
+  const found = outline.all.filter(({ note }) => note.id.startsWith(given));
   if (found.length === 1) return found[0]!.note.id;
   const count = found.length === 0 ? "No note has" : `${found.length} notes have`;
   throw new NotebookError(`${count} an id that begins with ${quoted(given)}. "organize list" prints the ids.`);

@@ -1,12 +1,13 @@
 /** Lays out the screen as lines. Every text passes through cells.ts, so no note can control the terminal. */
 import { addressText } from "../../../kit/single-port.ts";
 import { type Note, ROOT } from "../../outline.ts";
+import { boxOf } from "../markdown.ts";
 import { viewOf } from "../query.ts";
 import { TAG } from "../tags.ts";
 import { fitted, widthOf, wrapped } from "./cells.ts";
 import type { Draft } from "./draft.ts";
 import { helpLines } from "./help.ts";
-import { boxOf, textWithLinks, warningOf } from "./label.ts";
+import { textWithLinks, warningOf } from "./label.ts";
 import { mapLines } from "./mind-map.ts";
 import type { Row } from "./rows.ts";
 import type { Session } from "./session.ts";

@@ -6,10 +6,6 @@ import { fitted } from "./cells.ts";
 
 const LINK_WIDTH_MAX = 30;
 
-export function boxOf(status: Note["status"]): string {
-  return status === "note" ? "" : status === "open" ? "[ ] " : "[x] ";
-}
-
 /** The text, in which each link shows the beginning of its target. */
 export function textWithLinks(outline: Outline, { text }: Note): string {
   const labelOf = (id: string): string => {
