@@ -13,7 +13,7 @@ const folders = `{${SOURCE_FOLDERS.join(",")},tests}`;
 const long = "**/*.long.test.ts";
 /** Packages bring tests of their own. */
 const foreign = "**/node_modules/**";
-/** Elsewhere there is nothing that these could test (docs/guests.md). */
+/** Elsewhere there is nothing that these could test (docs/services/guests.md). */
 const guests = runsGuests(process.versions.node)
   ? []
   : [

@@ -13,7 +13,7 @@ import { Untested, type UntestedReport } from "./untested.ts";
 export type FailureReport = {
   readonly seed: string;
   readonly property: string;
-  /** The kind of the failure (docs/shrinking.md); absent where no evidence was kept. */
+  /** The kind of the failure (docs/campaigns/shrinking.md); absent where no evidence was kept. */
   readonly signature?: string;
   /** A description of the failure, at most 2,000 characters. */
   readonly reason: string;

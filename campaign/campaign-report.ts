@@ -25,7 +25,7 @@ export type CampaignReport = {
   readonly sometimesMissed: readonly string[];
   /** The same properties, with the scenarios that declare them. */
   readonly unreached: readonly Unreached[];
-  /** How much new coverage the next run is expected to add (docs/cli.md). */
+  /** How much new coverage the next run is expected to add (docs/reference/cli.md). */
   readonly newPerRun: number;
   /** One sentence for each scenario in which no fault of the given plan was injected. The verdict is then unknown. */
   readonly vacuous?: readonly string[];
@@ -35,7 +35,7 @@ export type CampaignReport = {
   readonly scenarios: readonly ScenarioReport[];
   readonly totals: CampaignTotals;
   readonly residentMbPeak: number;
-  /** With --coverage (docs/coverage.md). */
+  /** With --coverage (docs/campaigns/coverage.md). */
   readonly codeCoverage?: CodeCoverage;
 };
 

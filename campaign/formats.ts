@@ -1,4 +1,7 @@
-/** The versions of the stored formats (docs/store.md). A document or line states its version in the field `format`. */
+/**
+ * The versions of the stored formats (docs/reference/store.md). A document or line states its version in the field
+ * `format`.
+ */
 import type { z } from "zod";
 import { UsageError } from "../runtime/errors.ts";
 import { demandDocument } from "../runtime/json-document.ts";
@@ -23,7 +26,7 @@ export function demandVersion(name: StoredFormat, value: unknown, where: string)
   if (version === undefined) return;
   if (typeof version !== "number" || !Number.isInteger(version) || version < 1)
     throw new UsageError(
-      `${where}: format: expected a version number, found ${JSON.stringify(version).slice(0, 80)} (docs/store.md).`,
+      `${where}: format: expected a version number, found ${JSON.stringify(version).slice(0, 80)} (docs/reference/store.md).`,
     );
   if (version > newest)
     throw new UsageError(
@@ -34,5 +37,5 @@ export function demandVersion(name: StoredFormat, value: unknown, where: string)
 /** Checks the version first, because a newer version may have any other fields. Throws UsageError. */
 export function demandStored(name: StoredFormat, schema: z.ZodType, value: unknown, where: string): void {
   demandVersion(name, value, where);
-  demandDocument(schema, value, where, "Expected a file written by a campaign (docs/store.md).");
+  demandDocument(schema, value, where, "Expected a file written by a campaign (docs/reference/store.md).");
 }

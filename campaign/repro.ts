@@ -65,7 +65,7 @@ const reproSchema = z.strictObject({
   recorded: z.record(z.string(), z.string()).optional(),
   /** Guests that ran, with the hash of the files of each. */
   programs: z.record(z.string(), z.string()).optional(),
-  /** How a shrunk repro came to be (docs/shrinking.md). */
+  /** How a shrunk repro came to be (docs/campaigns/shrinking.md). */
   shrunk: z
     .strictObject({
       signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
@@ -80,7 +80,9 @@ const reproSchema = z.strictObject({
   bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
 });
 
-/** The complete input of a recorded run, with its result and the hashes of the code that ran (docs/store.md). */
+/**
+ * The complete input of a recorded run, with its result and the hashes of the code that ran (docs/reference/store.md).
+ */
 export type Repro = {
   readonly format: 1;
   readonly tool: string;
@@ -244,7 +246,7 @@ export function readRepro(file: string): Repro {
 export function parseRepro(text: string, where: string): Repro {
   const value = parseJson(text, where);
   demandVersion("repro", value, where);
-  demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/store.md).");
+  demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/reference/store.md).");
   demandOnce((value as Repro).input.choices, where);
   return value as Repro;
 }

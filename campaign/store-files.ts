@@ -1,4 +1,4 @@
-/** The names of the files and folders in a campaign's store (docs/store.md). */
+/** The names of the files and folders in a campaign's store (docs/reference/store.md). */
 import { createHash } from "node:crypto";
 import * as path from "node:path";
 import type { RunName } from "./run-name.ts";

@@ -32,7 +32,7 @@ export class StoreError extends Error {
   }
 }
 
-/** Writes the folder of a campaign (docs/store.md), and locks it until `close`. */
+/** Writes the folder of a campaign (docs/reference/store.md), and locks it until `close`. */
 export class Store {
   readonly folder: string;
   readonly #file: number;

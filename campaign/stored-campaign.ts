@@ -115,7 +115,7 @@ export class StoredCampaign {
 
   #json(name: CampaignFile): unknown {
     const file = this.path(name);
-    return parseJson(readTextFile(file), file, "Expected a file written by a campaign (docs/store.md).");
+    return parseJson(readTextFile(file), file, "Expected a file written by a campaign (docs/reference/store.md).");
   }
 
   /** Reports of the first release list no reasons and no unknown runs, but the results have both. */

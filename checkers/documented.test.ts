@@ -1,4 +1,4 @@
-/** The tables of docs/checkers.md agree with the code. */
+/** The tables of docs/simulation/checkers.md agree with the code. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { CHECKERS, checkHistory } from "./check.ts";
@@ -7,7 +7,7 @@ import { type HistoryEvent, HistoryError } from "./history.ts";
 import { LINEARIZABLE_CHECKERS } from "./linearizability/checkers.ts";
 import { resemblesResult } from "./results.ts";
 
-const PAGE = readFileSync(new URL("../docs/checkers.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../docs/simulation/checkers.md", import.meta.url), "utf8");
 
 /** The cells of the table in a section, without its header. */
 function tableOf(heading: string): string[][] {
@@ -58,7 +58,9 @@ it.each(LINEARIZABLE_CHECKERS)("lists exactly the operations that $name accepts"
 });
 
 it("lists the limits", () => {
-  const row = /^\| history \|.*/m.exec(readFileSync(new URL("../docs/limits.md", import.meta.url), "utf8"))![0];
+  const row = /^\| history \|.*/m.exec(
+    readFileSync(new URL("../docs/reference/limits.md", import.meta.url), "utf8"),
+  )![0];
   const listed = row.replaceAll(",", "").match(/\d+/g)!.map(Number);
   expect(listed.toSorted()).toEqual(Object.values(HISTORY_LIMITS).toSorted());
 });

@@ -27,7 +27,7 @@ export class Dashboard {
   static async load(terminal: Terminal): Promise<Dashboard> {
     if (process.stdin.isTTY !== true || process.stdout.isTTY !== true)
       throw new UsageError(
-        "dashboard needs a terminal. In a script, read the campaign's report.json instead (docs/store.md).",
+        "dashboard needs a terminal. In a script, read the campaign's report.json instead (docs/reference/store.md).",
       );
     // The library of colours that ink has does not know NO_COLOR.
     if (terminal.style.level === 0) process.env["FORCE_COLOR"] = "0";

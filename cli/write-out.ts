@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store-files.ts";
 import { UsageError } from "../runtime/errors.ts";
 
-/** What a campaign keeps and cannot make again (docs/store.md). */
+/** What a campaign keeps and cannot make again (docs/reference/store.md). */
 const RECORDS = new Set<string>([
   CAMPAIGN_FILES.config,
   CAMPAIGN_FILES.results,

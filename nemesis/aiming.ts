@@ -1,6 +1,7 @@
 /**
- * Aimed faults (docs/strategies.md): every point that a run reaches is a candidate for a crash, a pause or an isolation,
- * of its own host or of that host's peer. Pairs of point and kind that earlier runs have hit least are the most likely.
+ * Aimed faults (docs/simulation/strategies.md): every point that a run reaches is a candidate for a crash, a pause or
+ * an isolation, of its own host or of that host's peer. Pairs of point and kind that earlier runs have hit least are
+ * the most likely.
  *
  * A chosen fault joins the plan with a trigger for exactly this point, so the resolved plan reproduces the run by itself.
  */

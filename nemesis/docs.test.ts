@@ -5,10 +5,10 @@ import { parsePlan } from "./parse-plan.ts";
 import { fieldsOf } from "./plan-schema.ts";
 
 function page(name: string): string {
-  return readFileSync(new URL(`../docs/${name}`, import.meta.url), "utf8");
+  return readFileSync(new URL(`../docs/simulation/${name}`, import.meta.url), "utf8");
 }
 
-test("every plan in docs/plan.md can be parsed", () => {
+test("every plan in docs/simulation/plan.md can be parsed", () => {
   const blocks = [...page("plan.md").matchAll(/```json\n([\s\S]*?)```/g)].map((match) => match[1]!);
   expect(blocks.length).toBeGreaterThan(2);
   for (const block of blocks) {
@@ -16,7 +16,7 @@ test("every plan in docs/plan.md can be parsed", () => {
   }
 });
 
-test("docs/faults.md has a section for every kind, in order, that names each of its own fields", () => {
+test("docs/simulation/faults.md has a section for every kind, in order, that names each of its own fields", () => {
   const sections = page("faults.md").split(/^### /m).slice(1);
   expect(sections.map((section) => section.split("\n")[0])).toEqual([...KNOWN_KINDS]);
   const shared = [
@@ -40,7 +40,7 @@ test("docs/faults.md has a section for every kind, in order, that names each of 
   }
 });
 
-test("docs/faults.md says of every kind what its record says: what it does, and when it is effective", () => {
+test("docs/simulation/faults.md says of every kind what its record says: what it does, and when it is effective", () => {
   const inOneLine = (text: string): string => text.replace(/\s+/g, " ");
   const chapters = page("faults.md").split(/^## /m);
   for (const kind of KNOWN_KINDS) {

@@ -1,6 +1,6 @@
 /**
  * Episodes: chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
- * and a plan has at most one. See docs/faults.md.
+ * and a plan has at most one. See docs/simulation/faults.md.
  */
 import type { Random } from "../sim/random.ts";
 import { sideOfLeader } from "./kinds/draw-targets.ts";

@@ -79,8 +79,8 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
 /** The bound on drift where the scenario declares none. */
 const DRIFT_PPM_MAX = 200;
 
-const SEE = "docs/plan.md lists the kinds and their fields.";
-const SEE_UPGRADES = "docs/upgrades.md shows how to add an old version.";
+const SEE = "docs/simulation/plan.md lists the kinds and their fields.";
+const SEE_UPGRADES = "docs/services/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
 
 function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complain): never {

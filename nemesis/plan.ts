@@ -1,14 +1,14 @@
-/** A plan lists the faults of one run as data. See docs/plan.md. */
+/** A plan lists the faults of one run as data. See docs/simulation/plan.md. */
 import type { ClockFaults } from "./kinds/clock.ts";
 import type { DiskFaults } from "./kinds/disk.ts";
 import type { LinkFaults } from "./kinds/links.ts";
 import type { ProcessFaults } from "./kinds/process.ts";
 import type { FaultKind, FaultOf } from "./kinds/registry.ts";
 
-/** One planned fault: its kind, timing, target and parameters. See docs/faults.md. */
+/** One planned fault: its kind, timing, target and parameters. See docs/simulation/faults.md. */
 export type Fault = FaultOf<FaultKind>;
 
-/** The faults of one run. See docs/plan.md. */
+/** The faults of one run. See docs/simulation/plan.md. */
 export type Plan = { readonly format: 1; readonly faults: readonly Fault[] };
 
 export type PartitionFault = FaultOf<"partition">;

@@ -1,6 +1,6 @@
 /**
- * Search strategies: other ways to draw a plan than the swarm (generate.ts), by which docs/strategies.md compares them.
- * Each is a function of the same options; what a scenario cannot execute is never drawn.
+ * Search strategies: other ways to draw a plan than the swarm (generate.ts), by which docs/simulation/strategies.md
+ * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../sim/random.ts";
 import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";

@@ -1,4 +1,4 @@
-/** What a run of episodes reports, and how a seed selects one (docs/episodes.md). */
+/** What a run of episodes reports, and how a seed selects one (docs/services/episodes.md). */
 import type { PlannedOperation, Scenario } from "./scenario.ts";
 
 export const CHECKS = [

@@ -20,11 +20,14 @@ export type RunInput = {
   readonly settings?: { readonly [name: string]: SettingValue };
   /** A plan as JSON; checked against the scenario before the run. */
   readonly plan?: unknown;
-  /** How to generate the plan if neither the input nor the scenario has one (docs/strategies.md). Default: swarm. */
+  /**
+   * How to generate the plan if neither the input nor the scenario has one (docs/simulation/strategies.md). Default:
+   * swarm.
+   */
   readonly strategy?: Strategy;
   /**
-   * Adds aimed faults to the plan (docs/strategies.md). It holds the hits of earlier runs, `{}` if there were none. The
-   * resolved input has the added faults in its plan instead.
+   * Adds aimed faults to the plan (docs/simulation/strategies.md). It holds the hits of earlier runs, `{}` if there
+   * were none. The resolved input has the added faults in its plan instead.
    */
   readonly aim?: PairHits;
   readonly workload?: readonly PlannedOperation[];

@@ -10,7 +10,7 @@ import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "./upgrade-schema.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
-const SEE = "docs/scenarios.md lists the fields.";
+const SEE = "docs/simulation/scenarios.md lists the fields.";
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 
 const anyFunction = z.custom<(...args: never) => unknown>((value) => typeof value === "function");
@@ -284,6 +284,6 @@ function requireSetting(name: string, spec: SettingShape, complain: Complain): v
     complain(
       at,
       `every run has this setting: expected ${rule.expected}.`,
-      "docs/scenarios.md describes the common settings.",
+      "docs/simulation/scenarios.md describes the common settings.",
     );
 }

@@ -1,7 +1,7 @@
 /**
  * A scenario defines a system, a client workload, the faults that the system must survive, and the checks.
  *
- * The seed determines the settings, the operations and the faults before the run starts. See docs/scenarios.md.
+ * The seed determines the settings, the operations and the faults in advance. See docs/simulation/scenarios.md.
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -122,7 +122,7 @@ export type Watch = {
   readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
   /** Returns internal data for checks that the history alone cannot decide. Called once, at the end. */
   readonly witness?: () => unknown;
-  /** Maps observations to abstract states, for guided search (docs/strategies.md). */
+  /** Maps observations to abstract states, for guided search (docs/simulation/strategies.md). */
   readonly states?: StateReaders;
   /** Set by `application` in a run of episodes, which ends with its workload. Called once, at the end. */
   readonly episodes?: () => EpisodeReport;
@@ -135,7 +135,7 @@ export type WatchOptions = {
   readonly onViolation: () => void;
 };
 
-/** A TLA+ specification to validate runs against, and the mapping from runs to its behaviors (docs/tla.md). */
+/** A TLA+ specification to validate runs against, and their mapping to its behaviors (docs/simulation/tla.md). */
 export type Specification<S extends SettingsSpec = SettingsSpec> = {
   /** The directory of its modules, under tla/specs. */
   readonly folder: string;
@@ -178,13 +178,13 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
-  /** Chains of faults that generated plans may have in addition (docs/faults.md). Default: none. */
+  /** Chains of faults that generated plans may have in addition (docs/simulation/faults.md). Default: none. */
   readonly episodes?: (settings: Settings<S>) => Episodes;
-  /** Fits the durations of faults to the timeouts of the programs (docs/faults.md). Default: 10 ms to a few seconds. */
+  /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
   readonly timing?: (settings: Settings<S>) => Timing;
 };
 
-/** Makes a scenario an upgrade test: nodes begin on an old version, and end on that of `node` (docs/upgrades.md). */
+/** An upgrade test: nodes begin on an old version, and end on that of `node` (docs/services/upgrades.md). */
 export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the program that a node runs until it is upgraded. */
   readonly from: (name: string, context: ScenarioContext<S>) => Program;
@@ -256,14 +256,14 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
-  /** Set by `application`: runs that a campaign has before its seeds (docs/episodes.md). */
+  /** Set by `application`: runs that a campaign has before its seeds (docs/services/episodes.md). */
   readonly episodes?: EpisodeRuns;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */
   readonly network?: (context: ScenarioContext<S>) => NetworkOptions;
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
-  /** Declares a bound on the difference between any two wall clocks (docs/clocks.md). Default: none. */
+  /** Declares a bound on the difference between any two wall clocks (docs/simulation/clocks.md). Default: none. */
   readonly clocks?: (context: ScenarioContext<S>) => { readonly offsetUsMax: number };
   /** Groups (racks, zones) by node; default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
@@ -271,7 +271,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that is too large for UDP fails the run. By default it is delivered, with a warning. */
   readonly hasProductionLimits?: boolean;
-  /** If true, every third run of a campaign aims faults at the points that were hit least (docs/strategies.md). */
+  /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/strategies.md). */
   readonly aimsFaults?: boolean;
 };
 

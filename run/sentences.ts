@@ -1,4 +1,4 @@
-/** How a system words its observations and marks in explanations. See docs/explaining.md. */
+/** How a system words its observations and marks in explanations. See docs/campaigns/explaining.md. */
 
 /** What a host did, without the host's name: "splits range 3". */
 export type Sentence = {

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { showValue, suggestion } from "../nemesis/issue.ts";
 
-const SEE = "docs/upgrades.md has an example.";
+const SEE = "docs/services/upgrades.md has an example.";
 
 export const upgradeSchema: z.ZodObject<{
   from: z.ZodType;

@@ -53,7 +53,7 @@ export type Exit = { readonly host: string; readonly timeUs: number; readonly re
 
 const EXITS_MAX = 10_000;
 
-/** Creates hosts, injects faults and runs a simulation. See docs/simulation.md. */
+/** Creates hosts, injects faults and runs a simulation. See docs/simulation/simulation.md. */
 export class Control {
   /** When programs exited or crashed by themselves; the first 10,000 times. An exit after SIGTERM does not count. */
   readonly exits: Exit[] = [];

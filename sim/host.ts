@@ -20,7 +20,7 @@ export type PlainData =
 /** The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. */
 export type Program = (host: Host) => void | Promise<void>;
 
-/** A program's access to its simulated machine during one boot. See docs/host.md. */
+/** A program's access to its simulated machine during one boot. See docs/simulation/host.md. */
 export type Host = {
   readonly name: string;
   readonly boot: Boot;

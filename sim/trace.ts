@@ -1,6 +1,6 @@
 /**
- * The trace: every event of a run, for people. Recorded only when asked for; recording changes nothing. docs/trace.md
- * has the format.
+ * The trace: every event of a run, for people. Recorded only when asked for; recording changes nothing.
+ * docs/reference/trace.md has the format.
  */
 import type { PlainData } from "./host.ts";
 import type { Omittable } from "./omittable.ts";

@@ -14,7 +14,7 @@ import { type CurvePoint, type Decision, decide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
 import { type Effort, Futures, Interrupted, type RerunOptions, type Share } from "./futures.ts";
 
-/** Why a run failed, measured by running it under other schedules (docs/explaining.md). */
+/** Why a run failed, measured by running it under other schedules (docs/campaigns/explaining.md). */
 export type Explanation = FaultAnswers & {
   /** How many schedules fail with every fault present. */
   readonly whole: Share;

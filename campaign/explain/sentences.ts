@@ -6,7 +6,7 @@ import { quoted, UsageError } from "../../runtime/errors.ts";
 /** The sentences of one observation or mark; none if it is routine, or of a kind without a function. */
 export type Narrator = (kind: string, record: unknown, host: string) => readonly Sentence[];
 
-const SEE = "See docs/explaining.md.";
+const SEE = "See docs/campaigns/explaining.md.";
 
 /** Throws UsageError unless the scenario's sentences are an object of functions. */
 export async function narratorOf({ name, sentences }: Scenario): Promise<Narrator> {

@@ -1,4 +1,4 @@
-/** The result of a mutation test, as `--json` prints it (docs/mutation.md). */
+/** The result of a mutation test, as `--json` prints it (docs/campaigns/mutation.md). */
 import { FORMAT_VERSIONS } from "../formats.ts";
 import type { Baseline } from "./baseline.ts";
 import { diffOf, type Mutant } from "./mutant.ts";

@@ -21,7 +21,7 @@ export type Knowledge = {
   readonly wholeScanMax: number;
 };
 
-/** A backend without cost that has an attempt under way scores this at least; docs/balancer.md, "Score". */
+/** A backend without cost that has an attempt under way scores this at least; docs/systems/balancer.md, "Score". */
 const PENALTY = 68_719_476_736;
 
 /** One sentence of what is wrong with the set that was drawn from; null when nothing is. */

@@ -1,4 +1,4 @@
-/** Limits on a recorded history. A reader refuses input beyond them; docs/limits.md lists the values. */
+/** Limits on a recorded history. A reader refuses input beyond them; docs/reference/limits.md lists the values. */
 import { HistoryError } from "../history.ts";
 
 export const HISTORY_LIMITS = {

@@ -1,4 +1,4 @@
-/** What a configuration means. It is written from docs/gateway.md, and shares no code with the gateway. */
+/** What a configuration means. It is written from docs/systems/gateway.md, and shares no code with the gateway. */
 
 /** The fields of all kinds of record. */
 export type Fields = {

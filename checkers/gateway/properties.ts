@@ -1,4 +1,4 @@
-/** The properties of the event gateway. docs/gateway.md says what each requires. */
+/** The properties of the event gateway. docs/systems/gateway.md says what each requires. */
 
 export const PROPERTIES = [
   "no-dangling-reference",

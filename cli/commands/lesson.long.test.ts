@@ -6,7 +6,7 @@ import { lessonCommand } from "./lesson.ts";
 
 test("the lesson ends with a small failure, its reason and its page, as the tutorial shows", async () => {
   const before = process.cwd();
-  const shown = /```text\n(shrunk from[^`]*)```/.exec(fs.readFileSync("docs/tutorial.md", "utf8"))![1]!;
+  const shown = /```text\n(shrunk from[^`]*)```/.exec(fs.readFileSync("docs/start/tutorial.md", "utf8"))![1]!;
   process.chdir(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-lesson-")));
   let text = "";
   const write = vi.spyOn(process.stdout, "write").mockImplementation((chunk) => {

@@ -1,4 +1,6 @@
-/** Every command, in the order of `--help`. To add one, define it in its group and document it in docs/cli.md. */
+/**
+ * Every command, in the order of `--help`. To add one, define it in its group and document it in docs/reference/cli.md.
+ */
 import { MORE_CAMPAIGNS, RUNNING } from "./campaigns.ts";
 import { CHECKING } from "./checks.ts";
 import type { Command, CommandGroup } from "../../runtime/command/definition.ts";

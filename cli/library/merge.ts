@@ -53,7 +53,10 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   const merging = { parts, whole, isPartial, isPlanGiven: campaign.flags["plan"] !== undefined };
   demandWhole(merging);
   if (parts.some(({ folder }) => fs.existsSync(path.join(folder, COVERAGE_FOLDER))))
-    onNotice?.({ kind: "info", message: "Code coverage is not merged: each shard keeps its own (docs/coverage.md)." });
+    onNotice?.({
+      kind: "info",
+      message: "Code coverage is not merged: each shard keeps its own (docs/campaigns/coverage.md).",
+    });
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
     const { report, exitCode } = conclude(mergeInto(store, merging));

@@ -43,7 +43,7 @@ export const REPRO_OPTIONS: z.ZodRawShape = {
 
 /** Throws UsageError for an invalid or unknown option of the function `name`. */
 export function demandOptions(name: string, options: unknown, shape: z.ZodRawShape): void {
-  demandDocument(z.strictObject(shape), options, `${name}: options`, "See docs/library.md.");
+  demandDocument(z.strictObject(shape), options, `${name}: options`, "See docs/campaigns/library.md.");
 }
 
 export function demandPath(name: string, value: unknown): void {

@@ -59,7 +59,7 @@ async function loadTarget(name: string): Promise<LiveTarget> {
   // A file that was compiled to CommonJS has its default export one level down.
   const definition = (exported as { readonly default?: unknown } | undefined)?.default ?? exported;
   if (definition === undefined)
-    throw new UsageError(`${name} has no default export. Write: export default target({ … }) (docs/live.md).`);
+    throw new UsageError(`${name} has no default export. Write: export default target({ … }) (docs/services/live.md).`);
   try {
     return target(definition as LiveTarget);
   } catch (error) {

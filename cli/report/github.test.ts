@@ -64,7 +64,7 @@ test("two executions that differ are an error, and what was not looked at is a w
   expect(
     githubAnnotations({ ...report, unreached: [{ name: "torn", scenario: "kv", runs: 2, seed: "7" }] }, wish),
   ).toEqual([
-    "::error title=nondeterminism::1 run differed when repeated (docs/determinism.md)",
+    "::error title=nondeterminism::1 run differed when repeated (docs/simulation/determinism.md)",
     "::warning title=seedbed::stopped by --time-limit: 3 of 4 runs were not run (kv 3 of 4)",
     "::warning title=seedbed::never reached: torn (kv: evaluated in 2 runs, first with seed 7)",
   ]);

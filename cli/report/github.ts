@@ -45,7 +45,12 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
   return [
     ...(differed === 0
       ? []
-      : [finding("nondeterminism", `${counted(differed, "run")} differed when repeated (docs/determinism.md)`)]),
+      : [
+          finding(
+            "nondeterminism",
+            `${counted(differed, "run")} differed when repeated (docs/simulation/determinism.md)`,
+          ),
+        ]),
     ...findingsOf(report, wish),
   ];
 }

@@ -1,4 +1,4 @@
-/** The failures of a scenario by kind: runs with one signature fail in the same way (docs/shrinking.md). */
+/** The failures of a scenario by kind: runs with one signature fail in the same way (docs/campaigns/shrinking.md). */
 import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
 
 export type FailuresOfKind = readonly [FailureReport, ...FailureReport[]];

@@ -42,5 +42,5 @@ export function outsideLines(name: string, outside: Looked["outside"] = {}): rea
 export function guessAdvice({ outside = {} }: Looked): string | null {
   const guessed = Object.keys(outside).filter((call) => outside[call] === "guess");
   if (guessed.length === 0) return null;
-  return `replace the guessed response to ${guessed.slice(0, 3).join(", ")} by a real one (docs/outside.md)`;
+  return `replace the guessed response to ${guessed.slice(0, 3).join(", ")} by a real one (docs/servers/outside.md)`;
 }

@@ -33,7 +33,7 @@ export async function failureText(document: CampaignDocument, context: ToolConte
   const head = `${failed} of ${runs + corpusRuns} runs fail`;
   if (failure !== undefined) return [head, "", ...(await detailsOf(failure, context))].join("\n");
   if (document.determinism.differed > 0)
-    return "two executions of one seed differ: the system depends on something outside the simulation (docs/determinism.md)";
+    return "two executions of one seed differ: the system depends on something outside the simulation (docs/simulation/determinism.md)";
   const [unknown] = unknowns;
   if (unknown !== undefined) return `seed ${JSON.stringify(unknown.seed)} is unknown: ${unknown.reason}`;
   if (document.vacuous !== undefined) return `unknown: ${document.vacuous.join("\n")}`;

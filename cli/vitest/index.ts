@@ -1,4 +1,4 @@
-/** Scenarios as vitest tests (docs/testing.md). */
+/** Scenarios as vitest tests (docs/campaigns/testing.md). */
 import "./hold.ts";
 
 export { simulate, type SimulateOptions } from "./simulate.ts";

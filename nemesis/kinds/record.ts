@@ -10,7 +10,10 @@ import type { SchemasOf, CommonFields } from "./fields.ts";
 
 export type FaultFamily = "network" | "process" | "clock" | "disk";
 
-/** "passing" faults leave no damage once healed. The other classes damage a node permanently (docs/faults.md). */
+/**
+ * "passing" faults leave no damage once healed. The other classes damage a node permanently
+ * (docs/simulation/faults.md).
+ */
 export type HarmClass = "passing" | "detectable" | "stop-worthy" | "undetectable";
 
 /** A fault of a plan, from its kind and the fields that this kind has besides the shared ones. */
@@ -21,7 +24,10 @@ export type RecordsOf<Fields> = { readonly [Kind in keyof Fields]: FaultRecord<K
 
 export type FaultRecord<Kind, Fields> = {
   readonly family: FaultFamily;
-  /** What it does, and the observed difference that makes it effective. docs/faults.md says both in the same words. */
+  /**
+   * What it does, and the observed difference that makes it effective. docs/simulation/faults.md says both in the same
+   * words.
+   */
   readonly does: string;
   readonly effective: string;
   /** What it leaves behind; a function where that depends on the fields. */
@@ -43,7 +49,7 @@ export type FaultRecord<Kind, Fields> = {
   readonly frequency: Frequency;
   /** Whether the swarm can draw it here; absent: always. */
   readonly isPossible?: (context: DrawContext) => boolean;
-  /** Draws its fields. docs/faults.md has the sources of the numbers. */
+  /** Draws its fields. docs/simulation/faults.md has the sources of the numbers. */
   readonly draw: (random: Random, context: DrawContext, time: CommonFields) => Fields;
   /**
    * Faults that hurt most together with it: each strikes the same host while this one is active, or right at its heal.

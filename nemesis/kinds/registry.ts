@@ -1,4 +1,4 @@
-/** The registry of fault kinds. docs/faults.md describes each one. */
+/** The registry of fault kinds. docs/simulation/faults.md describes each one. */
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";

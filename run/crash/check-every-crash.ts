@@ -1,4 +1,4 @@
-/** Exhaustive crash checking of a program that is written against `Host`. See docs/crash-check.md. */
+/** Exhaustive crash checking of a program that is written against `Host`. See docs/services/crash-check.md. */
 import { UsageError } from "../../runtime/errors.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { TaskFailure } from "./boot.ts";

@@ -9,7 +9,7 @@ import { LIVE_FAULT_KINDS, type LiveTarget } from "./target.ts";
 export const NODES_MAX = 32;
 export const RATE_MAX = 100_000;
 
-const SEE = "docs/live.md lists the fields.";
+const SEE = "docs/services/live.md lists the fields.";
 const WORKLOAD_FIELDS = [
   ...["title", "settings", "client", "operations", "livenessOperations", "finalOperations"],
   ...["checks", "floors", "limits"],

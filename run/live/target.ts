@@ -1,4 +1,7 @@
-/** A target says how to start the nodes of a real system, check their health and talk to them. See docs/live.md. */
+/**
+ * A target says how to start the nodes of a real system, check their health and talk to them. See
+ * docs/services/live.md.
+ */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";

@@ -26,7 +26,7 @@ import { requireUpgrade } from "./upgrade.ts";
 
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
-const SEE = "docs/services.md lists the fields.";
+const SEE = "docs/services/services.md lists the fields.";
 
 const text = z.string().min(1);
 const texts = z.array(text);

@@ -1,4 +1,7 @@
-/** The short form of a scenario, for an application of unmodified programs and their servers (docs/services.md). */
+/**
+ * The short form of a scenario, for an application of unmodified programs and their servers
+ * (docs/services/services.md).
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import type { OldVersion, PostgresEngine } from "../../runtime/guests/index.ts";
@@ -34,7 +37,7 @@ export type ServerHost = OutsideOptions & {
   readonly engine?: PostgresEngine;
   /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
   readonly at?: readonly string[];
-  /** More flags for the emulator (docs/guests-redis.md). */
+  /** More flags for the emulator (docs/servers/guests-redis.md). */
   readonly argv?: readonly string[];
 };
 
@@ -45,13 +48,13 @@ export type ProgramHost = {
   readonly argv?: readonly string[];
   /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
   readonly preload?: readonly string[];
-  /** The directory that it sees as /app, relative to the scenario (docs/guests.md). */
+  /** The directory that it sees as /app, relative to the scenario (docs/services/guests.md). */
   readonly root?: string;
   /** Hidden files, or files outside of its project, that it may read. Relative to its entry file. */
   readonly files?: readonly string[];
   /** Set to false if it may read only its packages and `files`. */
   readonly seesProject?: boolean;
-  /** Its SQLite database, relative to /app, for `.sql` files and the `sql` of invariants (docs/sqlite.md). */
+  /** Its SQLite database, relative to /app, for `.sql` files and the `sql` of invariants (docs/servers/sqlite.md). */
   readonly sqlite?: string;
   /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
   readonly port?: number;
@@ -129,7 +132,7 @@ export type Invariant = {
  */
 export type SetupStep = string | Pick<ProgramHost, "entry" | "argv" | "env" | "preload">;
 
-/** Makes an application's scenario an upgrade test (docs/upgrades.md). */
+/** Makes an application's scenario an upgrade test (docs/services/upgrades.md). */
 export type ApplicationUpgrade = {
   /** The version on which each of these programs begins, by the name of its host. */
   readonly from: { readonly [host: string]: OldVersion };
@@ -151,9 +154,14 @@ export type Application = {
   readonly upgrade?: ApplicationUpgrade;
   /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
   readonly requests?: { readonly [request: string]: Request };
-  /** A file of flows: requests that refer to earlier responses, such as those behind a login (docs/flows.md). */
+  /**
+   * A file of flows: requests that refer to earlier responses, such as those behind a login (docs/services/flows.md).
+   */
   readonly flows?: string;
-  /** Adds runs that check races, crashes and errors of each write systematically, without invariants (docs/episodes.md). */
+  /**
+   * Adds runs that check races, crashes and errors of each write systematically, without invariants
+   * (docs/services/episodes.md).
+   */
   readonly episodes?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];

@@ -1,4 +1,6 @@
-/** `seedbed/services`: the short form of a scenario, for an application with its servers (docs/services.md). */
+/**
+ * `seedbed/services`: the short form of a scenario, for an application with its servers (docs/services/services.md).
+ */
 export { application } from "./application.ts";
 export type {
   Application as ApplicationWithSteps,

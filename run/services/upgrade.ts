@@ -23,7 +23,7 @@ import {
 import { Layout, type Node } from "./layout.ts";
 import type { Supervisor } from "./supervisor.ts";
 
-const SEE = "docs/upgrades.md has an example.";
+const SEE = "docs/services/upgrades.md has an example.";
 
 export class Upgrade {
   readonly old: { readonly layout: Layout; readonly setup: readonly SetupStep[] };

@@ -19,7 +19,7 @@ const WITH_TLS: ReadonlyMap<string, Terminated> = new Map([
 /**
  * Returns a `Program` that runs the file `entry` and its packages on a simulated host, as `node ENTRY` would. A relative
  * path is resolved from the calling file. Throws UsageError if the file does not exist or cannot be loaded. With
- * `version`, it runs that version of the program instead, under the same paths (docs/upgrades.md).
+ * `version`, it runs that version of the program instead, under the same paths (docs/services/upgrades.md).
  */
 export function guest(entry: string | URL, given: GuestOptions & { readonly version?: OldVersion } = {}): Program {
   const { version, ...options } = given;

@@ -1,4 +1,4 @@
-/** Guests: unmodified Node programs inside the simulation (docs/guests.md). */
+/** Guests: unmodified Node programs inside the simulation (docs/services/guests.md). */
 export type { GuestOptions } from "./boot.ts";
 export { GuestError } from "./errors.ts";
 export { guest, guestClient } from "./guest.ts";

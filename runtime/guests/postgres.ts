@@ -28,7 +28,10 @@ export type PostgresGuestOptions = GuestOptions & {
   readonly engine?: PostgresEngine;
 };
 
-/** A Postgres server. Pass its flags in `argv` (docs/guests-redis.md). Throws UsageError if its engine is not installed. */
+/**
+ * A Postgres server. Pass its flags in `argv` (docs/servers/guests-redis.md). Throws UsageError if its engine is not
+ * installed.
+ */
 export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
   if (engine === "seedbed") return sqlEngineGuest(options);
   if (engine === "installed") return installedEngine(options);

@@ -1,6 +1,6 @@
 /**
  * The data directory: `seedbed.json` says whose it is and counts the boots, and `data/` is the program's disk. The
- * counter is outside `data/`, so that erasing the program's files does not reset it. See docs/production.md.
+ * counter is outside `data/`, so that erasing the program's files does not reset it. See docs/systems/production.md.
  */
 import { createHash } from "node:crypto";
 import fs from "node:fs";

@@ -1,4 +1,7 @@
-/** Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/crdt.md says what they demand. */
+/**
+ * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/systems/crdt.md says what they
+ * demand.
+ */
 import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";

@@ -36,7 +36,9 @@ export const kvOpenCluster: Scenario = etcdScenario({
   node: (_name, context) => (host) => runHost(host, context),
 });
 
-/** Follows docs/serve-etcd.md: a host whose member is lost or removed erases its disk, and waits to be added. */
+/**
+ * Follows docs/systems/serve-etcd.md: a host whose member is lost or removed erases its disk, and waits to be added.
+ */
 async function runHost(host: Host, context: EtcdContext): Promise<void> {
   const hosts = membersOf(context);
   const self = hosts.find((each) => each.host === host.name)!; // it is a node

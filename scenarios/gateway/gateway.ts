@@ -1,4 +1,4 @@
-/** The event gateway, unmodified, as guests against the etcd guest. See docs/gateway.md. */
+/** The event gateway, unmodified, as guests against the etcd guest. See docs/systems/gateway.md. */
 import type { Limits } from "../../checkers/gateway/traffic.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { chaosEndUs } from "../../run/resolve.ts";

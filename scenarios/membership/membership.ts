@@ -7,8 +7,8 @@ import { listed } from "./index.ts";
 
 /**
  * Everything at once. Clocks may break their bound, so how soon a crash is detected is counted here, and judged in the
- * others. An unreadable sector ends every boot of its node (docs/membership.md), and of such a node nothing can be said
- * after healing.
+ * others. An unreadable sector ends every boot of its node (docs/systems/membership.md), and of such a node nothing can
+ * be said after healing.
  */
 export const membership: Scenario = membershipScenario({
   ...listed("membership"),

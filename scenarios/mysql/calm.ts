@@ -9,7 +9,7 @@ type Candidate = readonly [request: mysql.Request, fits: boolean];
 const ROLES = ["active", "standby", "backup"] as const;
 const SPLIT_STEPS = { copied: "split-reads", reads: "split-writes", serving: "split-cleanup" } as const;
 
-/** Requests about one pool, each with whether docs/mysql.md allows it now. */
+/** Requests about one pool, each with whether docs/systems/mysql.md allows it now. */
 function candidatesOf(host: Host, topology: mysql.Topology, chosen: mysql.Pool): Candidate[] {
   const { name: pool, state, range, parent, primary, replicas } = chosen;
   const { pools, spares, isSemiSync } = topology;

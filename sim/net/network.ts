@@ -2,7 +2,7 @@
  * The simulated network: hosts, links, rules, datagrams and connections.
  *
  * This is the entry point. wire.ts decides the fate of packets, datagrams.ts and streams.ts implement the two
- * protocols, and rule.ts combines rules. docs/network.md describes the model.
+ * protocols, and rule.ts combines rules. docs/simulation/network.md describes the model.
  */
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";

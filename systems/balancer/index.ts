@@ -1,4 +1,4 @@
-/** `seedbed/balancer`: a TCP proxy, and a directory of backends on top of membership. See docs/balancer.md. */
+/** `seedbed/balancer`: a TCP proxy, and a directory of backends on top of membership. See docs/systems/balancer.md. */
 export {
   type Directory,
   type DirectoryParts,

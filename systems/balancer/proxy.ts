@@ -1,4 +1,6 @@
-/** A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/balancer.md. */
+/**
+ * A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/systems/balancer.md.
+ */
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { type BackendStatus, Pool, type ProxyBackend } from "./pool.ts";
 import { type ProxyOptions, proxyOptions } from "./proxy-options.ts";

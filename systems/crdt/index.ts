@@ -1,4 +1,4 @@
-/** The CRDT library: state-based, operation-based and delta-state forms of every type. See docs/crdt.md. */
+/** The CRDT library: state-based, operation-based and delta-state forms of every type. See docs/systems/crdt.md. */
 export * from "./types/bounded-counter.ts";
 export { DecodeError } from "../kit/decode-error.ts";
 export { compareText } from "../kit/text.ts";

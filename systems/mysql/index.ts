@@ -1,4 +1,7 @@
-/** `seedbed/mysql`: a manager for range-sharded MySQL, and a simulated server to test it with. See docs/mysql.md. */
+/**
+ * `seedbed/mysql`: a manager for range-sharded MySQL, and a simulated server to test it with. See
+ * docs/systems/mysql.md.
+ */
 export type {
   Checksum,
   Chunk,

@@ -1,4 +1,4 @@
-/** `seedbed/raft`: a replicated state machine on any Host. See docs/replication.md. */
+/** `seedbed/raft`: a replicated state machine on any Host. See docs/simulation/replication.md. */
 export type { RaftOptions } from "./options.ts";
 export {
   REPLICA_DEFAULTS,

@@ -1,6 +1,6 @@
 /**
  * A follower that comes back without entries that it had acknowledged: its disk lied, which no quorum can be built on
- * (docs/scenarios.md). What the group does then is pinned here: nothing breaks, the leader goes by what was
+ * (docs/simulation/scenarios.md). What the group does then is pinned here: nothing breaks, the leader goes by what was
  * acknowledged, and the next term mends the log.
  */
 import { expect, test } from "vitest";

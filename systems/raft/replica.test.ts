@@ -1,4 +1,7 @@
-/** What a replica refuses, and its commands across a change of leader. docs/replication.md runs it in a campaign. */
+/**
+ * What a replica refuses, and its commands across a change of leader. docs/simulation/replication.md runs it in a
+ * campaign.
+ */
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";

@@ -1,4 +1,4 @@
-/** `seedbed/ranges`: a sorted map that is divided into ranges, each its own Raft group. See docs/ranges.md. */
+/** `seedbed/ranges`: a sorted map that is divided into ranges, each its own Raft group. See docs/systems/ranges.md. */
 export type { ReplicaView } from "../../checkers/ranges/record.ts";
 export { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 export { HybridClock, type Timestamp } from "../kit/hybrid-clock.ts";

@@ -1,4 +1,4 @@
-/** The limits of a front end. docs/serve-sql.md says what happens beyond each. */
+/** The limits of a front end. docs/systems/serve-sql.md says what happens beyond each. */
 import { checkInteger } from "../ranges/options.ts";
 
 export type SqlLimits = {

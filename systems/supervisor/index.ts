@@ -1,4 +1,4 @@
-/** `seedbed/supervisor`: keeps an etcd cluster at its size, and reseeds it. See docs/supervisor.md. */
+/** `seedbed/supervisor`: keeps an etcd cluster at its size, and reseeds it. See docs/systems/supervisor.md. */
 export { type AgentDriverOptions, agentDriver } from "./agent-driver.ts";
 export { type AgentOptions, etcdAgent } from "./agent.ts";
 export {

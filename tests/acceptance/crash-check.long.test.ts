@@ -11,7 +11,7 @@ const PACKAGES =
   "write-file-atomic@7.0.1 atomically@2.1.1 fast-write-atomic@0.4.0 lowdb@7.0.1 steno@4.0.2 conf@15.1.0 @seald-io/nedb@4.1.2";
 
 const project = Project.create();
-const blocks = blocksOf(readPage("docs/crash-check.md"));
+const blocks = blocksOf(readPage("docs/services/crash-check.md"));
 
 beforeAll(async () => {
   await project.addSeedbed(PACKAGES);
@@ -79,7 +79,7 @@ test("a verifier that reads another file than the script wrote is unknown", asyn
   expect(await check("save.js --verify typo.js", 2)).toContain("never reads what the script wrote (/app/state.json");
 });
 
-// The table in docs/findings.md. Each package holds up to one level, and fails the next.
+// The table in docs/reference/findings.md. Each package holds up to one level, and fails the next.
 const ROWS = [
   ["write-file-atomic", {}, "atomic", /LOST +rename/],
   ["atomically", {}, "atomic", /LOST +rename/],

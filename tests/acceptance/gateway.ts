@@ -1,4 +1,4 @@
-/** The example of docs/gateway.md, with free ports in place of its own. */
+/** The example of docs/systems/gateway.md, with free ports in place of its own. */
 import { once } from "node:events";
 import * as net from "node:net";
 import { expect, onTestFinished } from "vitest";
@@ -20,7 +20,7 @@ export async function gatewayExample(project: Project): Promise<void> {
   const [etcd] = await servers.found(1);
   const ports = { 2379: etcd.port, 4000: await lastingPort(), 4001: await lastingPort(), 8000: await lastingPort() };
   const blockOf = (info: string): string =>
-    blocksOf(readPage("docs/gateway.md"))
+    blocksOf(readPage("docs/systems/gateway.md"))
       .find((block) => block.info === info)!
       .text.replace(/\b(2379|4000|4001|8000)\b/g, (port) => `${ports[port]}`);
   project.write({ "greet.cjs": blockOf("js greet.cjs"), "gateway.mjs": LIBRARY_PROGRAM });

@@ -22,16 +22,19 @@ function filesOf(page: string, name: string): Project {
   return folder;
 }
 
-test.each(["guests", "guests-redis"])("the campaign of %s.md finds the bug that the page describes", async (name) => {
-  const page = `docs/${name}.md`;
-  const command = /npx (seedbed campaign \S+\.scenario\.mjs[^`\n]*)/.exec(readPage(page))![1];
-  const output = await filesOf(page, name).expect(
-    `${command} --base guide --max-failures 1 --no-shrink --workers 1`.replace(/(\.\.\d+) --base guide/, "$1"),
-    1,
-  );
-  expect(output).toContain("linearizable");
-  expect(output).not.toContain("scenario-error");
-});
+test.each(["services/guests", "servers/guests-redis"])(
+  "the campaign of %s.md finds the bug that the page describes",
+  async (name) => {
+    const page = `docs/${name}.md`;
+    const command = /npx (seedbed campaign \S+\.scenario\.mjs[^`\n]*)/.exec(readPage(page))![1];
+    const output = await filesOf(page, name.replace("/", "-")).expect(
+      `${command} --base guide --max-failures 1 --no-shrink --workers 1`.replace(/(\.\.\d+) --base guide/, "$1"),
+      1,
+    );
+    expect(output).toContain("linearizable");
+    expect(output).not.toContain("scenario-error");
+  },
+);
 
 test.each([
   ["shop", /server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(\S*server\.js:6/],
@@ -67,7 +70,7 @@ test.each([
 );
 
 test("try writes a scenario for a service, and runs it", async () => {
-  const folder = filesOf("docs/guests.md", "try");
+  const folder = filesOf("docs/services/guests.md", "try");
   const { code, output } = await folder.run("seedbed try ./server.js --seeds 2 --base guide --workers 1");
   // The service of the guide has bugs, which these seeds may or may not find.
   expect(output).toMatch(/GET \/ +200.*2 runs/s);

@@ -1,4 +1,4 @@
-/** The examples of docs/mysql-cli.md, with free ports in place of its own. */
+/** The examples of docs/systems/mysql-cli.md, with free ports in place of its own. */
 import { expect, onTestFinished } from "vitest";
 import { FLAVOURS } from "../mysql/flavours.ts";
 import { blockOf, Servers } from "../mysql/servers.ts";

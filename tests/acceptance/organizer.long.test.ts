@@ -154,7 +154,7 @@ test("commands run at the same time, round-trip, and refuse bad input", { timeou
 
 test("the library example of the manual runs", { timeout: TIMEOUT_MS }, async () => {
   project.write({
-    "notes.mjs": blocksOf(readPage("docs/organizer.md")).find(({ info }) => info === "js notes.mjs")!.text,
+    "notes.mjs": blocksOf(readPage("docs/systems/organizer.md")).find(({ info }) => info === "js notes.mjs")!.text,
   });
   expect(await project.expect("node notes.mjs")).toBe("0 Trip to Lisbon note\n1 Book flights open\n");
 });

@@ -58,7 +58,7 @@ function compile(...files: string[]): string {
 }
 
 function example(): string {
-  const block = blocksOf(readPage("docs/tutorial.md")).find(({ info }) => info === "ts example.ts");
+  const block = blocksOf(readPage("docs/start/tutorial.md")).find(({ info }) => info === "ts example.ts");
   if (block === undefined) throw new Error("tutorial.md has no block `ts example.ts`");
   return block.text;
 }
@@ -148,7 +148,7 @@ test("the tutorial's example fails once it must survive kills, and its repro rep
 });
 
 test("the examples of the library page pass against the package", () => {
-  const examples = blocksOf(readPage("docs/library.md")).filter(({ info }) => info.startsWith("js "));
+  const examples = blocksOf(readPage("docs/campaigns/library.md")).filter(({ info }) => info.startsWith("js "));
   for (const { info, text } of examples) fs.writeFileSync(path.join(project.folder, info.slice("js ".length)), text);
   const names = examples.map(({ info }) => info.slice("js ".length));
   const { exitCode, stdout, stderr } = run(process.execPath, "--test", "--test-reporter=tap", ...names);
@@ -157,7 +157,7 @@ test("the examples of the library page pass against the package", () => {
 });
 
 test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package that it lacks", async () => {
-  const { text } = blocksOf(readPage("docs/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
+  const { text } = blocksOf(readPage("docs/systems/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
   const [peer, client] = [`${await lastingPort()}`, `${await lastingPort()}`];
   project.write({ "etcd.mjs": text.replaceAll("23800", peer).replaceAll("23790", client) });
   expect(await project.run("node etcd.mjs")).toMatchObject({ code: 0, stdout: "hello\n" });
@@ -246,7 +246,7 @@ test("bugs are listed, and only the repository can build them", () => {
 });
 
 test("a little world can be driven from the package alone, and is the same each time", () => {
-  const block = blocksOf(readPage("docs/simulation.md")).find(({ info }) => info === "ts world.ts");
+  const block = blocksOf(readPage("docs/simulation/simulation.md")).find(({ info }) => info === "ts world.ts");
   fs.writeFileSync(path.join(project.folder, "world.ts"), block!.text);
   expect(run("npm", "pkg", "set", "type=module").exitCode).toBe(0);
   expect(compile("world.ts")).toBe("");
@@ -263,7 +263,7 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   await project.expect(`${NPM_INSTALL} vitest@4.1.11 fast-check@4.10.2`);
   const folder = path.join(project.folder, "tested");
   expect(seedbed("init", "tested").exitCode).toBe(0);
-  const examples = blocksOf(readPage("docs/testing.md")).filter(({ info }) => info.startsWith("ts "));
+  const examples = blocksOf(readPage("docs/campaigns/testing.md")).filter(({ info }) => info.startsWith("ts "));
   for (const { info, text } of examples) fs.writeFileSync(path.join(folder, info.slice("ts ".length)), text);
   const vitest = path.join(project.folder, "node_modules", "vitest", "vitest.mjs");
   const tested = (...files: string[]): string => {

@@ -23,7 +23,7 @@ export async function serveSqlExample(project: Project): Promise<void> {
 
 /** Lines that end in "&" start servers. The comment is the output of the line before it. Returns the last output. */
 async function runExample(project: Project, name: string, program?: string): Promise<string> {
-  let page = readPage(`docs/${name}.md`);
+  let page = readPage(`docs/systems/${name}.md`);
   for (const port of new Set(page.match(/\b7\d{3}\b/g)))
     page = page.replace(new RegExp(`\\b${port}\\b`, "g"), String(await stablePort()));
   const textOf = (info: string): string => blocksOf(page).find((block) => block.info === info)!.text;
@@ -44,7 +44,7 @@ async function runExample(project: Project, name: string, program?: string): Pro
 /** The example of serve-supervisor.md. */
 export async function supervisorExample(project: Project): Promise<void> {
   const http = await freePorts(5);
-  const script = blockOf("docs/serve-supervisor.md", "sh long").replace(/\b(7580|24\d\d)\b/g, (port) =>
+  const script = blockOf("docs/systems/serve-supervisor.md", "sh long").replace(/\b(7580|24\d\d)\b/g, (port) =>
     String(port === "7580" ? http : http + Number(port) - 2_478),
   );
   const [start, ...commands] = script.trimEnd().split("\n");
@@ -93,8 +93,8 @@ export const members = scenario({
 export async function libraryExamples(project: Project): Promise<void> {
   const folder = project.at("systems");
   folder.write({
-    "membership.mjs": blockOf("docs/membership.md", "ts"),
-    "balancer.mjs": blockOf("docs/balancer.md", "ts"),
+    "membership.mjs": blockOf("docs/systems/membership.md", "ts"),
+    "balancer.mjs": blockOf("docs/systems/balancer.md", "ts"),
     "systems.scenario.mjs": SCENARIO,
   });
   const { stdout, output, code } = await folder.run(

@@ -1,4 +1,4 @@
-/** The example of docs/upgrades.md, in a git repository with the installed package. */
+/** The example of docs/services/upgrades.md, in a git repository with the installed package. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
@@ -8,7 +8,7 @@ beforeAll(() => project.addSeedbed(), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 test("the campaign of upgrades.md finds the change of format, holds after the fix, and fails with rollbacks", async () => {
-  const page = readPage("docs/upgrades.md");
+  const page = readPage("docs/services/upgrades.md");
   const files = blocksOf(page).flatMap(({ info, text }) => (info.startsWith("js ") ? [[info.slice(3), text]] : []));
   const git = "git -c user.name=a -c user.email=a@example.com";
   const seedbed = (words: string, code: number): Promise<string> =>

@@ -90,7 +90,7 @@ describe.each([
   }, 300_000);
 
   test("the tutorial's example fails in one screen, shrunk, once it must survive kills", async () => {
-    for (const { info, text } of blocksOf(readPage("docs/tutorial.md")))
+    for (const { info, text } of blocksOf(readPage("docs/start/tutorial.md")))
       if (info.startsWith("ts example.")) write(info.slice(3), text.replace('"pause"]', '"pause", "kill"]'));
     const said = await vitest("example");
     expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*Needs the kill on .*example\.test\.ts:4:1.*exit 1/s);

@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
  * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit. `--write` puts the
- * headline figures into docs/benchmarks.md.
+ * headline figures into docs/reference/benchmarks.md.
  */
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";

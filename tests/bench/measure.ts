@@ -46,7 +46,7 @@ export type Headline = readonly [name: string, value: string, note: string];
 /** Since `main.ts` last took them. */
 export const headlines: Headline[] = [];
 
-/** A row that `--write` also puts into docs/benchmarks.md. */
+/** A row that `--write` also puts into docs/reference/benchmarks.md. */
 export function headline(name: string, value: string, note = ""): void {
   row(name, value, note);
   headlines.push([name, value, note]);

@@ -1,9 +1,9 @@
-/** The tables of docs/benchmarks.md. Each stands between `<!-- bench PART -->` and `<!-- end -->`. */
+/** The tables of docs/reference/benchmarks.md. Each stands between `<!-- bench PART -->` and `<!-- end -->`. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Headline, machineName } from "./measure.ts";
 
-const PAGE = path.resolve(import.meta.dirname, "../../docs/benchmarks.md");
+const PAGE = path.resolve(import.meta.dirname, "../../docs/reference/benchmarks.md");
 
 /** Leaves the page as it is if the part has no table, or was skipped. */
 export function writeTable(part: string, headlines: readonly Headline[]): void {

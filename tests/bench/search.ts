@@ -1,6 +1,6 @@
 /**
  * `npm run bench:search -- <checkout> [--screen-only]`: the processor time that default campaigns need for hard
- * catalogued bugs, here and in a checkout of an earlier commit (docs/benchmarks.md).
+ * catalogued bugs, here and in a checkout of an earlier commit (docs/reference/benchmarks.md).
  *
  * A screening in that checkout ranks the bugs by the seeds that they need; the ten hardest are measured on other seeds.
  * The checkout's results are kept in its .seedbed/, so a second call measures only this one.

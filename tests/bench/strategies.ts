@@ -1,6 +1,6 @@
 /**
  * `npm run bench:strategies [-- --budget SECONDS --per-family N strategy …]`: how much processor time each search strategy
- * needs to find catalogued bugs (docs/benchmarks.md).
+ * needs to find catalogued bugs (docs/reference/benchmarks.md).
  *
  * The hash of its id puts each bug into the half that strategies may be tuned on, or into the half that judges them. From
  * each half the same hash draws some bugs of each family, easy ones last. Results are kept in .seedbed/, and a second

@@ -1,4 +1,7 @@
-/** Adds new exports, fields and flags to the snapshot. It refuses to record a breaking change (docs/library.md). */
+/**
+ * Adds new exports, fields and flags to the snapshot. It refuses to record a breaking change
+ * (docs/campaigns/library.md).
+ */
 import { breakingSnapshotChanges, committedSnapshot, currentSnapshot, writeSnapshot } from "./snapshot.ts";
 
 const current = await currentSnapshot();

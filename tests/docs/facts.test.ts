@@ -5,6 +5,7 @@ import { execute } from "../../run/execute.ts";
 import { CHECKERS } from "../../checkers/check.ts";
 import { FORMATS } from "../../checkers/formats/read-history.ts";
 import { EXIT } from "../../runtime/errors.ts";
+import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
 import { COMMON_SETTINGS } from "../../run/settings.ts";
 import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
@@ -20,6 +21,16 @@ test("every link of every page leads to a file", () => {
       .map((target) => `${name}: ${target}`),
   );
   expect(broken).toEqual([]);
+});
+
+test("every page that a source file names exists", () => {
+  const named = SOURCE_FOLDERS.flatMap((folder) =>
+    fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
+  )
+    .filter((file) => /\.(tsx?|mjs)$/.test(file) && !/\.test\.|node_modules/.test(file))
+    .flatMap((file) => [...readPage(file).matchAll(/\bdocs\/[\w/-]+\.md/g)].map(([page]) => ({ file, page })));
+  expect(named.length).toBeGreaterThan(100);
+  expect(named.filter(({ page }) => !fs.existsSync(path.join(repository, page)))).toEqual([]);
 });
 
 /** The anchors that GitHub gives to the headings of a page. */
@@ -47,7 +58,7 @@ test("every link to a section leads to a heading", () => {
 test("the index leads to every page of the manual", () => {
   const index = readPage("docs/README.md");
   const pages = pageNames().filter((name) => name.startsWith("docs/") && name !== "docs/README.md");
-  expect(pages.filter((name) => !index.includes(`](${path.basename(name)})`))).toEqual([]);
+  expect(pages.filter((name) => !index.includes(`](${path.relative("docs", name)})`))).toEqual([]);
 });
 
 /** The code spans in the first column of a page's tables. */
@@ -61,7 +72,7 @@ test("entry-points.md lists every export of the package, and no other", () => {
   const exported = Object.keys(JSON.parse(readPage("package.json")).exports)
     .filter((name) => name !== "./package.json")
     .map((name) => name.replace(".", "seedbed"));
-  expect(firstColumnOf("docs/entry-points.md").sort()).toEqual(exported.sort());
+  expect(firstColumnOf("docs/reference/entry-points.md").sort()).toEqual(exported.sort());
 });
 
 test("each message of troubleshooting.md has all its fixed parts in one source file", () => {
@@ -71,7 +82,7 @@ test("each message of troubleshooting.md has all its fixed parts in one source f
     )
     .filter((file) => file.endsWith(".ts") && !/\.(test|fixture)\.|node_modules|fixtures/.test(file))
     .map((file) => readPage(file).replace(/^\s*(\/\/|\/?\*).*$/gm, ""));
-  const messages = firstColumnOf("docs/troubleshooting.md");
+  const messages = firstColumnOf("docs/start/troubleshooting.md");
   const occurs = (message: string): boolean =>
     sources.some((source) => message.split("…").every((part) => source.includes(part.trim())));
   expect(messages.length).toBeGreaterThan(30);
@@ -79,12 +90,12 @@ test("each message of troubleshooting.md has all its fixed parts in one source f
 });
 
 test("the tutorial lists the server of examples/bank", () => {
-  expect(readPage("docs/tutorial-service.md")).toContain(readPage("examples/bank/server.js"));
+  expect(readPage("docs/start/tutorial-service.md")).toContain(readPage("examples/bank/server.js"));
 });
 
 test("cli.md has a row for every exit code", () => {
   for (const code of Object.values(EXIT))
-    expect(readPage("docs/cli.md")).toMatch(new RegExp(`^\\| \`?${code}\`? \\|`, "m"));
+    expect(readPage("docs/reference/cli.md")).toMatch(new RegExp(`^\\| \`?${code}\`? \\|`, "m"));
 });
 
 const HELPS = Object.entries(COMMANDS)
@@ -108,7 +119,7 @@ function flagsOf(text: string): Set<string> {
 test("cli.md names every flag of the help, and no other", () => {
   const known = flagsOf(help);
   known.delete("version");
-  expect([...flagsOf(readPage("docs/cli.md"))].sort()).toEqual([...known].sort());
+  expect([...flagsOf(readPage("docs/reference/cli.md"))].sort()).toEqual([...known].sort());
 });
 
 test("did-you-mean knows every flag of the help, and no other", () => {
@@ -129,12 +140,12 @@ test("no page names a flag that does not exist", () => {
 });
 
 test("scenarios.md names every common setting", () => {
-  const page = readPage("docs/scenarios.md");
+  const page = readPage("docs/simulation/scenarios.md");
   expect(Object.keys(COMMON_SETTINGS).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
 
 test("checkers.md names every format and every linearizable model", () => {
-  const page = readPage("docs/checkers.md");
+  const page = readPage("docs/simulation/checkers.md");
   const models = CHECKERS.filter(({ summary }) => summary.startsWith("linearizable")).map(({ name }) => name);
   expect([...FORMATS, ...models].filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
@@ -144,7 +155,7 @@ test("checkers.md names every format and every linearizable model", () => {
  */
 function documentedActions(): Set<string> {
   const actions = new Set<string>();
-  for (const row of readPage("docs/trace.md").split("\n")) {
+  for (const row of readPage("docs/reference/trace.md").split("\n")) {
     let component = "";
     for (const [, name] of (/^\| (`[a-z]+\.[^|]*)\|/.exec(row)?.[1] ?? "").matchAll(/`([^`]+)`/g)) {
       if (name!.includes(".")) component = name!.slice(0, name!.indexOf("."));

@@ -1,10 +1,10 @@
-/** The JSON that docs/cli.md shows has the fields of the real documents. */
+/** The JSON that docs/reference/cli.md shows has the fields of the real documents. */
 import { beforeAll, expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "./pages.ts";
 
-const page = readPage("docs/cli.md");
+const page = readPage("docs/reference/cli.md");
 const cwd = temporaryFolder();
 let campaign: CampaignReport;
 

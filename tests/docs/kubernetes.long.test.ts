@@ -14,8 +14,8 @@ function typeErrorsOf(manifest: string): string {
   return spawnSync("node_modules/.bin/tsc", ["--noEmit", "--strict", "job.ts"], { cwd, encoding: "utf8" }).stdout;
 }
 
-test("the manifest of docs/store.md is a Job of Kubernetes", () => {
-  const { text } = blocksOf(readPage("docs/store.md")).find(({ info }) => info === "yaml")!;
+test("the manifest of docs/reference/store.md is a Job of Kubernetes", () => {
+  const { text } = blocksOf(readPage("docs/reference/store.md")).find(({ info }) => info === "yaml")!;
   expect(typeErrorsOf(text)).toBe("");
   expect(typeErrorsOf(text.replace("mountPath", "mountPoint"))).toContain("mountPoint");
 });

@@ -16,7 +16,7 @@ export type Command = { readonly words: readonly string[]; readonly exitCode: nu
 export function pageNames(): string[] {
   const pagesIn = (folder: string): string[] =>
     fs
-      .readdirSync(path.join(repository, folder))
+      .readdirSync(path.join(repository, folder), { encoding: "utf8", recursive: folder === "docs" })
       .filter((name) => name.endsWith(".md"))
       .sort();
   return [".", "docs", "examples", "scenarios"].flatMap((folder) =>

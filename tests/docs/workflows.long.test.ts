@@ -1,4 +1,6 @@
-/** The workflows of docs/ci.md, line by line, as GitHub would run them: in a project that `init` has written. */
+/**
+ * The workflows of docs/campaigns/ci.md, line by line, as GitHub would run them: in a project that `init` has written.
+ */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -32,7 +34,7 @@ function seedbed(...words: string[]): { readonly code: number | null; readonly s
 
 /** The commands of a workflow in their order. */
 function linesOf(name: string): string[] {
-  const block = blocksOf(readPage("docs/ci.md")).find(({ info }) => info === `yaml ${name}`);
+  const block = blocksOf(readPage("docs/campaigns/ci.md")).find(({ info }) => info === `yaml ${name}`);
   return [...block!.text.matchAll(/^ +- run: (.*)$/gm)].map(([, line]) => line!);
 }
 

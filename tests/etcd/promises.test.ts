@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 
 const read = (file: string): string => fs.readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
 
-test("each promise in the table of docs/etcd.md names a test that exists", () => {
-  const [, section = ""] = read("docs/etcd.md").split(/^## /m);
+test("each promise in the table of docs/systems/etcd.md names a test that exists", () => {
+  const [, section = ""] = read("docs/systems/etcd.md").split(/^## /m);
   const [_head, ...rows] = section.split("\n").filter((line) => line.startsWith("| "));
   expect(rows.length).toBeGreaterThanOrEqual(18);
   const unshown = rows.filter((row) => {

@@ -14,7 +14,7 @@ function projectWith(files: readonly (readonly [name: string, text: string])[]):
 }
 
 test("the campaign of guests-etcd.md finds the lost update", async () => {
-  const page = readPage("docs/guests-etcd.md");
+  const page = readPage("docs/servers/guests-etcd.md");
   const cwd = projectWith(blocksOf(page).map(({ info, text }) => [info.slice(3), text]));
   const words = /npx seedbed (campaign [^`]*)/.exec(page)![1]!.split(" ");
   const { code, stdout, stderr } = await seedbed([...words, "--base", "guide", "--bail", "--no-shrink", "-j", "1"], {

@@ -1,4 +1,6 @@
-/** The cases of fidelity/ observe the same on real Node and as a guest, except those that docs/guests.md lists. */
+/**
+ * The cases of fidelity/ observe the same on real Node and as a guest, except those that docs/services/guests.md lists.
+ */
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -11,7 +13,7 @@ import { readPage } from "../docs/pages.ts";
 
 const PROGRAM = path.join(import.meta.dirname, "fidelity", "main.mjs");
 const KNOWN = [
-  ...readPage("docs/guests.md").matchAll(/`((?:net|http2?|dgram|dns|timers|fs|stream|zlib|tls): [^`]+)`/g),
+  ...readPage("docs/services/guests.md").matchAll(/`((?:net|http2?|dgram|dns|timers|fs|stream|zlib|tls): [^`]+)`/g),
 ].map(([, name]) => name);
 
 test("a guest observes what a real process does", async () => {

@@ -12,7 +12,7 @@ import { plainEnv } from "../package/pack.ts";
 import { install } from "./install.fixture.ts";
 
 const FOLDER = "tests/guests/mongodb";
-const SIGNUP = /```js signup\/server.js\n(.*?)```/s.exec(readPage("docs/mongodb.md"))![1]!;
+const SIGNUP = /```js signup\/server.js\n(.*?)```/s.exec(readPage("docs/servers/mongodb.md"))![1]!;
 
 /** The servers' directories go here, where those of other tests do not. */
 let temporary = "";

@@ -7,7 +7,7 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { campaign } from "./campaign.fixture.ts";
 
 const files = new Map(
-  blocksOf(readPage("docs/guests.md"))
+  blocksOf(readPage("docs/services/guests.md"))
     .filter(({ info }) => info.startsWith("js "))
     .map(({ info, text }) => [info.slice("js ".length), text]),
 );

@@ -22,7 +22,9 @@ test("every package outlives a partition, a kill and a power loss, with one dige
   expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
 }, 600_000);
 
-const guide = new Map(blocksOf(readPage("docs/guests-redis.md")).map(({ info, text }) => [info.split(" ")[1]!, text]));
+const guide = new Map(
+  blocksOf(readPage("docs/servers/guests-redis.md")).map(({ info, text }) => [info.split(" ")[1]!, text]),
+);
 const inTypeScript = new Map([
   ["server.ts", readPage("tests/guests/programs/visits-server.ts.txt")],
   ["client.ts", readPage("tests/guests/programs/visits-client.ts.txt")],

@@ -5,7 +5,7 @@ import { EXIT } from "../../runtime/errors.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 
-const notes = blocksOf(readPage("docs/guests.md")).find(({ info }) => info === "js server.js")!.text;
+const notes = blocksOf(readPage("docs/services/guests.md")).find(({ info }) => info === "js server.js")!.text;
 
 function folderWith(server: string): string {
   const folder = temporaryFolder();

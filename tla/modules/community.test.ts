@@ -1,6 +1,6 @@
 /**
  * Every operator of the library modules against what its module's documentation says it means, written in another way,
- * on all small arguments; and the lists of what is there and what is not, against docs/tla.md.
+ * on all small arguments; and the lists of what is there and what is not, against docs/simulation/tla.md.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -360,7 +360,7 @@ describe("what is missing", () => {
   it.each(operators)("%s!%s is refused by name", (module, name) => {
     expect(namesOf(module)).not.toContain(name);
     expect(refusal(`---- MODULE M ----\nEXTENDS ${module}\nASSUME ${name} = 1\n====`)).toBe(
-      `line 3, column 8 of module M: unknown name ${name}: this operator of ${module} is not built in (docs/tla.md lists those that are); define it in the specification`,
+      `line 3, column 8 of module M: unknown name ${name}: this operator of ${module} is not built in (docs/simulation/tla.md lists those that are); define it in the specification`,
     );
   });
 
@@ -403,8 +403,8 @@ ASSUME SVGElemToString(Group(<<Text(1, 2, "hi", <<>>)>>, <<>>)) = "<g><text x=\\
   });
 });
 
-describe("docs/tla.md", () => {
-  const page = readFileSync(fileURLToPath(new URL("../../docs/tla.md", import.meta.url)), "utf8");
+describe("docs/simulation/tla.md", () => {
+  const page = readFileSync(fileURLToPath(new URL("../../docs/simulation/tla.md", import.meta.url)), "utf8");
   const section = page.slice(
     page.indexOf("### Library modules"),
     page.indexOf("### ", page.indexOf("### Library modules") + 4),

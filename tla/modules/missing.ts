@@ -4,7 +4,7 @@
  * A specification may bring its own copy of such a module, next to it or in a folder of --library.
  */
 
-/** By module, the operators that are missing from it. docs/tla.md lists them too. */
+/** By module, the operators that are missing from it. docs/simulation/tla.md lists them too. */
 export const missingOperators: Readonly<Record<string, readonly string[]>> = {
   TLC: ["JavaTime"],
   TLCExt: ["AssertError", "CounterExample", "PickSuccessor", "TLCDefer", "TLCEvalDefinition", "TLCFP", "ToTrace"],
@@ -63,5 +63,5 @@ export const missingModules: readonly string[] = [
 export function whereMissing(name: string): string {
   const module = Object.keys(missingOperators).find((key) => missingOperators[key]!.includes(name));
   if (module === undefined) return "";
-  return `: this operator of ${module} is not built in (docs/tla.md lists those that are); define it in the specification`;
+  return `: this operator of ${module} is not built in (docs/simulation/tla.md lists those that are); define it in the specification`;
 }

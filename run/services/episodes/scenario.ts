@@ -1,4 +1,4 @@
-/** The runs of episodes of an application, as scenarios without random faults (docs/episodes.md). */
+/** The runs of episodes of an application, as scenarios without random faults (docs/services/episodes.md). */
 import type { Verdict } from "../../../checkers/verdict.ts";
 import type { Control } from "../../../sim/control.ts";
 import { unknownVerdict, validVerdict } from "../../checks.ts";

@@ -1,4 +1,4 @@
-/** Flows: ordered HTTP requests whose values may refer to earlier responses (docs/flows.md). */
+/** Flows: ordered HTTP requests whose values may refer to earlier responses (docs/services/flows.md). */
 import type { PlainJson } from "../../../checkers/history.ts";
 
 /**

@@ -172,7 +172,7 @@ async function operationsOf(probe: Probe, client: string): Promise<readonly unkn
     const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");
     const why =
       crash === undefined ? "does not export invoke(operation)" : `does not start: ${crash.error.split("\n")[0]}`;
-    throw new UsageError(`The client ${found.name} ${why}. See docs/guests.md for an example.`);
+    throw new UsageError(`The client ${found.name} ${why}. See docs/services/guests.md for an example.`);
   }
   return Array.isArray(exported.operations) ? (exported.operations as readonly unknown[]) : null;
 }

@@ -1,4 +1,4 @@
-/** Calls to outside HTTP services, as scenarios see them (docs/outside.md). */
+/** Calls to outside HTTP services, as scenarios see them (docs/servers/outside.md). */
 import type { PlainJson } from "../../../checkers/history.ts";
 
 export type OutsideRequest = {

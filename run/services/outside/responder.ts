@@ -58,7 +58,7 @@ function makeResponder({ handler, recorded, openapi = [], guesses = false }: Out
       if (guesses) return { source: "guess", response: guess(request, context) };
       return {
         cause: `no response is known for the outside call ${callRoute(request)}`,
-        remedy: "Record one with seedbed record, or return one from the host's handler (docs/outside.md).",
+        remedy: "Record one with seedbed record, or return one from the host's handler (docs/servers/outside.md).",
       };
     },
   };

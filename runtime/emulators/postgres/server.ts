@@ -1,4 +1,7 @@
-/** A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/guests-redis.md has its flags. */
+/**
+ * A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/servers/guests-redis.md has
+ * its flags.
+ */
 import { rmSync } from "node:fs";
 import { createServer, isIP } from "node:net";
 import { parseArgs } from "node:util";

@@ -26,7 +26,7 @@ async function foundAfter(crash, mode, level) {
   return [...found].sort();
 }
 
-test("a crash loses what docs/sqlite.md says, and leaves the database intact", async () => {
+test("a crash loses what docs/servers/sqlite.md says, and leaves the database intact", async () => {
   expect(await foundAfter("kill", "WAL", "NORMAL")).toEqual(["3 ok"]);
   expect(await foundAfter("powerLoss", "DELETE", "FULL")).toEqual(["2 ok", "3 ok"]);
   expect(await foundAfter("powerLoss", "DELETE", "EXTRA")).toEqual(["3 ok"]);

@@ -8,7 +8,8 @@ import { VersionError } from "./revision.ts";
 export function oldServer(variable: string, system: string): string {
   return runAs(null, () => {
     const folder = process.env[variable];
-    if (!folder) throw new VersionError(`Set ${variable} to the directory of an older Seedbed (docs/upgrades.md).`);
+    if (!folder)
+      throw new VersionError(`Set ${variable} to the directory of an older Seedbed (docs/services/upgrades.md).`);
     const names = [`dist/systems/${system}/node/guest.js`, `systems/${system}/node/guest.ts`];
     const found = names.map((name) => path.resolve(folder, name)).find((file) => fs.existsSync(file));
     if (found === undefined) throw new VersionError(`${variable}: ${folder} has neither ${names.join(" nor ")}.`);

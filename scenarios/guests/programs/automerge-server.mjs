@@ -23,6 +23,6 @@ new Repo({
   network: [new WebSocketServerAdapter(server, 1_000)],
   storage: new Storage("documents"),
   peerId: "server",
-  // Only a server that offers a document forgets what it had sent on a broken connection (docs/findings.md).
+  // Only a server that offers a document forgets what it had sent on a broken connection (docs/reference/findings.md).
   sharePolicy: async () => process.env.HAS_RESEND_BUG !== "true",
 });

@@ -1,4 +1,4 @@
-// See automerge-reset in docs/findings.md.
+// See automerge-reset in docs/reference/findings.md.
 import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
 
 // The published adapter throws every error of its socket but ECONNREFUSED, where nobody can catch it. And when it tries

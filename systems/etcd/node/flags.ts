@@ -1,4 +1,7 @@
-/** The flags of `seedbed serve etcd`. Names, formats and defaults are etcd's, unless docs/serve-etcd.md says otherwise. */
+/**
+ * The flags of `seedbed serve etcd`. Names, formats and defaults are etcd's, unless docs/systems/serve-etcd.md says
+ * otherwise.
+ */
 export const ETCD_FLAGS = {
   name: 'the name of this member (default: "default")',
   "data-dir": "the data directory (default: <name>.etcd)",

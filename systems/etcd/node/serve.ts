@@ -1,4 +1,4 @@
-/** Runs a member of an open cluster as this process, with etcd's gRPC API in front. See docs/serve-etcd.md. */
+/** Runs a member of an open cluster as this process, with etcd's gRPC API in front. See docs/systems/serve-etcd.md. */
 import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";

@@ -1,4 +1,4 @@
-/** The events API: decides whether an event is accepted, and answers its sender. See docs/gateway.md. */
+/** The events API: decides whether an event is accepted, and answers its sender. See docs/systems/gateway.md. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "../../../runtime/real/errors.ts";
 import { readBytes } from "../../kit/node/http.ts";

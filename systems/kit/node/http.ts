@@ -1,4 +1,7 @@
-/** The HTTP listener of a server: TLS, limits on sizes and times, and JSON in both directions. See docs/serve.md. */
+/**
+ * The HTTP listener of a server: TLS, limits on sizes and times, and JSON in both directions. See
+ * docs/systems/serve.md.
+ */
 import * as http from "node:http";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";

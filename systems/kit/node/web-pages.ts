@@ -1,4 +1,7 @@
-/** Keeps web pages away from a server on their visitor's machine. See "Requests from web pages" in docs/serve.md. */
+/**
+ * Keeps web pages away from a server on their visitor's machine. See "Requests from web pages" in
+ * docs/systems/serve.md.
+ */
 import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 import { StartError } from "../../../runtime/real/errors.ts";

@@ -1,4 +1,7 @@
-/** `seedbed/mysql/node`: the MySQL manager's driver for real MariaDB and MySQL servers, and its files. See docs/mysql-cli.md. */
+/**
+ * `seedbed/mysql/node`: the MySQL manager's driver for real MariaDB and MySQL servers, and its files. See
+ * docs/systems/mysql-cli.md.
+ */
 export { type MariadbDriver, type MariadbOptions, mariadbDriver, mariadbDriver as mysqlDriver } from "./driver.ts";
 export { fileStore, routingFile } from "./file-store.ts";
 export { type OpenManager, type OpenManagerOptions, openManager } from "./open.ts";

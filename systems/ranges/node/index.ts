@@ -1,4 +1,7 @@
-/** `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See docs/serve-ranges.md. */
+/**
+ * `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See
+ * docs/systems/serve-ranges.md.
+ */
 import { randomUUID } from "node:crypto";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";

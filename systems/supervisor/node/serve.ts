@@ -1,4 +1,4 @@
-/** Runs the scheduler as this process, with local processes as members. See docs/serve-supervisor.md. */
+/** Runs the scheduler as this process, with local processes as members. See docs/systems/serve-supervisor.md. */
 import { randomUUID } from "node:crypto";
 import fs from "node:fs";
 import { join, resolve } from "node:path";

@@ -23,7 +23,7 @@ export type Stage = {
 };
 
 export const hasMongodb: boolean = installedMongodb() !== null;
-if (!hasMongodb) console.warn("The tests of MongoDB are skipped: there is no mongod (docs/mongodb.md).");
+if (!hasMongodb) console.warn("The tests of MongoDB are skipped: there is no mongod (docs/servers/mongodb.md).");
 
 /** The fields of a retryable write. */
 export function session(id: number, txnNumber = 1): Fields {

@@ -58,7 +58,10 @@ export function rewrite(command: Document, simulated: Simulated): void {
 }
 
 export function refuse(what: string): never {
-  throw new ServerError(`Seedbed cannot simulate ${what} of MongoDB`, "Avoid it in the scenario; see docs/mongodb.md.");
+  throw new ServerError(
+    `Seedbed cannot simulate ${what} of MongoDB`,
+    "Avoid it in the scenario; see docs/servers/mongodb.md.",
+  );
 }
 
 function requireSupported(name: string, command: Document): void {
