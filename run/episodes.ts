@@ -44,6 +44,10 @@ export type EpisodeReport = {
   readonly routes: readonly string[];
   /** The write routes that did not get their status without faults, other than the scenario's `skipped`. */
   readonly missed?: readonly string[];
+  /** The write routes that do not count as tested, even if `routes` has them. */
+  readonly untested?: readonly { readonly route: string; readonly reason: string }[];
+  /** The data that comparisons left out, each as "place (reason)". */
+  readonly leftOut?: readonly string[];
   /** The executions of requests from a restored state, serial references included. */
   readonly episodes: number;
   /** The interleavings, crash points and failures that were checked. */

@@ -18,8 +18,13 @@ export type Context = {
   /** Counts one schedule for these checks. */
   readonly onSchedule: (...checks: readonly CheckName[]) => void;
   readonly onFinding: (finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName }) => void;
+  /** An anomaly that fails no check. It is printed as a warning. */
   readonly onNote: (note: string) => void;
   readonly onGap: (reason: string) => void;
+  /** Why the route of A does not count as tested. */
+  readonly onUntested: (reason: string) => void;
+  /** Data that comparisons leave out, as "place (reason)". */
+  readonly onLeftOut: (what: string) => void;
 };
 
 const HOLDS_MAX = 60;

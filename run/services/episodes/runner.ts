@@ -68,6 +68,8 @@ export class Runner {
     routes: new Set<string>(),
     gaps: new Set<string>(),
     notes: new Set<string>(),
+    leftOut: new Set<string>(),
+    untested: new Map<string, string>(),
     episodes: 0,
     schedules: 0,
   };
@@ -84,10 +86,12 @@ export class Runner {
   }
 
   get report(): EpisodeReport {
-    const { routes, gaps, notes, episodes, schedules } = this.#report;
+    const { routes, gaps, notes, leftOut, untested, episodes, schedules } = this.#report;
     return {
       routes: [...routes],
       missed: [...new Set(this.#missed)],
+      untested: [...untested].map(([route, reason]) => ({ route, reason })),
+      leftOut: [...leftOut],
       episodes,
       schedules,
       gaps: [...gaps],
@@ -221,6 +225,8 @@ export class Runner {
       onFinding: adding(found),
       onNote: (note) => void this.#report.notes.add(note),
       onGap: (reason) => this.onGap(reason),
+      onUntested: (reason) => void this.#report.untested.set(bench.route, reason),
+      onLeftOut: (what) => void this.#report.leftOut.add(what),
     };
   }
 }
