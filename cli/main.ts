@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { EXIT, UsageError } from "../runtime/errors.ts";
 import { maskArguments, printable } from "../runtime/printable.ts";
-import { toolVersion } from "../runtime/version.ts";
+import { printVersion } from "./version.ts";
 
 let isOutputLost = false;
 
@@ -115,7 +115,7 @@ if (!isServing) {
 watchParent();
 try {
   // Scripts ask for it often, and it needs no parser.
-  if (words.length === 1 && words[0] === "--version") process.stdout.write(`${toolVersion()}\n`);
+  if (words.length === 1 && words[0] === "--version") await printVersion();
   else {
     // The organizer stays open all day, and the watcher's thread wakes every 20 ms.
     if (!isServing && words[0] !== "organize" && !words.includes("--help"))

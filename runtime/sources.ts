@@ -99,11 +99,11 @@ export function unhashed(sources: Sources): string[] {
 
 export type Commit = { readonly id: string; readonly isDirty: boolean };
 
-/** The commit of the working folder; null outside a git checkout or without git. */
-export function gitCommit(): Commit | null {
+/** The commit of a folder; null outside a git checkout or without git. */
+export function gitCommit(cwd: string = "."): Commit | null {
   try {
     const git = (...args: string[]): string =>
-      execFileSync("git", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
+      execFileSync("git", args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
     return { id: git("rev-parse", "HEAD"), isDirty: git("status", "--porcelain", "--untracked-files=no") !== "" };
   } catch {
     return null;

@@ -9,6 +9,7 @@ import { bundle } from "../../runtime/loader/bundle.mjs";
 import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
 import { BUILT_HASHES, hashLayers } from "../../runtime/sources.ts";
 import { toolRoot } from "../../runtime/version.ts";
+import { BUILT_COMMIT, toolCommit } from "../version.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 
@@ -22,6 +23,8 @@ const scripts = fs.readdirSync(dist, { recursive: true, encoding: "utf8" }).filt
 await Promise.all(scripts.map((name) => quicken(path.join(dist, name))));
 await bundleCommand();
 fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist)));
+const commit = await toolCommit();
+if (commit !== null) fs.writeFileSync(path.join(dist, BUILT_COMMIT), commit);
 
 /** As in a bundle: guests and programs that import the package load the unbundled files. */
 async function quicken(file: string): Promise<void> {

@@ -1,0 +1,24 @@
+/** `seedbed --version`. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { toolRoot, toolVersion } from "../runtime/version.ts";
+
+/** Where `npm run build` stores the commit, relative to dist/. */
+export const BUILT_COMMIT = "bundle/commit.txt";
+
+/** The commit goes to stderr, because scripts read the number from stdout. */
+export async function printVersion(): Promise<void> {
+  process.stdout.write(`${toolVersion()}\n`);
+  const commit = await toolCommit();
+  if (commit !== null) process.stderr.write(`commit ${commit}\n`);
+}
+
+/** The commit of this build or clone, with "-dirty" if files were modified; null if it is unknown. */
+export async function toolCommit(): Promise<string | null> {
+  const built = path.join(toolRoot(), BUILT_COMMIT);
+  if (fs.existsSync(built)) return fs.readFileSync(built, "utf8");
+  // Otherwise git would report the commit of the project that contains this copy.
+  if (!fs.existsSync(path.join(toolRoot(), ".git"))) return null;
+  const commit = (await import("../runtime/sources.ts")).gitCommit(toolRoot());
+  return commit && `${commit.id}${commit.isDirty ? "-dirty" : ""}`;
+}
