@@ -7,6 +7,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../checkers/writes.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
+import { mismatchLines } from "./mismatch.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "./result.ts";
@@ -197,7 +198,7 @@ function claims(evidence: Evidence): NamedVerdict[] {
     seen.add(violation.property);
     const where = `${violation.host ?? "the run"} at ${(violation.timeUs / 1000).toFixed(3)} ms (event ${violation.eventIndex})`;
     const details = violation.details === null ? [] : [JSON.stringify(violation.details)];
-    const lines = [`${where}: ${violation.property} is violated.`, ...details];
+    const lines = [`${where}: ${violation.property} is violated.`, ...mismatchLines(violation.details), ...details];
     named.push({
       name: violation.property,
       verdict: invalidVerdict(violation.property, 0, lines),
