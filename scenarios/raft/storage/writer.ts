@@ -55,7 +55,7 @@ class Writer {
 
   async perform(write: Write): Promise<void> {
     if (write === "drill") return this.#drill();
-    if (write === "save") await this.#save();
+    if (write === "save") await this.#save(drawBatch(this.#host.random, this.#expected.written));
     else if (write === "confirm") await this.#confirm();
     else if (write === "take-snapshot") await this.#takeSnapshot();
     else if (write === "install-snapshot") await this.#installSnapshot();
@@ -72,7 +72,7 @@ class Writer {
     const state = [expected.written, expected.underWay].find((each) => each !== null && textOf(each) === found);
     host.always(state !== undefined, "storage.keeps-acknowledged", () => ({
       found,
-      written: textOf(expected.written),
+      expected: textOf(expected.written),
     }));
     Object.assign(expected, { written: state ?? expected.written, underWay: null, isFormatted: true });
     this.#storage = opened.storage;
@@ -85,9 +85,8 @@ class Writer {
     Object.assign(this.#expected, { written: next, underWay: null });
   }
 
-  async #save(): Promise<void> {
+  async #save({ next, added: entries }: ReturnType<typeof drawBatch>): Promise<void> {
     const { written } = this.#expected;
-    const { next, added: entries } = drawBatch(this.#host.random, written);
     const lastIndex = lastIndexOf(next);
     const unsaved = { ...next.hardState, sequence: 0, entries, lastIndex, lastTerm: termIn(next, lastIndex)! };
     await this.#write(next, () => this.#storage.save(unsaved));
@@ -118,8 +117,15 @@ class Writer {
     const { term, commit } = written.hardState;
     const index = this.#host.random.between(commit + 1, lastIndexOf(written) + 2);
     if (termIn(written, index) === term) return;
-    const snapshot = snapshotAt(index, term);
-    await this.#write(withSnapshot(written, snapshot), () =>
+    // Log matching: up to an entry of this term, the log equals that of the term's leader. Only a later leader can
+    // contradict it, and the node saves that leader's term first.
+    if (written.entries.some((entry) => entry.index > index && entry.term === term)) {
+      await this.#save({ next: { ...written, hardState: { term: term + 1, vote: 0, commit } }, added: [] });
+      await this.#confirm();
+    }
+    const before = this.#expected.written;
+    const snapshot = snapshotAt(index, before.hardState.term);
+    await this.#write(withSnapshot(before, snapshot), () =>
       this.#storage.saveSnapshot({ ...snapshot, isInstalled: true }),
     );
     this.#acknowledged = this.#expected.written;
