@@ -51,7 +51,7 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
       known !== undefined &&
       (news.incarnation - known.incarnation || RANK[news.condition] - RANK[known.condition]) <= 0
     ) {
-      if (wasAccused && news.condition === "alive") spread(known);
+      if (wasAccused && news.condition === "alive") spread({ ...known, condition: "suspect" });
       return false;
     }
     held.set(news.node, news);

@@ -88,3 +88,19 @@ test("news reaches nodes that watch neither the accuser nor the accused directly
   // e holds a for dead, so a has to refute it.
   expect(bench.of("suspect", "a").map(({ at }) => at)).toContain("e");
 });
+
+test("a death notice from an earlier partition does not make the node's other neighbours drop it", () => {
+  const bench = new SwimBench({ names: NAMES, random: new Random("stale", "test") });
+  for (const [from, to] of ["ab", "ac", "cd", "dc"]) bench.core(from).watch(to, 0);
+  bench.runUntil(5 * SECOND_US);
+  bench.isLost = (from, to) => "ab".includes(from) !== "ab".includes(to);
+  bench.runUntil(20 * SECOND_US);
+  expect(bench.of("down", "c").map(({ at }) => at)).toEqual(["a"]);
+  // a hears from c again, and its news reaches d before it reaches c.
+  bench.isLost = (from, to) => from === "a" && to === "c";
+  bench.core("a").watch("d", bench.nowUs);
+  bench.core("a").receive("c", { kind: "ack", sequence: 0, incarnation: 1, news: [] }, bench.nowUs);
+  bench.runUntil(30 * SECOND_US);
+  expect(bench.of("down", "c").map(({ at }) => at)).toEqual(["a"]);
+  expect(bench.core("c").incarnation).toBe(2);
+});

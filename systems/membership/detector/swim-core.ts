@@ -247,10 +247,10 @@ export class SwimCore {
     }
     const known = this.#board.recordOf(news.node);
     if (!this.#board.isNewer(news)) {
-      // The node does not know what it is accused of, or has not refuted it yet: it must hear of it, whatever became
-      // of the first telling.
+      // The node has not refuted the accusation, so it must hear it again, but only as a suspicion: an old death
+      // notice would make its current neighbours drop it before it can refute.
       if (news.condition === "alive" && known !== undefined && known.condition !== "alive")
-        this.#board.spread(known, this.#repeats());
+        this.#board.spread({ ...known, condition: "suspect" }, this.#repeats());
       return;
     }
     const wasAccused = known !== undefined && known.condition !== "alive";
