@@ -18,7 +18,7 @@ const guests = runsGuests(process.versions.node)
   ? []
   : [
       "runtime/guests/**",
-      "runtime/emulators/**/server.test.ts",
+      "servers/*/{emulator/server.test.ts,real/**,sql-engine.test.ts}",
       "scenarios/guests/**",
       ...DECLARATIONS.filter(({ scenarios }) => scenarios?.areAllGuests).map(({ name }) => `scenarios/${name}/**`),
       "tests/guests/*.long.test.ts",
@@ -37,11 +37,14 @@ const sharing = [
   "{campaign/*,cli/report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
   "{campaign,cli/report}/!(catalog).test.ts",
   "tests/{neutrality,senders,text-order}.test.ts",
-  "cli/{arguments,mutate-arguments,flows/recorded,report/dashboard/series,targets/etcd/{adapted,waiters}}.test.ts",
-  "cli/{try/{environment,found,migrations,project-files,secrets},vitest/{failure-text,flags}}.test.ts",
-  "run/{fast-check/parts,services/{mysql-query,queries,look/discovery/{complaints,fit,routes},outside/responses}}.test.ts",
-  "runtime/{caller,histogram/histogram,imports-lexer,mongodb/wire,text-file}.test.ts",
-  "runtime/guests/{addresses,packages/typeorm-globs,servers/{mysql/statement,postgres/rewrite}}.test.ts",
+  "cli/{arguments,mutate-arguments,report/dashboard/series,targets/etcd/{adapted,waiters}}.test.ts",
+  "cli/{try/found,vitest/{failure-text,flags}}.test.ts",
+  "run/fast-check/parts.test.ts",
+  "servers/{mongodb/wire,mysql/{query,real/statement},postgres/real/rewrite}.test.ts",
+  "services/{queries,discovery/{complaints,fit,routes},importers/recorded,outside/responses}.test.ts",
+  "services/project/{environment,migrations,project-files,secrets}.test.ts",
+  "runtime/{caller,histogram/histogram,imports-lexer,text-file}.test.ts",
+  "runtime/guests/{addresses,packages/typeorm-globs}.test.ts",
   "tests/{compatibility/stored-libraries,engines/lost-files,lint/long-files,mysql/model,serve/arguments}.test.ts",
 ];
 

@@ -31,7 +31,7 @@ import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput } from "
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
-import { trafficDecoder } from "./traffic/traffic.ts";
+import { trafficDecoder } from "../servers/traffic.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
 import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./upgrade.ts";

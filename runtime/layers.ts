@@ -29,7 +29,7 @@ const DRIVER: Traits = { usesNode: true, changesRuns: true, carries: true };
 const SHIPPED: Traits = { usesNode: true, changesRuns: true, carries: false };
 const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 
-const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
+const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime", "servers"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
@@ -62,7 +62,9 @@ export const LAYERS: readonly Layer[] = [
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
-  { name: "emulators", path: "runtime/emulators", imports: [], ...DRIVER, carries: false },
+  // Guest programs that emulate a server.
+  { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
+  { name: "pglite", path: "servers/postgres/emulator", imports: [], ...SHIPPED },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
   ...NODE_LAYERS,
@@ -73,8 +75,17 @@ export const LAYERS: readonly Layer[] = [
     ...TOOL,
   },
   { name: "guests", path: "runtime/guests", imports: ["sim", "systems/declarations.ts", "runtime"], ...DRIVER },
+  { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
-  { name: "services", path: "run/services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
+  { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
+  // They read a user's project and its requests for `try` and `record`.
+  { name: "project", path: "services/project", imports: ["runtime", "servers", "run", "services"], ...TOOL },
+  {
+    name: "importers",
+    path: "services/importers",
+    imports: ["checkers", "runtime", "services", "services/project"],
+    ...TOOL,
+  },
   {
     name: "scenarios",
     path: "scenarios",
@@ -95,7 +106,6 @@ export const LAYERS: readonly Layer[] = [
     imports: [...CAMPAIGN_IMPORTS, "run/live", "runtime/real", "systems/etcd/node"],
     ...TOOL,
   },
-  // `try` probes an application in a process of its own, and imports only the type of the result.
   {
     name: "cli",
     path: "cli",
@@ -106,12 +116,9 @@ export const LAYERS: readonly Layer[] = [
       "run/live",
       "systems/*/node/command.ts",
       "runtime/real/errors.ts",
-      "run/services/look/looked.ts",
-      "run/services/flows/flow.ts",
-      "run/services/flows/file.ts",
-      "run/services/openapi-file.ts",
-      "run/services/outside/call.ts",
-      "run/services/outside/recorded.ts",
+      "services",
+      "services/project",
+      "services/importers",
       "cli/crash/messages.ts",
     ],
     ...TOOL,
@@ -151,8 +158,8 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/checkers": "checkers",
   "seedbed/host": "runtime/real",
   "seedbed/tla": "tla",
-  "seedbed/guests": "runtime/guests",
-  "seedbed/services": "run/services",
+  "seedbed/guests": "servers",
+  "seedbed/services": "services",
   "seedbed/live": "run/live",
   "seedbed/histogram": "runtime/histogram",
   "seedbed/vitest": "cli/vitest",

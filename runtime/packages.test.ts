@@ -66,7 +66,7 @@ test("no peer dependency constrains an application", () => {
 test("the table supports the versions that a clone installs, and has the packages of every guest scenario", () => {
   const needed = LISTED.flatMap(({ packages = [] }) => packages);
   expect(needed.filter((name) => !isOptionalPackage(name))).toEqual([]);
-  for (const folder of [PROGRAMS_FOLDER, "runtime/emulators/postgres"]) {
+  for (const folder of [PROGRAMS_FOLDER, "servers/postgres/emulator"]) {
     for (const [name, version] of Object.entries(manifest(folder)["dependencies"]!)) {
       expect(needed).toContain(name);
       expect(isOptionalPackage(name) && isSupported(name, version), name).toBe(true);

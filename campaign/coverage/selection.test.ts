@@ -10,7 +10,7 @@ test.each([
   ["systems/raft/declaration.ts", false, false],
   ["systems/declarations.ts", false, false],
   ["scenarios/kv/index.ts", false, false],
-  ["runtime/emulators/redis/server.ts", false, false],
+  ["servers/redis/emulator/server.ts", false, false],
   ["index.ts", false, false],
   ["node_modules/zod/index.js", false, false],
   ["mine.scenario.ts", true, true],

@@ -37,8 +37,8 @@ const COST_OF_RUN = 400;
 const GUEST_FACTOR = 4;
 /** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
 const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
-  [/emulators\/postgres\//, 133],
-  [/emulators\/redis\/|services\/http-client\.|sql\/node\/guest\./, 20],
+  [/postgres\/emulator\//, 133],
+  [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 20],
 ];
 
 const UNMEASURED: Share = { failed: 0, of: 0 };

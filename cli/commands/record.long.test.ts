@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { readFlows } from "../../run/services/flows/file.ts";
+import { readFlows } from "../../services/flows/file.ts";
 import { seedbed } from "../../tests/cli/seedbed.ts";
-import { folderWith } from "../try/project.fixture.ts";
+import { folderWith } from "../../services/project/project.fixture.ts";
 
 /** Creates a resource and deletes it. The response is compressed, and its cookie goes through writeHead alone. */
 const CLIENT = `const server = require("node:http").createServer((request, response) => {

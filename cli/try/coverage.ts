@@ -1,6 +1,6 @@
 /** Which routes are tested, which are not, and which fail without any fault, as the user sees it. */
-import { methodOf, routeOfStep } from "../../run/services/flows/flow.ts";
-import { type Answer, isWrite, type Known, type Looked } from "../../run/services/look/looked.ts";
+import { methodOf, routeOfStep } from "../../services/flows/flow.ts";
+import { type Answer, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import { counted } from "../report/style.ts";
 

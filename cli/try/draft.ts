@@ -1,6 +1,6 @@
 /** Turns what the probe has found into the short form of a scenario. */
 import * as path from "node:path";
-import { routeOfStep } from "../../run/services/flows/flow.ts";
+import { routeOfStep } from "../../services/flows/flow.ts";
 import {
   DEFAULT_FAULTS,
   type Known,
@@ -9,11 +9,11 @@ import {
   type Request,
   withFile,
   withOutsideFiles,
-} from "../../run/services/look/looked.ts";
+} from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import type { Coverage } from "./coverage.ts";
-import { relative } from "./programs.ts";
-import { wordsOf } from "./project.ts";
+import { relative } from "../../services/project/programs.ts";
+import { wordsOf } from "../../services/project/project.ts";
 import type { Draft } from "./scenario-text.ts";
 
 export type DraftOptions = Pick<LookRequest, "setup" | "client"> &

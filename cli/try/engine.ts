@@ -1,6 +1,6 @@
 /** Which engine `try` uses for Postgres, and what it says about it. */
 import type { PropertyResult } from "../../run/result.ts";
-import type { Looked, PostgresEngine } from "../../run/services/look/looked.ts";
+import type { Looked, PostgresEngine } from "../../services/probe/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/installed.ts";
 import { requirePackages } from "../../runtime/packages.ts";

@@ -3,9 +3,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { crc32 } from "node:zlib";
 import { writeWhole } from "../../campaign/store.ts";
-import { FLOWS_MAX, flowsText, readFlows } from "../../run/services/flows/file.ts";
-import { type Flow, methodOf } from "../../run/services/flows/flow.ts";
-import { isWrite, type Replayed } from "../../run/services/look/looked.ts";
+import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
+import { type Flow, methodOf } from "../../services/flows/flow.ts";
+import { isWrite, type Replayed } from "../../services/probe/looked.ts";
 
 const STAMP = /(?:^|, )written by try \(([\da-f]{8})\)$/;
 

@@ -1,6 +1,6 @@
 /** Probes an application in a process of its own, since a program may never give the thread back. */
 import { spawnSync } from "node:child_process";
-import type { Looked, LookRequest, Refused } from "../../run/services/look/looked.ts";
+import type { Looked, LookRequest, Refused } from "../../services/probe/looked.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 
@@ -12,7 +12,7 @@ const OUTPUT_BYTES_MAX = 10_000_000;
 export function lookAt(request: LookRequest): Looked | Refused {
   const { status, stdout, stderr, error } = spawnSync(
     process.execPath,
-    ownProgram("../../run/services/look/main", import.meta.url),
+    ownProgram("../../services/probe/main", import.meta.url),
     {
       input: JSON.stringify(request),
       ...{ encoding: "utf8", timeout: LOOK_MS_MAX, killSignal: "SIGKILL", maxBuffer: OUTPUT_BYTES_MAX },

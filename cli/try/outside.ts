@@ -1,9 +1,9 @@
 /** What `try` finds and says about the outside HTTP services of a project. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { Looked, LookRequest } from "../../run/services/look/looked.ts";
-import { documentsIn } from "../../run/services/openapi-file.ts";
-import { OUTSIDE_FOLDER } from "./project-files.ts";
+import type { Looked, LookRequest } from "../../services/probe/looked.ts";
+import { documentsIn } from "../../services/openapi-file.ts";
+import { OUTSIDE_FOLDER } from "../../services/project/project-files.ts";
 
 const SOURCES = {
   handler: "from the handler",

@@ -2,28 +2,28 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
-import type { Looked, ProgramHost } from "../../run/services/look/looked.ts";
+import type { Looked, ProgramHost } from "../../services/probe/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
-import { commandToRecord, findFlows } from "../flows/find.ts";
-import { isRecorded } from "../flows/stamp.ts";
+import { commandToRecord, findFlows } from "../../services/importers/find.ts";
+import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
-import { clientText } from "./clients.ts";
+import { clientText } from "../../services/project/clients.ts";
 import { coverageLines, coverageOf, failingLines, failuresOf, refusalLines, refusalOf } from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
-import { Environment } from "./environment.ts";
+import { Environment } from "../../services/project/environment.ts";
 import { FlowsFile } from "./flows-file.ts";
 import { addressesOf, foundLines, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
-import { projectFilesOf } from "./project-files.ts";
-import { programsOf, relative } from "./programs.ts";
-import { existingFile, projectOf } from "./project.ts";
+import { projectFilesOf } from "../../services/project/project-files.ts";
+import { programsOf, relative } from "../../services/project/programs.ts";
+import { existingFile, projectOf } from "../../services/project/project.ts";
 import { scenarioText } from "./scenario-text.ts";
-import { migrated, postgresLines, type Setup } from "./setup.ts";
+import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
 
 export type PrepareArguments = {
   readonly programs: readonly string[];

@@ -1,5 +1,5 @@
 /** The text of the scenario that `seedbed try` writes. */
-import type { Application, Missing } from "../../run/services/look/looked.ts";
+import type { Application, Missing } from "../../services/probe/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 export type Draft = {

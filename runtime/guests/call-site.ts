@@ -23,7 +23,7 @@ const HOPS_MAX = 4;
 const PLACES_MAX = 2;
 const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+):\\d+\\)?$`, "gm");
 /** Packages, and Seedbed's own guests in a clone. */
-const FOREIGN = /(?:^|\/)(?:node_modules\/|runtime\/emulators\/|run\/services\/(?!fixtures\/))/;
+const FOREIGN = /(?:^|\/)(?:node_modules\/|servers\/\w+\/emulator\/|services\/default-client\/)/;
 
 /** Call it in the first event of the boot, before the program's code runs. */
 export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {

@@ -5,10 +5,10 @@ import { DECLARATIONS } from "../../systems/declarations.ts";
 const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
 
 /** A Redis emulator with the flags of `redis-server`: `guest(redisServer, { argv: ["--appendonly", "yes"] })`. */
-export const redisServer: URL = new URL(`../emulators/redis/server.${extension}`, import.meta.url);
+export const redisServer: URL = new URL(`../../servers/redis/emulator/server.${extension}`, import.meta.url);
 
 /** Run by `postgres`, which prepares its first database. */
-export const postgresServer: URL = new URL(`../emulators/postgres/server.${extension}`, import.meta.url);
+export const postgresServer: URL = new URL(`../../servers/postgres/emulator/server.${extension}`, import.meta.url);
 
 /** Run by `postgres` with `engine: "seedbed"`. */
 export const sqlServer: URL = guestOf("sql");

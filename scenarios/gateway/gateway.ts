@@ -3,7 +3,7 @@ import type { Limits } from "../../checkers/gateway/traffic.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { chaosEndUs } from "../../run/resolve.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
-import { etcd, guest } from "../../runtime/guests/index.ts";
+import { etcd, guest } from "../../servers/index.ts";
 import type { Program } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import { floorsOf } from "../floors.ts";

@@ -1,6 +1,6 @@
 /** As much of HTTP/1.1 as the clients, the functions and the tap need. Bodies are ASCII. */
 import type { HttpRequest, HttpResponse } from "../../checkers/gateway/record.ts";
-import { bodyOf, headOf } from "../../run/traffic/http-message.ts";
+import { bodyOf, headOf } from "../../servers/http/message.ts";
 import type { Address, Connection, Host } from "../../sim/host.ts";
 import { arrayOfBytes } from "../../systems/kit/byte-string.ts";
 

@@ -1,5 +1,5 @@
 /** BullMQ: Redis on n1, workers on the other nodes, and clients that add jobs. */
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";

@@ -1,5 +1,5 @@
 /** Peers append to a shared list, online or not, and converge after healing. They outlive the server between them. */
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";

@@ -1,6 +1,6 @@
 /** The members of guest-etcd begin on an older build of Seedbed, and are upgraded to this one. */
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { etcdFrom } from "../../runtime/guests/etcd.ts";
+import { etcdFrom } from "../../servers/etcd/guest.ts";
 import { oldServer } from "../../runtime/guests/versions/old-build.ts";
 import { OLD_BUILD } from "../listed.ts";
 import { guestEtcd, withBackoff } from "./etcd.ts";

@@ -2,7 +2,7 @@
 import { EVERY_KIND } from "../../nemesis/index.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type Eventually, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { etcd, guestClient } from "../../runtime/guests/index.ts";
+import { etcd, guestClient } from "../../servers/index.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";

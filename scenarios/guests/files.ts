@@ -1,5 +1,5 @@
 /** Packages that keep data in files, each behind an express service with fetch clients. */
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";

@@ -1,5 +1,5 @@
 /** Guests: a service on node:http and clients with fetch, both as they would run on real machines. */
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { satisfies } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";

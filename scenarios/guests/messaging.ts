@@ -1,5 +1,5 @@
 /** Messages from every client to every client, through a server that keeps its sessions in memory. */
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { ADDING, SETTINGS, WITHOUT_CRASHES } from "./common.ts";

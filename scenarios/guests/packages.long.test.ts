@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { postgres } from "../../runtime/guests/index.ts";
+import { postgres } from "../../servers/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.fixture.ts";
 import { install } from "../../tests/guests/install.fixture.ts";
@@ -12,7 +12,7 @@ import { expectSeparateSessions } from "../../tests/guests/pg-sessions.fixture.t
 
 beforeAll(() => {
   install("scenarios/guests/programs");
-  install("runtime/emulators/postgres");
+  install("servers/postgres/emulator");
 }, 300_000);
 
 test("counters in Redis hold under faults, and another process comes to the same digests", () => {

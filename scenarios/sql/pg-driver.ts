@@ -1,5 +1,5 @@
 /** The package `pg` as the workloads' client: a guest on the client's host. */
-import { guestClient } from "../../runtime/guests/index.ts";
+import { guestClient } from "../../servers/index.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Driver, EMPTY, LOST, type Reply } from "./driver.ts";
 

@@ -3,7 +3,7 @@ import { snapshotMonitor } from "../../checkers/sql/snapshot-monitor.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
-import { guest } from "../../runtime/guests/index.ts";
+import { guest } from "../../servers/index.ts";
 import type { Codec, Host, Net, Program } from "../../sim/host.ts";
 import { type EngineOptions, startRangeNode } from "../../systems/ranges/index.ts";
 import { startEmbeddedStore, transactionService } from "../../systems/transactions/index.ts";

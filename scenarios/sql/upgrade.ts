@@ -1,6 +1,6 @@
 /** The server of sql-served begins on an older build of Seedbed, and is upgraded to this one. */
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { guest } from "../../runtime/guests/index.ts";
+import { guest } from "../../servers/index.ts";
 import { oldServer } from "../../runtime/guests/versions/old-build.ts";
 import { OLD_BUILD } from "../listed.ts";
 import { drawnWorkload } from "./drawn.ts";

@@ -8,5 +8,5 @@ export const DECLARATION: Declaration = {
     cloudevents: { from: "10.0.0", below: "11.0.0", install: "10" },
     etcd3: { from: "1.1.2", below: "2.0.0", install: "1.1.2" },
   },
-  scenarios: { imports: ["runtime/guests"], areAllGuests: true },
+  scenarios: { imports: ["runtime/guests", "servers"], areAllGuests: true },
 };

@@ -1,5 +1,5 @@
 /** The cost of a run of one service on SQLite, on Postgres, and on Postgres with an outside service. Needs the npm registry. */
-import { application } from "../../run/services/application.ts";
+import { application } from "../../services/application.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { install } from "../guests/install.fixture.ts";
 import { row } from "./measure.ts";

@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { loadScenario } from "../../campaign/catalog.ts";
-import { guest, guestClient } from "../../runtime/guests/index.ts";
+import { guest, guestClient } from "../../servers/index.ts";
 import { execute } from "../../run/execute.ts";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
@@ -17,7 +17,7 @@ const BOOT_US = 1_000_000;
 const CHAOS_US = 10_000_000;
 
 export async function benchGuests(): Promise<void> {
-  for (const folder of ["tests/guests", "scenarios/guests/programs", "runtime/emulators/postgres"]) install(folder);
+  for (const folder of ["tests/guests", "scenarios/guests/programs", "servers/postgres/emulator"]) install(folder);
   await measureBoots("express", "axios-client");
   await measureBoots("aedes", "mqtt-client");
   const file = path.join(FOLDER, "packages.scenario.mjs");

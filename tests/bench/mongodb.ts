@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { application } from "../../run/services/application.ts";
-import { installedMongodb } from "../../runtime/guests/servers/mongodb/program.ts";
+import { application } from "../../services/application.ts";
+import { installedMongodb } from "../../servers/mongodb/real/program.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { install } from "../guests/install.fixture.ts";
 import { headline, median, row } from "./measure.ts";

@@ -1,5 +1,5 @@
 /** The rig of Node's own net, inside a guest: both ends are on the loopback of one simulated host. */
-import { guestClient } from "../../runtime/guests/index.ts";
+import { guestClient } from "../../servers/index.ts";
 import { makeDrive } from "../../runtime/barrier.ts";
 import { installGuards, setCurrent } from "../../runtime/guards.ts";
 import { Control } from "../../sim/control.ts";

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { guest } from "../../runtime/guests/index.ts";
+import { guest } from "../../servers/index.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { install } from "./install.fixture.ts";
 

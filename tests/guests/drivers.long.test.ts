@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { folderWith } from "../../cli/try/project.fixture.ts";
+import { folderWith } from "../../services/project/project.fixture.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";

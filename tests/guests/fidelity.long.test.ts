@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { guest } from "../../runtime/guests/index.ts";
+import { guest } from "../../servers/index.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { readPage } from "../docs/pages.ts";

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { EngineChoice } from "../../cli/try/engine.ts";
 import { prepare } from "../../cli/try/prepare.ts";
-import { folderWith } from "../../cli/try/project.fixture.ts";
+import { folderWith } from "../../services/project/project.fixture.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { seedbed } from "../cli/seedbed.ts";
 import { repository } from "../docs/pages.ts";

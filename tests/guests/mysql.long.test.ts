@@ -3,10 +3,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { describe, expect, test } from "vitest";
 import { execute, run } from "../../run/execute.ts";
-import { application } from "../../run/services/application.ts";
-import { runScript } from "../../run/services/mysql-query.ts";
-import { MysqlStore } from "../../run/services/stores/mysql.ts";
-import { hasMysql, play } from "../../runtime/guests/servers/mysql/sessions.fixture.ts";
+import { application } from "../../services/application.ts";
+import { runScript } from "../../servers/mysql/query.ts";
+import { MysqlStore } from "../../servers/mysql/store.ts";
+import { hasMysql, play } from "../../servers/mysql/real/sessions.fixture.ts";
 
 const file = (name: string) => path.join(import.meta.dirname, "mysql", name);
 const DATABASE_URL = 'mysql://shop:shop@db/shop?ssl={"rejectUnauthorized":true}';

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readPage } from "../docs/pages.ts";
 
 test("guests.md names every package that runs in a test, and no other", () => {
-  const installed = ["tests/guests", "scenarios/guests/programs", "runtime/emulators/postgres"]
+  const installed = ["tests/guests", "scenarios/guests/programs", "servers/postgres/emulator"]
     .flatMap((folder) => Object.keys(JSON.parse(readPage(`${folder}/package.json`)).dependencies))
     // An alias for the older major version.
     .filter((name) => name !== "express4")

@@ -1,6 +1,6 @@
 /** Failures inside the Postgres emulator's backend. The caller installs PGlite. */
 import { expect } from "vitest";
-import { postgres } from "../../runtime/guests/index.ts";
+import { postgres } from "../../servers/index.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";

@@ -1,6 +1,6 @@
 /** Session state in the Postgres emulator. The caller installs `pg` and PGlite. */
 import { expect } from "vitest";
-import { guest, postgres } from "../../runtime/guests/index.ts";
+import { guest, postgres } from "../../servers/index.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import type { Program } from "../../sim/host.ts";
 

@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { folderWith } from "../../cli/try/project.fixture.ts";
-import { readFlows } from "../../run/services/flows/file.ts";
+import { folderWith } from "../../services/project/project.fixture.ts";
+import { readFlows } from "../../services/flows/file.ts";
 import { seedbed } from "../cli/seedbed.ts";
 import { repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";

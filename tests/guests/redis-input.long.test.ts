@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { guest, redisServer } from "../../runtime/guests/index.ts";
+import { guest, redisServer } from "../../servers/index.ts";
 import { sendEach } from "./raw.fixture.ts";
 
 test.each([

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
-import { look } from "../../run/services/look/look.ts";
+import { look } from "../../services/probe/look.ts";
 import { install } from "./install.fixture.ts";
 
 beforeAll(() => install("tests/guests"), 300_000);

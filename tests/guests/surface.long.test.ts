@@ -8,7 +8,7 @@ import { EventEmitter } from "node:events";
 import * as fs from "node:fs";
 import { builtinModules, isBuiltin } from "node:module";
 import { expect, test } from "vitest";
-import { GuestError, guestClient } from "../../runtime/guests/index.ts";
+import { GuestError, guestClient } from "../../servers/index.ts";
 import type { Internal } from "../../runtime/guests/internals.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { GuardError, nodeRequire, runAs } from "../../runtime/guards/kit.ts";

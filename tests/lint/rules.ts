@@ -22,7 +22,7 @@ const ZONES: readonly Zone[] = [
   ...DECLARATIONS.flatMap(({ name, monitorImports }) =>
     monitorImports ? widened(`checkers/${name}`, monitorImports) : [],
   ),
-  widened("scenarios/guests", ["runtime/guests"]),
+  widened("scenarios/guests", ["runtime/guests", "servers"]),
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
 ];

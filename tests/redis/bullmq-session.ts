@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import * as net from "node:net";
 import { FlowProducer, Queue, Worker } from "bullmq";
-import { needsLua } from "../../runtime/emulators/redis/commands/scripting.ts";
-import { RequestReader } from "../../runtime/emulators/redis/requests.ts";
+import { needsLua } from "../../servers/redis/emulator/commands/scripting.ts";
+import { RequestReader } from "../../servers/redis/emulator/requests.ts";
 import type { Server } from "./servers.ts";
 
 export async function recordBullmq(server: Server): Promise<(readonly string[])[]> {

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as net from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { COMMANDS } from "../../runtime/emulators/redis/commands/index.ts";
+import { COMMANDS } from "../../servers/redis/emulator/commands/index.ts";
 import { Random } from "../../sim/random.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { comparable, contentsOf } from "./answers.ts";

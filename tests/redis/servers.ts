@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as net from "node:net";
-import { encode } from "../../runtime/emulators/redis/reply.ts";
+import { encode } from "../../servers/redis/emulator/reply.ts";
 import { repository } from "../docs/pages.ts";
 import { freePort } from "../ports.ts";
 
@@ -13,7 +13,7 @@ export type Server = { readonly port: number; kill(): Promise<unknown> };
 const PROGRAMS = {
   // At the default of 10 Hz each timeout of a blocking command would take 100 ms. Hashes keep their order in a listpack.
   redis: ["redis-server", "--bind", "127.0.0.1", "--save", "", "--hz", "500", "--hash-max-listpack-value", "10000"],
-  emulator: [process.execPath, "runtime/boot.mjs", "runtime/emulators/redis/server.ts"],
+  emulator: [process.execPath, "runtime/boot.mjs", "servers/redis/emulator/server.ts"],
 };
 
 export async function startServer(kind: "redis" | "emulator", ...flags: string[]): Promise<Server> {

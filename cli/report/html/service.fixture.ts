@@ -1,15 +1,15 @@
 /** The page of a worker whose lock expires during a pause, next to a program that polls an empty queue. */
 import { execute } from "../../../run/execute.ts";
-import { application } from "../../../run/services/application.ts";
+import { application } from "../../../services/application.ts";
 import { stepsPart } from "./explanation-data.ts";
 import { type RunPageDocument, runPage } from "./run-data.ts";
 
 export async function expiredLockPage(): Promise<RunPageDocument> {
-  const worker = { entry: "../../../run/services/fixtures/invoices.cjs", replicas: 2 };
+  const worker = { entry: "../../../services/fixtures/invoices.cjs", replicas: 2 };
   const holds = ({ reply }) => new Set(reply).size === reply.length;
   const scenario = application({
     name: "invoices",
-    hosts: { redis: { server: "redis" }, worker, mailer: { entry: "../../../run/services/fixtures/polls.cjs" } },
+    hosts: { redis: { server: "redis" }, worker, mailer: { entry: "../../../services/fixtures/polls.cjs" } },
     invariants: [{ name: "numbers are unique", redis: ["LRANGE", "invoices", "0", "-1"], holds }],
   });
   const when = { on: "message", name: "stream", count: 4, afterUs: 5_000_000 };

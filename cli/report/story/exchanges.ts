@@ -1,7 +1,7 @@
 /** The decoded requests of a trace, each with its response. */
-import { transactionStepOf, UNACKNOWLEDGED } from "../../../run/traffic/mongodb.ts";
-import { CONNECT } from "../../../run/traffic/postgres.ts";
-import { PUSHED } from "../../../run/traffic/redis.ts";
+import { transactionStepOf, UNACKNOWLEDGED } from "../../../servers/mongodb/decoder.ts";
+import { CONNECT } from "../../../servers/postgres/decoder.ts";
+import { PUSHED } from "../../../servers/redis/decoder.ts";
 import { SQLITE } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { cut } from "./words.ts";

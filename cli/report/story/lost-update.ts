@@ -2,7 +2,7 @@
 import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import { type LostUpdate, NO_LOST_UPDATE, type Place } from "../../../checkers/lost-updates/lost-updates.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
-import { PREPARE } from "../../../run/traffic/postgres.ts";
+import { PREPARE } from "../../../servers/postgres/decoder.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { allExchangesOf, type Exchange, exchangeText, withCode } from "./exchanges.ts";
 

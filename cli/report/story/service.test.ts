@@ -1,13 +1,13 @@
 import assert from "node:assert";
 import { expect, test } from "vitest";
 import { execute } from "../../../run/execute.ts";
-import { application } from "../../../run/services/application.ts";
+import { application } from "../../../services/application.ts";
 import { serviceSteps } from "./service.ts";
 import { failedIn } from "./story.ts";
 
 const invoices = application({
   name: "invoices",
-  hosts: { redis: { server: "redis" }, worker: { entry: "../../../run/services/fixtures/invoices.cjs", replicas: 2 } },
+  hosts: { redis: { server: "redis" }, worker: { entry: "../../../services/fixtures/invoices.cjs", replicas: 2 } },
   invariants: [
     {
       name: "numbers are unique",

@@ -1,6 +1,6 @@
 /** A minimal Redis client (RESP2) that sends each command once, on a connection of its own. */
 import * as net from "node:net";
-import { commandOf, plainLeaves, respAt } from "../../../run/traffic/resp.ts";
+import { commandOf, plainLeaves, respAt } from "../../../servers/redis/resp.ts";
 
 export type Reply = string | number | null | readonly Reply[];
 

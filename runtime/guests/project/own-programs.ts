@@ -6,11 +6,11 @@ import { PROGRAMS_FOLDER } from "../../package-table.ts";
 import { toolRoot } from "../../version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
-/** Holds the code between a scenario's call and this file. */
-const RUNTIME = path.join(TOOL, "runtime", path.sep);
+/** These hold the code between a scenario's call and this file. */
+const CARRIERS = ["runtime", "servers"].map((folder) => path.join(TOOL, folder, path.sep));
 /** The folders of the servers that import optional packages. */
 const SERVERS = [
-  path.join(RUNTIME, "emulators", "postgres"),
+  path.join(TOOL, "servers", "postgres", "emulator"),
   ...DECLARATIONS.filter(({ node, packages }) => node?.hasGuest && packages !== undefined).map(({ name }) =>
     path.join(TOOL, "systems", name, "node"),
   ),
@@ -24,7 +24,7 @@ export function firstBasesOf(entry: string): readonly string[] {
   if (folder === PROGRAMS && import.meta.url.endsWith(".ts")) return [PROGRAMS];
   if (!SERVERS.includes(folder)) return [];
   // In a workspace the scenario may belong to another package than the working directory.
-  const caller = callerIn(new Error("where").stack ?? "", (file) => file.startsWith(RUNTIME));
+  const caller = callerIn(new Error("where").stack ?? "", (file) => CARRIERS.some((each) => file.startsWith(each)));
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 
@@ -35,6 +35,6 @@ export function isOwnProgram(file: string): boolean {
 
 /** Whether it is one of Seedbed's servers or clients. Their data files must not mix with those of the user's project. */
 export function isShipped(entry: string): boolean {
-  const folders = ["runtime/emulators", "run/services", "scenarios", "systems"];
+  const folders = ["servers", "services", "scenarios", "systems"];
   return folders.some((folder) => entry.startsWith(path.join(TOOL, folder, path.sep))) && !entry.includes("fixtures");
 }

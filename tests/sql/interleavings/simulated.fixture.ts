@@ -1,5 +1,5 @@
 /** Runs scripts as `Driver` does, but through the simulation, on the installed Postgres. */
-import { play } from "../../../runtime/guests/servers/postgres/sessions.fixture.ts";
+import { play } from "../../../servers/postgres/real/sessions.fixture.ts";
 import type { Event, Script } from "./driver.fixture.ts";
 
 /** As `Driver` writes it, for rows of one column. */

@@ -1,0 +1,39 @@
+/** Describes the messages of HTTP/1.1 as "POST /orders {…}" and "201 {…}". */
+import { bodyOf, headOf } from "./message.ts";
+import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+
+export function isHttp(bytes: Buffer): boolean {
+  return /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/.test(bytes.toString("latin1", 0, 4096));
+}
+
+export function http(): Protocol {
+  /** The methods of the requests that have no response yet. */
+  const methods: string[] = [];
+  let isUpgraded = false;
+  const parser =
+    (isRequest: boolean): Parser =>
+    (bytes) => {
+      if (isUpgraded) return { length: bytes.length };
+      const head = headOf(bytes);
+      if (head === undefined) return undefined;
+      const { first, headers, end } = head;
+      const [method = "", target = ""] = first.split(" ");
+      const header = (name: RegExp): string | undefined => headers.find(([given]) => name.test(given))?.[1];
+      if (!isRequest && !first.startsWith("HTTP/1.")) throw new RangeError("no status line");
+      if (!isRequest && target === "100") return { length: end };
+      const isEmpty = !isRequest && (methods[0] === "HEAD" || ["101", "204", "304"].includes(target));
+      const isChunked = /chunked/i.test(header(/^transfer-encoding$/) ?? "");
+      const body = bodyOf(bytes, end, isEmpty ? 0 : isChunked ? null : Number(header(/^content-length$/) ?? 0));
+      if (body === undefined) return undefined;
+      if (isRequest) methods.push(method);
+      else methods.shift();
+      isUpgraded = !isRequest && target === "101";
+      // Other headers are left out: they are alike in all requests, and may hold credentials.
+      const key = isRequest ? header(/^(?:x-)?idempotency-key$/) : undefined;
+      // Only the name tells one outside service from another.
+      const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host$/) ?? "")?.[0] ?? "";
+      const start = isRequest ? `${method} ${service}${target}${key === undefined ? "" : ` (key ${key})`}` : target;
+      return { length: body.end, text: `${start} ${readable(body.bytes)}` };
+    };
+  return { name: "http", request: parser(true), response: parser(false) };
+}

@@ -1,0 +1,9 @@
+/** Guests: unmodified Node programs inside the simulation (docs/services/guests.md). */
+export type { GuestOptions } from "../runtime/guests/boot.ts";
+export { GuestError } from "../runtime/guests/errors.ts";
+export { guest, guestClient } from "../runtime/guests/guest.ts";
+export type { OldVersion } from "../runtime/guests/versions/old-version.ts";
+export { redisServer } from "../runtime/guests/emulators.ts";
+export { comesToRest } from "../runtime/guests/rest.ts";
+export { type PostgresEngine, type PostgresGuestOptions, postgres } from "./postgres/guest.ts";
+export { type EtcdGuestOptions, etcd } from "./etcd/guest.ts";

@@ -1,0 +1,55 @@
+/** Seedbed as a client of a MongoDB server, and what that server must know of the programs. */
+import { unescape as percentDecoded } from "node:querystring";
+import type { Address, Host } from "../../sim/host.ts";
+import { at, type Document, document, documentsIn, numberOf, type Value } from "./bson.ts";
+import { bsonOf, jsonOf } from "./json.ts";
+import { isOk, lengthOf, MAIN_DATABASE, message, parse } from "./wire.ts";
+import type { MongodbQuery, ProgramHost, Row, ServerHost } from "../../services/definition.ts";
+import { exchange } from "../kit/exchange.ts";
+import type { Layout } from "../../services/layout.ts";
+import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+
+const URL_START = /^mongodb(?:\+srv)?:\/\//;
+
+/** For MongoDB, adds the passwords and the name of the replica set that the programs' variables have. */
+export function withLogins(server: ServerHost, { programs }: Layout): ServerHost {
+  if (server.server !== "mongodb") return server;
+  const variables = programs.flatMap(({ definition }) => Object.entries((definition as ProgramHost).env ?? {}));
+  const flags = variables.flatMap(([name, value]) => {
+    if (!URL_START.test(value)) {
+      if (/REPLICA_?SET/i.test(name) && value !== "") return [`--replSet=${value}`];
+      return /PASS|PWD/i.test(name) ? [`--password=${value}`] : [];
+    }
+    const [password, set] = [/\/\/[^:/]*:([^/]*)@/, /[?&]replicaSet=([^&]+)/i].map((each) => each.exec(value)?.[1]);
+    return [
+      ...(password === undefined ? [] : [`--password=${percentDecoded(password)}`]),
+      ...(set === undefined ? [] : [`--replSet=${percentDecoded(set)}`]),
+    ];
+  });
+  return { ...server, argv: [...new Set(flags), ...(server.argv ?? [])] };
+}
+
+/** The query of an invariant. `seen` counts the documents of its collection. */
+export async function selectOnMongodb(
+  host: Host,
+  server: Address,
+  { collection, filter = {}, pipeline = [] }: MongodbQuery,
+  $db: string = MAIN_DATABASE,
+): Promise<Selected> {
+  const ask = (stages: Value[]): Promise<Document> => {
+    const command = { aggregate: collection, pipeline: stages, cursor: document({ batchSize: ROWS_MAX + 2 }), $db };
+    return exchange(host, server, message(document(command)), replyIn);
+  };
+  const found = await ask(bsonOf([{ $match: filter }, ...pipeline, { $limit: ROWS_MAX + 1 }]) as Value[]);
+  if (!isOk(found)) return { error: String(found.get("errmsg")) };
+  if (numberOf(at(found, "cursor", "id")) !== 0) return { error: "its result is larger than 16 MiB." };
+  const [total] = documentsIn(at(await ask([document({ $count: "n" })]), "cursor", "firstBatch"));
+  const rows = documentsIn(at(found, "cursor", "firstBatch")).map((each) => jsonOf(each) as Row);
+  return { rows, seen: total === undefined ? 0 : numberOf(total.get("n")) };
+}
+
+/** Undefined while the reply is incomplete. */
+export function replyIn(received: Buffer, levels?: number): Document | undefined {
+  const length = lengthOf(received);
+  return length === undefined ? undefined : parse(received.subarray(0, length), levels).body;
+}

@@ -1,0 +1,91 @@
+/** All the data of a private mongod: reads it, loads it again, and finds what has expired. */
+import { at, type Document, date, document, numberOf, type Value } from "../bson.ts";
+import { batchesOf } from "../wire.ts";
+import type { Mongod } from "./mongod.ts";
+
+/** A reply, its cursor, the batch, and each document's own fields. */
+const DOCUMENT_LEVELS = 4;
+const BATCH = 100_000;
+
+/**
+ * For each collection or view: `database`, `name`, `options`, `indexes`, and `documents` in their natural order. It reads
+ * at most `limit` of them unless that is 0, and none of the collections in `except`.
+ */
+export function dump(mongod: Mongod, limit = 0, except: readonly Value[] = []): Document[] {
+  return catalog(mongod).map((each) => {
+    const [find, $db] = [each.get("name"), each.get("database")];
+    const isRead = !isView(each) && !except.includes(`${$db}.${find}`);
+    return each.set(
+      "documents",
+      isRead ? everything(mongod, { find, limit, batchSize: BATCH, $db }, DOCUMENT_LEVELS) : [],
+    );
+  });
+}
+
+/** The reverse of `dump`. A collection with `removed` exists already, and first loses the documents with those ids. */
+export function load(mongod: Mongod, collections: readonly Document[]): void {
+  for (const each of collections) {
+    const [$db, name, removed] = [each.get("database") as string, each.get("name")!, each.get("removed") as Value[]];
+    const indexes = (each.get("indexes") as Document[]).filter((index) => index.get("name") !== "_id_");
+    mongod.mainDatabase ??= $db;
+    if (removed === undefined) {
+      mongod.demand(new Map([["create", name], ...(each.get("options") as Document), ["$db", $db]]));
+      if (indexes.length > 0) mongod.demand({ createIndexes: name, indexes, $db });
+    } else if (removed.length > 0) {
+      const q = document({ _id: document({ $in: removed }) });
+      mongod.demand({ delete: name, deletes: [document({ q, limit: 0 })], $db });
+    }
+    for (const documents of batchesOf(each.get("documents") as Document[]))
+      mongod.demand({ insert: name, documents, bypassDocumentValidation: true, $db });
+  }
+}
+
+/** The commands that delete what TTL indexes let expire by this time. */
+export function expiries(mongod: Mongod, nowMs: number): Document[] {
+  return catalog(mongod).flatMap((each) =>
+    (each.get("indexes") as Document[]).flatMap((index) => {
+      const afterMs = numberOf(index.get("expireAfterSeconds")) * 1000;
+      const [field, ...others] = (index.get("key") as Document).keys();
+      if (!Number.isFinite(afterMs) || others.length > 0) return [];
+      const expired: Document = new Map([[field!, document({ $lte: date(nowMs - afterMs) })]]);
+      const q = document({ $and: [expired, index.get("partialFilterExpression") ?? new Map()] });
+      return document({ delete: each.get("name"), deletes: [document({ q, limit: 0 })], $db: each.get("database") });
+    }),
+  );
+}
+
+/** The order in which the server lists collections follows their random UUIDs. */
+export function byName(x: Document, y: Document): number {
+  return (x.get("name") as string) < (y.get("name") as string) ? -1 : 1;
+}
+
+function catalog(mongod: Mongod): Document[] {
+  return mongod.databases().flatMap(($db) =>
+    everything(mongod, { listCollections: 1, $db })
+      .filter((each) => each.get("name") !== "system.views")
+      .sort(byName)
+      .map((listed) => {
+        const each = document({ database: $db, name: listed.get("name"), options: listed.get("options") });
+        return each.set("indexes", isView(each) ? [] : everything(mongod, { listIndexes: each.get("name"), $db }));
+      }),
+  );
+}
+
+function isView(collection: Document): boolean {
+  return at(collection, "options", "viewOn") !== undefined;
+}
+
+function everything(
+  mongod: Mongod,
+  command: { readonly [name: string]: Value | undefined },
+  levels?: number,
+): Document[] {
+  let cursor = mongod.demand(command, levels).get("cursor");
+  const batches = [at(cursor, "firstBatch") as Document[]];
+  while (numberOf(at(cursor, "id")) !== 0) {
+    const collection = (at(cursor, "ns") as string).replace(/^[^.]*\./, "");
+    cursor = mongod.demand({ getMore: at(cursor, "id"), collection, $db: command["$db"] }, levels).get("cursor");
+    batches.push(at(cursor, "nextBatch") as Document[]);
+  }
+  return batches.flat();
+}

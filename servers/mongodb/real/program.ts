@@ -1,0 +1,82 @@
+/** The program of a host that the machine's own MongoDB serves. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { parseArgs } from "node:util";
+import type { Program } from "../../../sim/host.ts";
+import { UsageError } from "../../../runtime/errors.ts";
+import { runAs } from "../../../runtime/guards.ts";
+import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../../runtime/installed.ts";
+import { type Document, decode, encode } from "../bson.ts";
+import { withTls } from "../../../runtime/guests/tls-terminator.ts";
+import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";
+import { dump, load } from "./data.ts";
+import type { Flags } from "./login.ts";
+import { Mongod } from "./mongod.ts";
+import { Server } from "./server.ts";
+
+const MAJOR_MIN = 7;
+const SEARCH: Search = {
+  variable: "SEEDBED_MONGODB_BIN",
+  needs: `mongod of version ${MAJOR_MIN} or later`,
+  inFolder: (folder) => {
+    const program = path.join(folder, "mongod");
+    const output = fs.existsSync(program) ? outputOf(program, "--version") : "";
+    const [version, major] = /(?<=^db version v)(\d+)\S*/m.exec(output) ?? [];
+    return Number(major) >= MAJOR_MIN ? { folder, version: version!, major: Number(major) } : null;
+  },
+  usual: homebrew("mongodb-community"),
+};
+const FLAGS = { replSet: { type: "string", default: "rs0" }, password: { type: "string", multiple: true } } as const;
+/** An image is a directory with this file: the result of `dump`. */
+const IMAGE_FILE = "collections.bson";
+const IMAGE_FORMAT = 1;
+
+const servers = new Instances<Mongod>();
+
+export const mongodbServer: RealServer = {
+  require: requireMongodb,
+  imageName: () => `mongodb-${requireMongodb().version}-${IMAGE_FORMAT}`,
+  program: mongodb,
+  saveImage: (hostName, image) => {
+    fs.mkdirSync(image);
+    fs.writeFileSync(path.join(image, IMAGE_FILE), encode(dump(servers.released(hostName))));
+  },
+};
+
+/** Null if there is none. Throws UsageError if the variable names a directory without one. */
+export function installedMongodb(): Installed | null {
+  return runAs(null, () => findInstalled(SEARCH));
+}
+
+function requireMongodb(): Installed {
+  const installed = installedMongodb();
+  if (installed !== null) return installed;
+  throw new UsageError(
+    `To provide MongoDB, Seedbed needs ${SEARCH.needs} on Linux or macOS, and found none.\n` +
+      "Install it (conda install -c conda-forge mongodb, brew install mongodb/brew/mongodb-community, or MongoDB's " +
+      `package mongodb-org-server), or set ${SEARCH.variable} to its directory.`,
+  );
+}
+
+function mongodb(argv: readonly string[], image?: string): Program {
+  const [flags, installed] = [flagsOf(argv), requireMongodb()];
+  const start = (mongod: Mongod): void => {
+    mongod.start();
+    if (image !== undefined)
+      load(mongod, [...decode(fs.readFileSync(path.join(image, IMAGE_FILE))).values()] as Document[]);
+  };
+  return (host) => {
+    const lockStep = new LockStep(host, "mongodb", installed);
+    const boot = (mongod: Mongod): Server => new Server(withTls(host, "any"), lockStep, mongod);
+    lockStep.act(() => servers.boot(lockStep, { create: () => new Mongod(installed), start, boot }).listen(flags));
+  };
+}
+
+function flagsOf(argv: readonly string[]): Flags {
+  try {
+    const { replSet, password = [] } = parseArgs({ args: [...argv], options: FLAGS }).values;
+    return { replSet, passwords: password };
+  } catch (error) {
+    throw new UsageError(`A mongodb server takes --replSet and --password: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,107 @@
+/** The collections of a MongoDB server. A field that holds the ObjectId of a document counts as a foreign key. */
+import type { Collection, Row } from "../../checkers/states/state.ts";
+import { type Document, decode, document, isRaw, type Raw, TYPE } from "./bson.ts";
+import { jsonOf } from "./json.ts";
+import { DUMP, message, RESTORE } from "./wire.ts";
+import type { Node } from "../../services/layout.ts";
+import { replyIn } from "./query.ts";
+import { Line } from "../kit/line.ts";
+import type { Snapshot, Store, StoreContext } from "../store.ts";
+
+/** `dumped` is the server's description, with its documents still encoded. */
+type Contents = { readonly dumped: Document; readonly documents: readonly Raw[]; readonly collection: Collection };
+/** By "database.collection". */
+type Collections = Snapshot & { readonly contents: ReadonlyMap<string, Contents> };
+type References = { [field: string]: readonly [collection: string, field: string] };
+
+/** Larger collections hold reference data. Reading them for every episode would take most of the time. */
+const DOCUMENTS_MAX = 5_000;
+/** The reply, its list, each collection, and the list of its documents. */
+const LEVELS = 4;
+
+export class MongodbStore implements Store<Collections> {
+  readonly #line: Line;
+  readonly #context: StoreContext;
+  /** All states share the references of a collection, so that an id is compared in one way whenever it was read. */
+  readonly #known: Map<string, { readonly name: string; readonly references: References }> = new Map();
+  #tooLarge: string[] | null = null;
+  #last: Collections["contents"] = new Map();
+
+  constructor(context: StoreContext, { name, port }: Node) {
+    this.#line = new Line(context.host, { host: name, port: port! });
+    this.#context = context;
+  }
+
+  async read(): Promise<Collections> {
+    const limit = this.#tooLarge === null ? DOCUMENTS_MAX + 1 : 0;
+    const reply = await this.#ask(document({ [DUMP]: 1, limit, except: this.#tooLarge ?? [] }));
+    const all = reply.get("collections") as Document[];
+    if (this.#tooLarge === null) {
+      this.#tooLarge = all.filter((each) => (each.get("documents") as Raw[]).length === limit).map(pathOf);
+      for (const path of this.#tooLarge)
+        this.#context.onGap(
+          `the collection ${path} has more than ${DOCUMENTS_MAX} documents, and is neither compared nor restored`,
+        );
+    }
+    const kept = all.filter((each) => !this.#tooLarge!.includes(pathOf(each)));
+    const contents = new Map(kept.map((each) => [pathOf(each), this.#contentsOf(each)]));
+    for (const [path, each] of contents) if (each !== this.#last.get(path)) this.#findReferences(path, each, contents);
+    this.#last = contents;
+    return { contents, state: [...contents.values()].map(({ collection }) => collection) };
+  }
+
+  /** A collection that is new stays, empty: the program will not create its indexes again. */
+  async restore(wanted: Collections, now: Collections): Promise<void> {
+    const changes = [...new Map([...now.contents, ...wanted.contents])].flatMap(([path, { dumped }]) => {
+      const [was, is] = [wanted.contents.get(path)?.documents ?? [], now.contents.get(path)?.documents ?? []];
+      if (!now.contents.has(path)) return [dumped];
+      // All after the first difference are inserted again, so that their natural order is restored too.
+      const same = sharedStart(was, is);
+      if (same === was.length && same === is.length) return [];
+      const removed = is.slice(same).map(({ bytes }) => decode(bytes, 1).get("_id")!);
+      return [new Map([...dumped, ["removed", removed], ["documents", was.slice(same)]])];
+    });
+    // It also aborts the transactions that killed programs have left open.
+    if (changes.length > 0 || !this.#context.hasOpenTransaction()) await this.#ask(document({ [RESTORE]: changes }));
+    this.#last = wanted.contents;
+  }
+
+  #contentsOf(dumped: Document): Contents {
+    const [path, word, documents] = [pathOf(dumped), dumped.get("name") as string, dumped.get("documents") as Raw[]];
+    const last = this.#last.get(path);
+    const same = sharedStart(last?.documents ?? [], documents);
+    if (same === documents.length && same === last?.documents.length) return last;
+    const isTaken = [...this.#known.values()].some(({ name }) => name === word);
+    if (!this.#known.has(path)) this.#known.set(path, { name: isTaken ? path : word, references: Object.create(null) });
+    const rows = documents.map((each, i) => (i < same ? last!.collection.rows[i]! : (jsonOf(each) as Row)));
+    const isExpiring = (jsonOf(dumped.get("indexes")!) as Row[]).some(
+      (index) => "expireAfterSeconds" in index && !("partialFilterExpression" in index),
+    );
+    return { dumped, documents, collection: { ...this.#known.get(path)!, word, key: ["_id"], rows, isExpiring } };
+  }
+
+  #findReferences(path: string, { documents }: Contents, all: Collections["contents"]): void {
+    const { references } = this.#known.get(path)!;
+    const latest = documents.at(-1);
+    for (const [field, value] of latest === undefined ? [] : decode(latest.bytes, 1)) {
+      if (field === "_id" || field in references || !isRaw(value) || value.type !== TYPE.objectId) continue;
+      const id = jsonOf(value);
+      const target = [...all.values()].find(({ collection }) => collection.rows.some((row) => row["_id"] === id));
+      if (target !== undefined) references[field] = [target.collection.name, "_id"];
+    }
+  }
+
+  /** The server stops the run if it cannot do this. */
+  #ask(command: Document): Promise<Document> {
+    return this.#line.ask(message(command), (received) => replyIn(received, LEVELS));
+  }
+}
+
+function pathOf(dumped: Document): string {
+  return `${dumped.get("database")}.${dumped.get("name")}`;
+}
+
+function sharedStart(one: readonly Raw[], other: readonly Raw[]): number {
+  const differing = one.findIndex(({ bytes }, i) => other[i]?.bytes.equals(bytes) !== true);
+  return differing < 0 ? one.length : differing;
+}

@@ -1,0 +1,133 @@
+/** MySQL's protocol as SQL with its parameters filled in, and as "INSERT 1: {insertId: 2}". The greeting has no text. */
+import { binaryValue, binaryValuesIn, hasBit, INTEGER_BYTES, Reply, type Result, TYPE, valuesIn } from "./reply.ts";
+import { CAPABILITY, COMMAND, Fields, LOGIN_HEAD_BYTES, loginIn, packetIn } from "./wire.ts";
+import { CONNECT, PREPARE } from "../postgres/decoder.ts";
+import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+
+type Prepared = { readonly sql: string; readonly parameters: number; types: Buffer; readonly long: Set<number> };
+
+const ROWS_SHOWN = 20;
+const NAMES: { readonly [command: number]: string } = {
+  [COMMAND.ping]: "PING",
+  [COMMAND.prepare]: PREPARE,
+  [COMMAND.changeUser]: CONNECT,
+  [COMMAND.resetConnection]: "ROLLBACK (reset of the connection)",
+};
+const PLACEHOLDER = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\?/gs;
+const DATES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.datetime];
+
+/** Whether the bytes begin with a client's login, or with its request for TLS. */
+export function isMysql(bytes: Buffer): boolean {
+  const { payload, sequence } = packetIn(bytes) ?? {};
+  if (payload === undefined || sequence !== 1 || payload.length < LOGIN_HEAD_BYTES) return false;
+  return (payload.readInt32LE(0) & CAPABILITY.protocol41) !== 0 && payload.subarray(9, 28).every((byte) => byte === 0);
+}
+
+/** Empty unless the bytes are a login that names one. */
+export function mysqlDatabaseIn(bytes: Buffer): string {
+  try {
+    return isMysql(bytes) ? loginIn(packetIn(bytes)!.payload).database : "";
+  } catch {
+    return "";
+  }
+}
+
+/** Whether the bytes only prepare or close a statement, or end the session. That depends on a driver's caches. */
+export function isBookkeeping(bytes: Uint8Array): boolean {
+  const packet = packetIn(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+  const kinds: readonly unknown[] = [COMMAND.prepare, COMMAND.close, COMMAND.quit];
+  return packet?.length === bytes.length && packet.sequence === 0 && kinds.includes(packet.payload[0]);
+}
+
+export function mysql(): Protocol {
+  const statements = new Map<number, Prepared>();
+  const awaited: { readonly kind: number; readonly sql: string; readonly reply: Reply }[] = [];
+
+  const onRequest = (payload: Buffer, sequence: number): string | undefined => {
+    const isLogin = sequence > 0;
+    if (isLogin && payload.length <= LOGIN_HEAD_BYTES) return undefined;
+    const kind = isLogin ? COMMAND.changeUser : payload.readUInt8(0);
+    const prepared =
+      kind >= COMMAND.execute && kind <= COMMAND.close ? statements.get(payload.readUInt32LE(1)) : undefined;
+    if (kind === COMMAND.longData) prepared?.long.add(payload.readUInt16LE(5));
+    if (kind === COMMAND.quit || kind === COMMAND.close || kind === COMMAND.longData) return undefined;
+    const sql = prepared === undefined ? payload.toString("utf8", 1) : bound(prepared, new Fields(payload, 10));
+    awaited.push({ kind, sql, reply: new Reply(kind) });
+    if (kind === COMMAND.initDatabase) return `USE ${sql}`;
+    return kind === COMMAND.query || prepared !== undefined ? sql : (NAMES[kind] ?? `(command ${kind})`);
+  };
+
+  const onResponse = (payload: Buffer, sequence: number): string | undefined => {
+    const isGreeting = sequence === 0 && awaited[0]?.kind === COMMAND.changeUser;
+    if (isGreeting || !awaited[0]?.reply.add(payload)) return undefined;
+    const { kind, sql, reply } = awaited.shift()!;
+    const { prepared, error } = reply.results[0]!;
+    if (prepared !== null) statements.set(prepared.id, { ...prepared, sql, types: Buffer.alloc(0), long: new Set() });
+    if (kind !== COMMAND.query && kind !== COMMAND.execute && error === null) return "ready";
+    const verb = reply.results.length === 1 ? /^\s*(\w*)/.exec(sql)![1]!.toUpperCase() : "";
+    return reply.results.map((result) => resultText(result, verb, kind === COMMAND.execute)).join("; ");
+  };
+  return { name: "mysql", request: parserOf(onRequest), response: parserOf(onResponse) };
+}
+
+function parserOf(read: (payload: Buffer, sequence: number) => string | undefined): Parser {
+  return (bytes) => {
+    const packet = packetIn(bytes);
+    if (packet === undefined) return undefined;
+    const text = read(packet.payload, packet.sequence);
+    return text === undefined ? { length: packet.length } : { length: packet.length, text };
+  };
+}
+
+function bound(prepared: Prepared, fields: Fields): string {
+  const { sql, parameters, long } = prepared;
+  if (parameters === 0) return sql;
+  const nulls = fields.bytes((parameters + 7) >> 3);
+  if (fields.integer(1) === 1) prepared.types = fields.bytes(2 * parameters);
+  const values = Array.from({ length: parameters }, (_, i) => {
+    const type = prepared.types.readUInt8(2 * i);
+    if (long.delete(i)) return "'<long data>'";
+    if (hasBit(nulls, i)) return "NULL";
+    const text = binaryText(binaryValue(fields, type), type, prepared.types[2 * i + 1]! >= 0x80);
+    return type in INTEGER_BYTES || type === TYPE.float || type === TYPE.double
+      ? text
+      : `'${text.replaceAll("'", "''")}'`;
+  });
+  return sql.replace(PLACEHOLDER, (found) => (found === "?" ? (values.shift() ?? found) : found));
+}
+
+function resultText({ error, columns, rows, affected, insertId }: Result, verb: string, isBinary: boolean): string {
+  if (error !== null) return `ERROR ${error.code}: ${error.message}`;
+  if (columns.length === 0) {
+    if (!/^(?:INSERT|REPLACE|UPDATE|DELETE)$/.test(verb)) return /^(?:COMMIT|ROLLBACK)$/.test(verb) ? verb : "OK";
+    return `${verb} ${affected}${insertId === 0 ? "" : `: {insertId: ${insertId}}`}`;
+  }
+  const texts = rows.slice(0, ROWS_SHOWN).map((row) => {
+    const values = isBinary ? binaryValuesIn(row, columns) : valuesIn(row);
+    const pairs = columns.map(({ name, type, isUnsigned }, i) => {
+      const value = values[i] ?? null;
+      return `${name}: ${value && (isBinary ? binaryText(value, type, isUnsigned) : readable(value))}`;
+    });
+    return `{${pairs.join(", ")}}`;
+  });
+  return rows.length === 0 ? "no rows" : `${texts.join(", ")}${rows.length > ROWS_SHOWN ? ", …" : ""}`;
+}
+
+function binaryText(value: Buffer, type: number, isUnsigned: boolean): string {
+  if (type === TYPE.float) return String(Number(value.readFloatLE().toPrecision(7)));
+  if (type === TYPE.double) return String(value.readDoubleLE());
+  if (INTEGER_BYTES[type] === 8) return String(isUnsigned ? value.readBigUInt64LE() : value.readBigInt64LE());
+  if (type in INTEGER_BYTES)
+    return String(isUnsigned ? value.readUIntLE(0, value.length) : value.readIntLE(0, value.length));
+  if (type !== TYPE.time && !DATES.includes(type)) return readable(value);
+  // The parts that are zero may be left out.
+  const parts = Buffer.concat([value], 12);
+  const two = (number: number): string => String(number).padStart(2, "0");
+  const clock = (hours: number, at: number): string => {
+    const us = parts.readUInt32LE(at + 2);
+    return `${two(hours)}:${two(parts[at]!)}:${two(parts[at + 1]!)}${us === 0 ? "" : `.${String(us).padStart(6, "0")}`}`;
+  };
+  if (type === TYPE.time) return `${parts[0] ? "-" : ""}${clock(24 * parts.readUInt32LE(1) + parts[5]!, 6)}`;
+  const date = `${String(parts.readUInt16LE(0)).padStart(4, "0")}-${two(parts[2]!)}-${two(parts[3]!)}`;
+  return type === TYPE.date ? date : `${date} ${clock(parts[4]!, 5)}`;
+}

@@ -1,0 +1,124 @@
+/** A minimal client of Seedbed's MySQL server, for invariants, setup files and the store. */
+import { OWN_USER } from "./real/server.ts";
+import { codeOf } from "./real/statement.ts";
+import { type Column, INTEGER_BYTES, Reply, type Result, TYPE, valuesIn } from "./reply.ts";
+import { CAPABILITY, COMMAND, command, framed, identifier, loginPayload, packetIn } from "./wire.ts";
+import type { Address, Host } from "../../sim/host.ts";
+import type { PlainJson } from "../../checkers/history.ts";
+import { exchange } from "../kit/exchange.ts";
+import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+
+type Variables = { readonly [name: string]: string };
+
+const UTF8MB4 = 45;
+const JSON_METADATA = 8;
+const NUMBERS: readonly number[] = [TYPE.float, TYPE.double, TYPE.decimal];
+const TIMES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.time, TYPE.datetime];
+/** A command of the `mysql` program, and the mark that Drizzle puts between statements. */
+const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+)[ \t\r]*$/im;
+const BREAKPOINT = /--> statement-breakpoint/g;
+
+/** The server accepts it before its greeting has arrived. Without `database`, it chooses the application's. */
+export function loginRequest(database: string = "", allowsSeveral: boolean = true): Buffer {
+  const flags = CAPABILITY.multipleResults | (allowsSeveral ? CAPABILITY.multipleStatements : 0);
+  return framed(
+    [loginPayload({ flags, mariadbFlags: JSON_METADATA, collation: UTF8MB4, user: OWN_USER, database })],
+    1,
+  );
+}
+
+export function queryRequest(sql: string): Buffer {
+  return framed([command(COMMAND.query, sql)], 0);
+}
+
+/** The results of `count` replies, or of those up to an error. Undefined until they are complete. */
+export function resultsIn(bytes: Buffer, count: number = 1): Result[] | undefined {
+  const results: Result[] = [];
+  let reply = new Reply(COMMAND.query);
+  for (let [at, left] = [0, count]; ; ) {
+    const packet = packetIn(bytes.subarray(at));
+    if (packet === undefined) return undefined;
+    const isGreeting = at === 0 && packet.sequence === 0 && packet.payload[0] !== 0xff;
+    at += packet.length;
+    if (isGreeting || !reply.add(packet.payload)) continue;
+    results.push(...reply.results);
+    if (--left === 0 || results.at(-1)!.error !== null) return results;
+    reply = new Reply(COMMAND.query);
+  }
+}
+
+/** Its bytes are no text. */
+export function isBytes({ type, isBinary }: Column): boolean {
+  return isBinary && !(type in INTEGER_BYTES) && type !== TYPE.json && !NUMBERS.includes(type) && !TIMES.includes(type);
+}
+
+/** Runs a script as the `mysql` program would. `database`: one that no script of the setup creates. */
+export async function runScript(
+  host: Host,
+  to: Address,
+  script: string,
+  database?: string,
+): Promise<{ readonly error?: string }> {
+  const { error } = (await ask(host, to, loginRequest(database), queriesOf(script))).at(-1)!;
+  return error === null ? {} : { error: error.message };
+}
+
+export function queriesOf(script: string): string[] {
+  const sections = [";", ...script.replace(BREAKPOINT, "").split(DELIMITER)];
+  const queries = sections.flatMap((text, i) => {
+    if (i % 2 === 0) return [];
+    const delimiter = sections[i - 1]!.toLowerCase();
+    let at = 0;
+    const partOf = ({ length }: string): string => {
+      at += length + delimiter.length;
+      return text.slice(at - length - delimiter.length, at - delimiter.length);
+    };
+    return delimiter === ";" ? [text] : codeOf(text).split(delimiter).map(partOf);
+  });
+  return queries.filter((query) => /[^\s;]/.test(codeOf(query)));
+}
+
+/** The one in the server's flags or in a program's variables, unless a script creates it. */
+export function databaseFor(argv: readonly string[], env: Variables, scripts: readonly string[]): string | undefined {
+  const url = Object.values(env).find((value) => /^(?:mysql|mariadb)\w*:\/\//.test(value)) ?? "";
+  const name =
+    argv.findLast((flag) => flag.startsWith("--database="))?.slice("--database=".length) ??
+    /\/\/[^/]*\/([\w.-]+)/.exec(url)?.[1] ??
+    Object.entries(env).find(([each]) => /^(?:MYSQL|MARIADB|DB|DATABASE)_?(?:DATABASE|DB|NAME)$/.test(each))?.[1];
+  const created = scripts.flatMap((script) => [...script.matchAll(/\bCREATE\s+(?:DATABASE|SCHEMA)\s+`?([\w.-]+)/gi)]);
+  return created.some((each) => each[1] === name) ? undefined : name;
+}
+
+/** The query of an invariant. It counts the rows of the tables that the query names. */
+export async function selectOnMysql(host: Host, server: Address, sql: string, database?: string): Promise<Selected> {
+  const use = database === undefined ? [] : [`USE ${identifier(database)}`];
+  const limits = [`SET sql_select_limit = ${ROWS_MAX + 1}`, "SET TRANSACTION READ ONLY", "START TRANSACTION"];
+  const tables =
+    "SELECT table_schema, table_name FROM information_schema.tables WHERE table_schema = database() ORDER BY 2";
+  const results = await ask(host, server, loginRequest("", false), [...use, ...limits, tables, sql]);
+  const { error, columns, rows } = results.at(-1)!;
+  if (error !== null || columns.length === 0) return { error: error?.message ?? "it is no query." };
+  const words = new Set(sql.match(/`[^`]*`|[\p{L}\p{N}_$]+/gu)?.map((word) => word.replaceAll("`", "")));
+  const paths = results.at(-2)!.rows.map((row) => valuesIn(row).map(String));
+  const counts = paths
+    .filter(([, name]) => words.has(name!))
+    .map((path) => `(SELECT count(*) FROM ${path.map(identifier).join(".")})`);
+  const total = (await ask(host, server, loginRequest(), [`SELECT ${[0, ...counts].join(" + ")}`])).at(-1)!;
+  if (total.error !== null) return { error: total.error.message };
+  const named = rows.map((row) =>
+    valuesIn(row).map((value, i) => [columns[i]!.name, value && jsonOf(value, columns[i]!)]),
+  );
+  return { rows: named.map(Object.fromEntries), seen: Number(String(valuesIn(total.rows[0]!)[0])) };
+}
+
+function jsonOf(value: Buffer, column: Column): PlainJson {
+  if (column.isJson) return JSON.parse(value.toString());
+  if (column.type in INTEGER_BYTES || NUMBERS.includes(column.type)) return Number(value.toString());
+  return value.toString(isBytes(column) ? "hex" : "utf8");
+}
+
+function ask(host: Host, to: Address, login: Buffer, queries: readonly string[]): Promise<Result[]> {
+  return exchange(host, to, Buffer.concat([login, ...queries.map(queryRequest)]), (bytes) =>
+    resultsIn(bytes, 1 + queries.length),
+  );
+}

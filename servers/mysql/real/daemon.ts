@@ -1,0 +1,182 @@
+/** A private MySQL or MariaDB server on a Unix socket. It restarts from an image for each run. */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { poll, ServerError } from "../../kit/channel.ts";
+import { DataDirectory, isAlive, madeOnce } from "../../kit/image.ts";
+import { Keeper } from "../../kit/keeper.ts";
+import { Backend } from "./backend.ts";
+import type { InstalledMysql } from "./installed.ts";
+import { flagsFor } from "./settings.ts";
+
+/** What a statement waits for. */
+export type Wait = {
+  readonly on: "row" | "table";
+  /** Equal for two waits for the same lock. */
+  readonly place: string;
+  /** Whether its transaction may hold row locks itself. */
+  readonly hasLocks: boolean;
+};
+
+const SLOW_START_MS = 3_000;
+const START_MS_MAX = 60_000;
+/** MariaDB reads its locks again only if nothing has asked for them this long. */
+const LOCKS_CACHED_MS = 105;
+const WAITS = {
+  mariadb: `SELECT waiter.trx_mysql_thread_id, holder.trx_mysql_thread_id FROM information_schema.innodb_lock_waits
+    JOIN information_schema.innodb_trx waiter ON waiter.trx_id = requesting_trx_id
+    JOIN information_schema.innodb_trx holder ON holder.trx_id = blocking_trx_id`,
+  // The thread that a lock names is the one that made it explicit, which need not be its holder.
+  mysql: `SELECT waiter.processlist_id, holder.processlist_id FROM performance_schema.data_lock_waits
+    JOIN performance_schema.threads waiter ON waiter.thread_id = requesting_thread_id
+    JOIN performance_schema.data_locks held ON held.engine_transaction_id = blocking_engine_transaction_id
+      AND held.lock_type = 'TABLE'
+    JOIN performance_schema.threads holder ON holder.thread_id = held.thread_id`,
+};
+
+/** It changes with all that the empty image depends on. */
+export function imageName(installed: InstalledMysql): string {
+  const recipe = JSON.stringify([installed.server, flagsFor(installed)]);
+  return `mysql-${installed.version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
+}
+
+export class Daemon {
+  readonly installed: InstalledMysql;
+  /** The first database that a program has connected to in this run. */
+  mainDatabase: string | undefined;
+  readonly #keeper: Keeper = new Keeper("mysql", "KILL");
+  readonly #data: DataDirectory;
+  readonly #backends: Set<Backend> = new Set();
+  #own: Backend | null = null;
+  #isRunning = false;
+  #locksReadMs = Number.NEGATIVE_INFINITY;
+
+  constructor(installed: InstalledMysql) {
+    this.installed = installed;
+    this.#data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
+  }
+
+  /** The image without any user's data. It is made once for all processes that share `cache`. */
+  emptyImage(cache: string): string {
+    const home = path.join(cache, imageName(this.installed));
+    const image = path.join(home, "data");
+    const make = (scratch: string): void => {
+      this.#initialize();
+      this.#launch([]);
+      this.save(scratch);
+      fs.renameSync(scratch, image);
+    };
+    return madeOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
+  }
+
+  start(image: string, flags: readonly string[]): void {
+    // MariaDB may write it through a mapping, which does not show in the time of the file.
+    fs.rmSync(path.join(this.#data.path, "ib_logfile0"), { force: true });
+    this.#data.restore(image);
+    this.#launch(flags);
+    // This keeps InnoDB from purging deleted rows in the background, which would change what later statements lock.
+    this.#own!.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+    this.#own!.query("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+  }
+
+  stop(signal: "KILL" | "TERM" = "KILL"): void {
+    for (const backend of this.#backends) this.disconnect(backend);
+    if (this.#isRunning) this.#keeper.stop(signal);
+    [this.#isRunning, this.#own, this.mainDatabase] = [false, null, undefined];
+  }
+
+  /** Shuts the server down, and makes an image. */
+  save(image: string): void {
+    this.stop("TERM");
+    fs.cpSync(this.#data.path, image, { recursive: true });
+  }
+
+  connect(): Backend {
+    const backend = new Backend(path.join(this.#keeper.directory, "socket"));
+    this.#backends.add(backend);
+    return backend;
+  }
+
+  disconnect(backend: Backend): void {
+    if (this.#backends.delete(backend)) backend.close();
+  }
+
+  /** Undefined unless its statement waits for a lock now. */
+  waitOf({ id }: Backend): Wait | undefined {
+    const status = this.#own!.query("SHOW ENGINE INNODB STATUS")[0]![2]!;
+    const transaction = status.split("\n---TRANSACTION ").find((each) => each.includes(` thread id ${id}, OS thread`));
+    const [, rows, changes] = /^LOCK WAIT .* (\d+) row lock\(s\)(.*undo log)?/m.exec(transaction ?? "") ?? [];
+    if (rows !== undefined) {
+      const place = transaction!.match(/(?<=page no |heap no )\d+/g)?.join() ?? "";
+      return { on: "row", place, hasLocks: Number(rows) > 1 || changes !== undefined };
+    }
+    const state = this.#own!.query("SHOW PROCESSLIST").find(([each]) => Number(each) === id)?.[6] ?? "";
+    return /^Waiting for .* lock$/.test(state) ? { on: "table", place: state, hasLocks: false } : undefined;
+  }
+
+  /** For each connection that waits for a row lock now, those that it waits for, in the order of their ids. */
+  holders(): Map<number, number[]> {
+    const isMariadb = this.installed.installer !== null;
+    if (isMariadb) poll(() => (performance.now() - this.#locksReadMs > LOCKS_CACHED_MS ? true : undefined));
+    const holders = new Map<number, number[]>();
+    const pairs = this.#own!.query(WAITS[isMariadb ? "mariadb" : "mysql"]).map((row) => row.map(Number));
+    this.#locksReadMs = performance.now();
+    for (const [waiter, holder] of pairs.sort((x, y) => x[1]! - y[1]!))
+      holders.set(waiter!, [...new Set([...(holders.get(waiter!) ?? []), holder!])]);
+    return holders;
+  }
+
+  /** Makes its statement fail. The transaction goes on, and keeps its locks. */
+  interrupt({ id }: Backend): void {
+    this.#own!.query(`KILL QUERY ${id}`);
+  }
+
+  #initialize(): void {
+    const { server, installer, folder } = this.installed;
+    this.#data.remove();
+    const program =
+      installer === null
+        ? [server, "--no-defaults", "--initialize-insecure"]
+        : [installer, "--no-defaults", "--auth-root-authentication-method=normal", "--skip-test-db"];
+    if (this.#keeper.run([...program, ...this.#places(), ...flagsFor(this.installed)])) return;
+    const user = this.#keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
+    throw new ServerError(
+      `${path.basename(program[0]!)} failed: ${this.#keeper.logTail}`,
+      `Check the installation in ${folder}.${user}`,
+    );
+  }
+
+  #places(): string[] {
+    return [`--datadir=${this.#data.path}`, `--tmpdir=${this.#keeper.directory}`];
+  }
+
+  #launch(given: readonly string[]): void {
+    const keeper = this.#keeper;
+    const listening = [
+      "--skip-networking",
+      `--socket=${keeper.directory}/socket`,
+      `--pid-file=${keeper.directory}/pid`,
+    ];
+    // MySQL does not start if the process in this file exists.
+    fs.rmSync(`${keeper.directory}/socket.lock`, { force: true });
+    const flags = [...this.#places(), ...listening, ...flagsFor(this.installed, given)];
+    const pid = keeper.start([this.installed.server, "--no-defaults", ...flags]);
+    this.#isRunning = true;
+    const errors: string[] = [];
+    const isReady = poll((elapsedMs) => {
+      const lines = keeper.newLines();
+      errors.push(...lines.flatMap((line) => /\[ERROR\](?: \[\S+\])* (.*)/.exec(line)?.[1] ?? []));
+      if (lines.some((line) => line.includes("ready for connections"))) return true;
+      // A server that has exited counts as alive until the keeper has waited for any program.
+      if (errors.length > 0 || elapsedMs > SLOW_START_MS) keeper.run(["sleep", "0.05"]);
+      return elapsedMs > START_MS_MAX || !isAlive(pid) ? false : undefined;
+    });
+    if (!isReady)
+      throw new ServerError(
+        `MySQL did not start: ${errors[0]?.replaceAll(keeper.directory, "…") ?? keeper.logTail}`,
+        "Check the flags of the server, and its installation.",
+      );
+    this.#own = this.connect();
+    this.#own.logIn();
+  }
+}

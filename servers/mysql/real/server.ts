@@ -1,0 +1,247 @@
+/**
+ * One boot of a simulated host whose MySQL is real. It runs in lock-step: one statement at a time, while virtual time
+ * stands still.
+ */
+import type { Connection, ConnectionHandlers, Host, Timer } from "../../../sim/host.ts";
+import { COMMAND, command, Fields, framed, identifier, loginIn, type Packet, Packets, STATUS } from "../wire.ts";
+import { LOCK_WAIT } from "../../../runtime/undecided.ts";
+import type { LockStep } from "../../kit/real-server.ts";
+import type { Backend } from "./backend.ts";
+import type { Daemon } from "./daemon.ts";
+import { ERRORS, greetingOf, PASSED_FLAGS, PASSED_MARIADB_FLAGS } from "./replies.ts";
+import { Session } from "./session.ts";
+import type { Settings } from "./settings.ts";
+import type { Statement } from "./statement.ts";
+
+/** The user of invariants, stores and `.sql` files. It gets the application's database, and any connection that it asks for. */
+export const OWN_USER = "(seedbed)";
+/** A statement of Seedbed's own: it lists the locks of GET_LOCK that are held. */
+export const NAMED_LOCKS = "SHOW SEEDBED LOCKS";
+export const SYSTEM_DATABASES: readonly string[] = ["mysql", "sys", "information_schema", "performance_schema"];
+
+const PORT = 3306;
+const UNKNOWN_DATABASE = 1049;
+/** How long a statement takes to notice that a lock is free. Less than a round trip to a client. */
+const WAKE_US = { min: 5, max: 100 };
+/** Most waits end within this, and need no search for a deadlock, which can take 0.1 s of real time. */
+const DEADLOCK_US = 10_000;
+
+export class Server {
+  readonly host: Host;
+  readonly lockStep: LockStep;
+  readonly daemon: Daemon;
+  readonly settings: Settings;
+  readonly sessions: Set<Session> = new Set();
+  /** Those that GET_LOCK was given, in hexadecimal. */
+  readonly lockNames: Set<string> = new Set();
+  /** The connections that have not logged in. */
+  readonly #greeted: Set<Backend> = new Set();
+  /** The parked sessions that will soon attempt their work again. */
+  readonly #waking: Set<Session> = new Set();
+  /** Those that have begun to wait for a lock since the last search, while they hold others. The latest comes last. */
+  readonly #suspects: Set<Session> = new Set();
+
+  constructor(host: Host, lockStep: LockStep, daemon: Daemon, settings: Settings) {
+    this.host = host;
+    this.lockStep = lockStep;
+    this.daemon = daemon;
+    this.settings = settings;
+  }
+
+  listen(): void {
+    this.daemon.mainDatabase ??= this.settings.database;
+    this.host.net.listen(PORT, (connection) => this.#accept(connection));
+    this.host.onStop(() => {
+      this.lockStep.act(() => {
+        for (const session of this.sessions) session.end();
+      });
+      return false;
+    });
+  }
+
+  /** The host has crashed. Open transactions are rolled back. */
+  release(): void {
+    for (const session of this.sessions) session.release();
+    for (const backend of this.#greeted) this.daemon.disconnect(backend);
+  }
+
+  /** Unless the session has ended by then. Its next commands follow. */
+  after(delayUs: number, session: Session, act: () => void): Timer {
+    const work = (): void => {
+      if (this.sessions.has(session)) act();
+      session.advance();
+    };
+    return this.host.timers.after(delayUs, () => this.lockStep.act(work), { sync: true });
+  }
+
+  /** A session may have released locks. The seed decides in which order the parked ones try again. */
+  wakeOthers(session: Session): void {
+    for (const each of this.sessions) {
+      if (each === session || !each.isParked || this.#waking.has(each)) continue;
+      this.#waking.add(each);
+      this.after(this.host.random.between(WAKE_US.min, WAKE_US.max), each, () => {
+        this.#waking.delete(each);
+        if (each.isParked) each.attempt();
+      });
+    }
+  }
+
+  suspectDeadlock(session: Session): void {
+    const { work } = session;
+    this.#suspects.delete(session);
+    this.#suspects.add(session);
+    const check = (): void => {
+      if (session.work !== work || !this.#suspects.has(session)) return;
+      if ([...this.#waking].some((each) => this.sessions.has(each))) this.after(WAKE_US.max, session, check);
+      else this.#breakDeadlocks();
+    };
+    this.after(DEADLOCK_US, session, check);
+  }
+
+  /** For explanations, which find the statements by the clients' ends of their connections. Only a trace needs `holders`. */
+  logWait(session: Session, lock: string, holders: () => readonly number[]): void {
+    const endOf = ({ connection: { remote } }: Session): string => `${remote.host}:${remote.port}`;
+    this.host.mark(LOCK_WAIT);
+    this.host.log(LOCK_WAIT, () => {
+      const ids = holders();
+      const found = [...this.sessions].filter(({ backend }) => ids.includes(backend.id));
+      return { client: endOf(session), lock, holders: found.map(endOf) };
+    });
+  }
+
+  /** What the real server gets in the place of a statement that is about sessions; undefined for any other. */
+  intercept({ code, text }: Statement): string | undefined {
+    if (text === NAMED_LOCKS) {
+      const names = [...this.lockNames].map((hex) => ` UNION SELECT _utf8mb4 x'${hex}'`);
+      return `SELECT name FROM (SELECT NULL AS name${names.join("")}) names WHERE IF(name IS NULL, 0, IS_USED_LOCK(name))`;
+    }
+    const [, scope, id] = /^\s*kill\s+(query|connection)?\s*(\d+)/.exec(code) ?? [];
+    if (id === undefined) return undefined;
+    const target = [...this.sessions].find(({ backend }) => backend.id === Number(id));
+    if (target === undefined)
+      return `SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1094, MESSAGE_TEXT = 'Unknown thread id: ${id}'`;
+    this.after(0, target, () => {
+      if (scope !== "query") target.end();
+      else if (target.work !== null) target.fail("interrupted");
+    });
+    return "DO 0";
+  }
+
+  /** As in a login, any password is accepted. */
+  changeUser(session: Session, payload: Buffer): void {
+    const { backend } = session;
+    const fields = new Fields(payload, 1);
+    fields.text();
+    fields.string();
+    const database = fields.text();
+    const collation = fields.at < payload.length ? fields.integer(2) : 0;
+    let reply = backend.ask(command(COMMAND.resetConnection)).payloads[0]!;
+    const names = "SELECT character_set_name, collation_name FROM information_schema.collations WHERE id =";
+    for (const [set, name] of backend.query(`${names} ${collation}`)) backend.query(`SET NAMES ${set} COLLATE ${name}`);
+    if (database !== "") reply = this.#use(backend, database);
+    session.status = STATUS.autocommit;
+    session.send([reply], 1, "");
+    this.wakeOthers(session);
+  }
+
+  /** Lets the parked statements wait in the real server together, and asks it whom they wait for. */
+  #breakDeadlocks(): void {
+    const suspects = [...this.#suspects].reverse();
+    this.#suspects.clear();
+    const parked = [...this.sessions].filter(
+      (each) => each.mayBeInTransaction && each.isParked && each.work!.wait?.hasLocks,
+    );
+    if (parked.length < 2) return;
+    for (const { work } of parked) work!.attempt(true);
+    const holders = this.daemon.holders();
+    // No statement waits for one that was attempted after it, so none is woken.
+    for (const { work } of parked.toReversed()) if (work!.wait !== null) work!.interrupt();
+    for (const each of parked) if (each.work!.wait === null) each.finish(each.work!);
+    for (const each of [...suspects, ...parked]) {
+      if (!each.isParked || !isOnCycle(each.backend.id, holders)) continue;
+      holders.delete(each.backend.id);
+      each.fail("deadlock");
+    }
+    for (const each of parked) each.advance();
+  }
+
+  #accept(connection: Connection): ConnectionHandlers {
+    const packets = new Packets();
+    let backend: Backend | undefined;
+    let session: Session | undefined;
+    const refuse = (error: Buffer | null, sequence: number): void => {
+      if (error !== null) connection.write(framed([error], sequence));
+      connection.end();
+      if (backend !== undefined && this.#greeted.delete(backend)) this.daemon.disconnect(backend);
+    };
+    this.lockStep.act(() => {
+      if (this.sessions.size + this.#greeted.size > this.settings.connectionsMax) return refuse(ERRORS.connections, 0);
+      backend = this.daemon.connect();
+      this.#greeted.add(backend);
+      const greeting = framed([greetingOf(backend.greeting)], 0);
+      this.lockStep.noteReply(greeting, () => "");
+      connection.write(greeting);
+    });
+    const onData = (bytes: Uint8Array): void =>
+      this.lockStep.act(() => {
+        packets.add(bytes);
+        for (let next = packets.next(); next !== undefined; next = packets.next()) {
+          if (session !== undefined) session.onPacket(next);
+          else if (backend !== undefined && this.#greeted.has(backend)) {
+            const opened = this.#open(connection, backend, next);
+            if (opened instanceof Session) session = opened;
+            else refuse(opened, next.sequence + 1);
+          }
+        }
+        session?.advance();
+      });
+    const onGone = (): void =>
+      this.lockStep.act(() => (session === undefined ? refuse(null, 0) : session.onClientGone()));
+    return { onData, onEnd: onGone, onClose: onGone, sync: true };
+  }
+
+  /** Returns an error packet if the login fails. */
+  #open(connection: Connection, backend: Backend, { payload, sequence }: Packet): Session | Buffer {
+    let login: ReturnType<typeof loginIn>;
+    try {
+      login = loginIn(payload);
+    } catch {
+      return ERRORS.handshake;
+    }
+    const isOwn = login.user === OWN_USER;
+    if (!isOwn && this.sessions.size >= this.settings.connectionsMax) return ERRORS.connections;
+    const { flags, mariadbFlags, collation } = login;
+    let reply = backend.logIn({
+      flags: flags & PASSED_FLAGS,
+      mariadbFlags: mariadbFlags & PASSED_MARIADB_FLAGS,
+      collation,
+    });
+    const isOfUser = (name: string): boolean => name !== "" && !SYSTEM_DATABASES.includes(name);
+    const existing = isOwn ? (backend.query("SHOW DATABASES").flat() as string[]).filter(isOfUser) : [];
+    const database =
+      login.database || (existing.find((name) => name === this.daemon.mainDatabase) ?? existing[0] ?? "");
+    if (database !== "") reply = this.#use(backend, database);
+    if (reply[0] !== 0) return reply;
+    if (!isOwn && isOfUser(database)) this.daemon.mainDatabase ??= database;
+    const session = new Session(this, connection, backend);
+    this.#greeted.delete(backend);
+    this.sessions.add(session);
+    session.send([reply], sequence + 1, "");
+    return session;
+  }
+
+  /** Creates the database if there is none. Returns the server's reply. */
+  #use(backend: Backend, database: string): Buffer {
+    const use = command(COMMAND.initDatabase, database);
+    const { error, payloads } = backend.ask(use);
+    if (error?.code !== UNKNOWN_DATABASE) return payloads[0]!;
+    backend.query(`CREATE DATABASE ${identifier(database)}`);
+    return backend.ask(use).payloads[0]!;
+  }
+}
+
+function isOnCycle(id: number, holders: ReadonlyMap<number, readonly number[]>): boolean {
+  const reached = new Set(holders.get(id));
+  for (const each of reached) for (const next of holders.get(each) ?? []) reached.add(next);
+  return reached.has(id);
+}

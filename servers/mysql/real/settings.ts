@@ -1,0 +1,103 @@
+/** The flags of a private MySQL server: those that make it small and repeatable, and those that a scenario may give. */
+import { quoted, UsageError } from "../../../runtime/errors.ts";
+import type { InstalledMysql } from "./installed.ts";
+
+export type Settings = {
+  /** For the real server. */
+  readonly flags: readonly string[];
+  /** That of `.sql` files and invariants. */
+  readonly database: string | undefined;
+  readonly connectionsMax: number;
+  readonly idleSeconds: number;
+};
+
+/** The real server's `wait_timeout`. */
+export const IDLE_SECONDS = 28_800;
+const CONNECTIONS_MAX = 500;
+
+const COMMON = [
+  "--skip-name-resolve",
+  "--innodb-buffer-pool-size=64M",
+  "--innodb-log-buffer-size=2M",
+  "--innodb-autoextend-increment=1",
+  "--innodb-doublewrite=0",
+  "--innodb-flush-log-at-trx-commit=0",
+  "--innodb-flush-method=nosync",
+  "--loose-innodb-use-native-aio=0",
+  "--innodb-buffer-pool-load-at-startup=0",
+  "--innodb-buffer-pool-dump-at-shutdown=0",
+  "--key-buffer-size=1M",
+  // An image has nothing left to purge.
+  "--innodb-fast-shutdown=0",
+  // A background thread would change plans at a moment of its own.
+  "--innodb-stats-auto-recalc=0",
+  "--innodb-deadlock-detect=0",
+  "--event-scheduler=0",
+  "--sysdate-is-now",
+  // A reused thread goes on counting the ids of prepared statements.
+  "--thread-cache-size=0",
+  "--local-infile=0",
+  "--connect-timeout=86400",
+  `--max-connections=${CONNECTIONS_MAX + 10}`,
+];
+const MARIADB = [
+  "--innodb-log-file-size=8M",
+  "--innodb-data-file-path=ibdata1:6M:autoextend",
+  "--innodb-temp-data-file-path=ibtmp1:6M:autoextend",
+  "--innodb-undo-tablespaces=0",
+  "--aria-pagecache-buffer-size=8M",
+  "--debug-no-sync",
+  "--skip-ssl",
+  // As in MySQL.
+  "--loose-innodb-snapshot-isolation=0",
+];
+const MYSQL = [
+  "--loose-innodb-redo-log-capacity=16M",
+  "--loose-innodb-log-writer-threads=0",
+  "--innodb-rollback-segments=1",
+  "--skip-log-bin",
+  "--loose-mysqlx=0",
+  "--loose-auto-generate-certs=0",
+  "--tls-version=",
+  "--information-schema-stats-expiry=0",
+  "--performance-schema-digests-size=0",
+  "--performance-schema-error-size=0",
+  "--performance-schema-events-statements-history-long-size=0",
+];
+const PASSED = [
+  ...["sql-mode", "transaction-isolation", "character-set-server", "collation-server", "default-time-zone"],
+  ...["innodb-lock-wait-timeout", "lock-wait-timeout", "innodb-snapshot-isolation", "max-allowed-packet"],
+];
+const SIMULATED = ["database", "max-connections", "wait-timeout"];
+
+/** A flag that is given replaces the default. */
+export function flagsFor({ installer }: InstalledMysql, given: readonly string[] = []): string[] {
+  const collation = `--collation-server=utf8mb4_${installer === null ? "0900_ai" : "general"}_ci`;
+  const hasOwn = given.some((flag) => flag.startsWith("--character-set-server="));
+  const text = hasOwn ? [] : ["--character-set-server=utf8mb4", collation];
+  return [...COMMON, ...(installer === null ? MYSQL : MARIADB), ...text, ...given];
+}
+
+/** Throws UsageError for an invalid flag. */
+export function settingsOf(argv: readonly string[]): Settings {
+  const given = new Map<string, string>();
+  for (const flag of argv) {
+    const [, written = "", value] = /^--([\w-]+)=(.*)$/.exec(flag) ?? [];
+    const name = written.replaceAll("_", "-");
+    const known = [...SIMULATED, ...PASSED];
+    if (!known.includes(name))
+      throw new UsageError(`The server "mysql" takes --name=value for ${known.join(", ")}; found ${quoted(flag)}.`);
+    given.set(name, value!);
+  }
+  const number = (name: string, fallback: number, max: number): number => {
+    const value = given.get(name) ?? String(fallback);
+    if (/^[1-9]\d*$/.test(value) && Number(value) <= max) return Number(value);
+    throw new UsageError(`--${name} of the server "mysql" must be from 1 to ${max}, found ${quoted(value)}.`);
+  };
+  return {
+    flags: [...given].filter(([name]) => PASSED.includes(name)).map(([name, value]) => `--${name}=${value}`),
+    database: given.get("database") || undefined,
+    connectionsMax: number("max-connections", 151, CONNECTIONS_MAX),
+    idleSeconds: number("wait-timeout", IDLE_SECONDS, 31_536_000),
+  };
+}

@@ -1,0 +1,174 @@
+/** The tables in all databases of a MySQL server. */
+import type { Collection } from "../../checkers/states/state.ts";
+import { NAMED_LOCKS, SYSTEM_DATABASES } from "./real/server.ts";
+import { type Result, valuesIn } from "./reply.ts";
+import { identifier } from "./wire.ts";
+import type { Node } from "../../services/layout.ts";
+import { isBytes, loginRequest, queryRequest, resultsIn } from "./query.ts";
+import { Line } from "../kit/line.ts";
+import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
+
+type Field = { readonly name: string; readonly isFloat: boolean; readonly isGenerated: boolean };
+/** `sql` creates it, with the settings that it had. */
+type Trigger = { readonly path: string; readonly sql: string };
+type Table = {
+  readonly about: Omit<Collection, "rows">;
+  /** Quoted, with its database. */
+  readonly path: string;
+  readonly fields: readonly Field[];
+  readonly triggers: readonly Trigger[];
+};
+type Contents = { readonly bytes: Buffer; readonly result: Result; readonly collection: Collection };
+type Tables = Snapshot & { readonly contents: readonly Contents[] };
+
+const LOCK_TIMEOUT = 1205;
+/** Without foreign keys, and with times in UTC. A table that a program has locked is not waited for long. */
+const SETTINGS = `SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0,
+  lock_wait_timeout = 1, wait_timeout = 31536000; SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`;
+const OWN = `NOT IN (${SYSTEM_DATABASES.map(literal)})`;
+const CATALOG = [
+  "SELECT database()",
+  `SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${OWN}
+    ORDER BY 1, 2`,
+  `SELECT table_schema, table_name, column_name, data_type, extra FROM information_schema.columns WHERE table_schema ${OWN}
+    ORDER BY 1, 2, ordinal_position`,
+  `SELECT table_schema, table_name, column_name, constraint_name, referenced_table_schema, referenced_table_name,
+    referenced_column_name FROM information_schema.key_column_usage WHERE table_schema ${OWN} ORDER BY 1, 2, 4, ordinal_position`,
+  `SELECT event_object_schema, event_object_table, trigger_name, action_timing, event_manipulation, action_statement, sql_mode
+    FROM information_schema.triggers WHERE trigger_schema ${OWN} ORDER BY 1, 2, action_order, 3`,
+];
+
+export class MysqlStore implements Store<Tables> {
+  readonly #line: Line;
+  readonly #context: StoreContext;
+  #tables: Table[] | null = null;
+  #last: readonly Contents[] = [];
+
+  constructor(context: StoreContext, { name, port }: Node) {
+    const login = Buffer.concat([loginRequest(), queryRequest(SETTINGS)]);
+    this.#line = new Line(context.host, { host: name, port: port! }, () =>
+      this.#line.ask(login, (bytes) => resultsIn(bytes, 2)),
+    );
+    this.#context = context;
+  }
+
+  async read(): Promise<Tables | null> {
+    this.#tables ??= await this.#findTables();
+    const tables = this.#tables;
+    // A FLOAT is shown with fewer digits than it has.
+    const shown = ({ name, isFloat }: Field): string => `${identifier(name)}${isFloat ? " + 0e0" : ""}`;
+    const results = await this.#ask(tables.map(({ path, fields }) => `SELECT ${fields.map(shown)} FROM ${path}`));
+    if (results.at(-1)?.error?.code === LOCK_TIMEOUT) return null;
+    this.#last = this.#checked(results).map((result, i) => {
+      const bytes = Buffer.concat(result.rows);
+      if (this.#last[i]?.bytes.equals(bytes)) return this.#last[i];
+      const { about, fields } = tables[i]!;
+      const textOf = (value: Buffer | null, j: number): string | null =>
+        value?.toString(isBytes(result.columns[j]!) ? "hex" : "utf8") ?? null;
+      const rows = result.rows.map((row) =>
+        Object.fromEntries(valuesIn(row).map((value, j) => [fields[j]!.name, valueIn(textOf(value, j))])),
+      );
+      return { bytes, result, collection: { ...about, rows } };
+    });
+    return { contents: this.#last, state: this.#last.map(({ collection }) => collection) };
+  }
+
+  async restore(wanted: Tables, now: Tables): Promise<void> {
+    const tables = this.#tables!; // they were read
+    const stale = [...tables.keys()].filter((i) => !wanted.contents[i]!.bytes.equals(now.contents[i]!.bytes));
+    if (stale.length === 0) return;
+    // MySQL cannot turn triggers off.
+    const triggers = stale.flatMap((i) => tables[i]!.triggers);
+    this.#last = wanted.contents;
+    await this.#query([
+      ...triggers.map(({ path }) => `DROP TRIGGER ${path}`),
+      "BEGIN",
+      ...stale.flatMap((i) => [`DELETE FROM ${tables[i]!.path}`, ...insertOf(tables[i]!, wanted.contents[i]!.result)]),
+      "COMMIT",
+    ]);
+    for (const { sql } of triggers) await this.#query([sql, SETTINGS]);
+  }
+
+  async locks(): Promise<readonly string[]> {
+    const [result] = await this.#query([NAMED_LOCKS]);
+    return textsOf(result!).map(([name]) => `the named lock ${name}`);
+  }
+
+  async #findTables(): Promise<Table[]> {
+    const [main, listed, columns, keys, triggers] = (await this.#query(CATALOG)).map(textsOf);
+    const nameOf = (schema: string, word: string): string => (schema === main![0]![0] ? word : `${schema}.${word}`);
+    const tables = listed!.map(([schema = "", word = ""]): Table => {
+      const own = (rows: string[][] = []): string[][] =>
+        rows.filter((row) => row[0] === schema && row[1] === word).map((row) => row.slice(2));
+      const path = `${identifier(schema)}.${identifier(word)}`;
+      const key = own(keys).flatMap(([field, constraint]) => (constraint === "PRIMARY" ? [field!] : []));
+      const references = own(keys).flatMap(([field, , to, table, target]) =>
+        table ? [[field, [nameOf(to!, table), target]]] : [],
+      );
+      return {
+        about: {
+          name: nameOf(schema, word),
+          word,
+          key: key.length > 0 ? key : ["id"],
+          references: Object.fromEntries(references),
+        },
+        path,
+        fields: own(columns).map(([name, type, extra]) => ({
+          name: name!,
+          isFloat: type === "float",
+          isGenerated: /\bGENERATED/.test(extra!),
+        })),
+        triggers: own(triggers).map(([name, timing, event, body, mode]) => {
+          const trigger = `${identifier(schema)}.${identifier(name!)}`;
+          const create = `CREATE TRIGGER ${trigger} ${timing} ${event} ON ${path} FOR EACH ROW ${body}\n`;
+          return { path: trigger, sql: `SET sql_mode = ${literal(mode!)}; ${create}` };
+        }),
+      };
+    });
+    const counts = await this.#query(tables.map(({ path }) => `SELECT count(*) FROM ${path}`));
+    return tables.filter(({ about }, i) => {
+      const isSmall = Number(textsOf(counts[i]!)[0]![0]) <= ROWS_MAX;
+      if (!isSmall)
+        this.#context.onGap(
+          `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
+        );
+      return isSmall;
+    });
+  }
+
+  async #query(statements: readonly string[]): Promise<Result[]> {
+    return this.#checked(await this.#ask(statements));
+  }
+
+  async #ask(statements: readonly string[]): Promise<Result[]> {
+    return statements.length === 0
+      ? []
+      : this.#line.ask(queryRequest(statements.join(";\n")), (bytes) => resultsIn(bytes));
+  }
+
+  #checked(results: Result[]): Result[] {
+    const error = results.at(-1)?.error;
+    if (!error) return results;
+    this.#line.close();
+    throw new StoreError(`MySQL rejected Seedbed's own query: ${error.message}`);
+  }
+}
+
+function insertOf({ path, fields }: Table, { columns, rows }: Result): string[] {
+  const given = <T>(values: readonly T[]): T[] => values.filter((_, i) => !fields[i]!.isGenerated);
+  const written = (value: Buffer | null, i: number): string =>
+    value === null ? "NULL" : isBytes(columns[i]!) ? `x'${value.toString("hex")}'` : literal(value.toString());
+  const tuples = rows.map((row) => `(${given(valuesIn(row).map(written))})`);
+  return rows.length === 0
+    ? []
+    : [`INSERT INTO ${path} (${given(fields).map(({ name }) => identifier(name))}) VALUES ${tuples}`];
+}
+
+function literal(text: string): string {
+  return `'${text.replace(/['\\]/g, "\\$&")}'`;
+}
+
+/** NULL is empty. */
+function textsOf({ rows }: Result): string[][] {
+  return rows.map((row) => valuesIn(row).map((value) => value?.toString() ?? ""));
+}

@@ -1,0 +1,60 @@
+/** The Postgres server as a guest. PGlite's first database comes from an image, which is made once, outside of any run. */
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { runAs } from "../../runtime/guards.ts";
+import { type InstalledPackage, requirePackages } from "../../runtime/packages.ts";
+import { ownProgram } from "../../runtime/spawn.ts";
+import type { Program } from "../../sim/host.ts";
+import type { GuestOptions } from "../../runtime/guests/boot.ts";
+import { postgresServer } from "../../runtime/guests/emulators.ts";
+import { guest } from "../../runtime/guests/guest.ts";
+import { sourceOf } from "../../runtime/guests/modules/source.ts";
+import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
+import { programOf } from "../../runtime/guests/project/program.ts";
+import { installedEngine } from "./real/program.ts";
+import { sqlEngineGuest } from "./sql-engine.ts";
+
+/**
+ * "installed" is the Postgres of this machine. "seedbed" is Seedbed's own SQL engine, which has less of its SQL. With
+ * both, transactions overlap; with "pglite" they do not.
+ */
+export type PostgresEngine = "pglite" | "seedbed" | "installed";
+
+export type PostgresGuestOptions = GuestOptions & {
+  /** Default: "pglite". */
+  readonly engine?: PostgresEngine;
+};
+
+/**
+ * A Postgres server. Pass its flags in `argv` (docs/servers/guests-redis.md). Throws UsageError if its engine is not
+ * installed.
+ */
+export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
+  if (engine === "seedbed") return sqlEngineGuest(options);
+  if (engine === "installed") return installedEngine(options);
+  if (engine !== "pglite")
+    throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
+  return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
+}
+
+/** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */
+function prepareImage(): string {
+  const entry = fileURLToPath(postgresServer);
+  const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
+  const { project, files } = programOf(entry);
+  const hash = files.reduce((sum, file) => sum ^ sourceOf(file).hash, 0n).toString(16);
+  const parts = pglite.folder.split(path.sep);
+  const modules = parts.slice(0, parts.lastIndexOf("node_modules") + 1).join(path.sep) || pglite.folder;
+  const image = path.join(modules, ".cache", "seedbed", `initdb-${pglite.version}-${hash.slice(0, 16)}`);
+  if (!fs.existsSync(image)) {
+    const args = [...ownProgram("server", postgresServer.href), "--write-image", image];
+    const env = { ...process.env, SEEDBED_PGLITE: pathToFileURL(pglite.entry).href };
+    const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8", env });
+    if (!fs.existsSync(image))
+      throw new UsageError(`PGlite could not create a database in ${image}: ${stderr.slice(-500)}`);
+  }
+  return project.admit(fs.realpathSync(image));
+}

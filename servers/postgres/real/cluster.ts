@@ -1,0 +1,219 @@
+/**
+ * A private Postgres server on a Unix socket. It restarts from an image for each run, so that even object and
+ * transaction ids repeat.
+ */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Installed } from "../../../runtime/installed.ts";
+import { poll, ServerError } from "../../kit/channel.ts";
+import { DataDirectory, isAlive, madeOnce } from "../../kit/image.ts";
+import { Keeper } from "../../kit/keeper.ts";
+import { Backend } from "./backend.ts";
+import { catalogSql, OWN_DATABASE, padded, TURN_FILE, type Turn, turnText, WAKE_FILE } from "./catalog.ts";
+import { configuration } from "./settings.ts";
+
+/** Why a backend does not go on. */
+export type Block =
+  | { readonly on: "lock"; readonly lock: string; readonly holders: readonly number[] }
+  | { readonly on: "sleep"; readonly us: number };
+
+export type Signal = { readonly signal: "cancel" | "terminate"; readonly pid: number };
+
+const INITDB = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"];
+/** Text sorts by bytes on every machine. The first of these that exists is used as LC_CTYPE. */
+const CHARACTER_TYPES = ["C.UTF-8", "en_US.UTF-8", "C"];
+/** Every database is a copy of template1 with the replaced functions. */
+const COPIES = [
+  "ALTER DATABASE template0 IS_TEMPLATE false",
+  ...["template0", "postgres"].map((name) => `DROP DATABASE ${name}`),
+  "CREATE DATABASE template0 IS_TEMPLATE true ALLOW_CONNECTIONS false",
+  ...["postgres", OWN_DATABASE].map((name) => `CREATE DATABASE ${name}`),
+];
+const START_MS_MAX = 60_000;
+/** No backend can have announced a wait earlier. */
+const ANNOUNCED_MS = 1;
+/** A backend that is silent for this long is asked about. */
+const SILENT_MS = 2_000;
+const SLEEP_US_MAX = 1e14;
+/** The waits for another session that Postgres does not log. */
+const UNANNOUNCED: { readonly [event: string]: string } = {
+  SafeSnapshot: "a deferrable transaction waits for others",
+  BufferPin: "VACUUM waits for an open cursor",
+  ProcSignalBarrier: "a database is dropped or moved while a session waits for a lock",
+  Lock: "a session waits for a lock after it has changed how Postgres logs that",
+};
+
+/** It changes with all that the empty image depends on. */
+export function imageName({ folder, version, major }: Installed): string {
+  const recipe = JSON.stringify([folder, INITDB, COPIES, catalogSql(major), configuration([], major)]);
+  return `postgres-${version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
+}
+
+export class Cluster {
+  readonly installed: Installed;
+  readonly data: DataDirectory;
+  readonly #keeper: Keeper = new Keeper("postgres", "QUIT");
+  readonly #backends: Set<Backend> = new Set();
+  #own: Backend | null = null;
+  #turnFile: number | null = null;
+  #isRunning = false;
+  #signals: Signal[] = [];
+
+  constructor(installed: Installed) {
+    this.installed = installed;
+    this.data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
+  }
+
+  /** The image without any user's data. `initdb` runs once for all processes that share `cache`. */
+  emptyImage(cache: string): string {
+    const home = path.join(cache, imageName(this.installed));
+    const image = path.join(home, "data");
+    return madeOnce(
+      home,
+      () => (fs.existsSync(image) ? image : null),
+      (scratch) => {
+        this.#initialize();
+        this.save(scratch);
+        fs.renameSync(scratch, image);
+      },
+    )!;
+  }
+
+  start(image: string, settings: readonly (readonly [string, string])[]): void {
+    this.data.restore(image);
+    this.#launch(settings, OWN_DATABASE);
+  }
+
+  /** Without a checkpoint, so that few files have changed. */
+  stop(signal: "QUIT" | "INT" = "QUIT"): void {
+    if (this.#isRunning) this.#keeper.stop(signal);
+    for (const backend of this.#backends) backend.abandon();
+    if (this.#turnFile !== null) fs.closeSync(this.#turnFile);
+    this.#backends.clear();
+    [this.#isRunning, this.#own, this.#turnFile, this.#signals] = [false, null, null, []];
+  }
+
+  /** Shuts the server down, and makes an image. */
+  save(image: string): void {
+    this.stop("INT");
+    fs.cpSync(this.data.path, image, { recursive: true });
+  }
+
+  connect(parameters: { readonly [name: string]: string }, version?: number): Backend {
+    const backend = new Backend(path.join(this.#keeper.directory, ".s.PGSQL.5432"), parameters, version);
+    this.#backends.add(backend);
+    return backend;
+  }
+
+  disconnect(backend: Backend): void {
+    if (this.#backends.delete(backend)) backend.close();
+  }
+
+  /** On Seedbed's own connection. */
+  query(sql: string): string[] {
+    return this.#own!.query(sql);
+  }
+
+  /** Call it before a backend runs. */
+  setTurn(turn: Turn): void {
+    fs.writeSync(this.#turnFile!, turnText(turn), 0);
+  }
+
+  /** For each process, those that it waits for. */
+  holdersOf(pids: readonly number[]): number[][] {
+    const lists = this.query(`SELECT pg_blocking_pids(pid) FROM unnest(ARRAY[${pids}]) pid`);
+    return lists.map((list) => [...new Set(list.match(/\d+/g))].map(Number));
+  }
+
+  /** Returns the `blocked` of `Backend.receive`. A backend that waits for a lock is stopped: only `resume` lets it go on. */
+  watch({ pid }: Backend): (elapsedMs: number) => Block | undefined {
+    let silentMs = SILENT_MS;
+    return (elapsedMs) => {
+      if (elapsedMs < ANNOUNCED_MS) return undefined;
+      for (const line of this.#newLines()) {
+        const [, own, seconds, lock] =
+          /^(\d+) LOG: {2}(?:seedbed sleep (\S+)|process \d+ still waiting for (.*) after)/.exec(line) ?? [];
+        if (Number(own) !== pid) continue;
+        if (seconds !== undefined)
+          return { on: "sleep", us: Math.min(SLEEP_US_MAX, Math.ceil(Number(seconds) * 1e6) || 0) };
+        const [holders] = this.holdersOf([pid]) as [number[]];
+        // A backend that was woken by a signal logs its wait twice, so the line may be of an earlier one.
+        if (holders.length === 0) continue;
+        this.#keeper.freeze(pid);
+        return { on: "lock", lock: lock!, holders };
+      }
+      if (elapsedMs < silentMs) return undefined;
+      const wait = this.#unannouncedWaitOf(pid, silentMs > 4 * SILENT_MS);
+      silentMs += SILENT_MS;
+      if (wait !== undefined)
+        throw new ServerError(`Seedbed cannot simulate that ${wait}`, "Avoid it in the scenario.");
+      return undefined;
+    };
+  }
+
+  /** Ends a block, with a signal first if one is given. `turn` names the one in which it began. */
+  resume({ pid }: Backend, turn: number, signal: "SIGINT" | "SIGTERM" | null): void {
+    this.#newLines();
+    if (signal !== null) process.kill(pid, signal);
+    else fs.writeFileSync(path.join(this.data.path, WAKE_FILE), padded(turn), { flag: "r+" });
+    if (isAlive(pid)) process.kill(pid, "SIGCONT");
+  }
+
+  /** The calls of pg_cancel_backend and pg_terminate_backend since the last time. */
+  takeSignals(): readonly Signal[] {
+    this.#newLines();
+    return this.#signals.splice(0);
+  }
+
+  #newLines(): readonly string[] {
+    const lines = this.#keeper.newLines();
+    for (const line of lines) {
+      const [, signal, pid] = /^\d+ LOG: {2}seedbed (cancel|terminate) (\d+)/.exec(line) ?? [];
+      if (signal !== undefined) this.#signals.push({ signal: signal as Signal["signal"], pid: Number(pid) });
+    }
+    return lines;
+  }
+
+  /** On a busy machine, an ordinary lock wait may be seen just before it is logged. */
+  #unannouncedWaitOf(pid: number, countsLocks: boolean): string | undefined {
+    const event = `CASE wait_event_type WHEN 'Lock' THEN 'Lock' ELSE wait_event END`;
+    const [found = ""] = this.query(`SELECT ${event} FROM pg_stat_get_activity(${pid})`);
+    return found === "Lock" && !countsLocks ? undefined : UNANNOUNCED[found];
+  }
+
+  #initialize(): void {
+    const { folder, major } = this.installed;
+    this.data.remove();
+    const initdb = [path.join(folder, "initdb"), "-D", "data", ...INITDB];
+    if (!CHARACTER_TYPES.some((type) => this.#keeper.run([...initdb, `--lc-ctype=${type}`]))) {
+      const user = this.#keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
+      throw new ServerError(`initdb failed: ${this.#keeper.logTail}`, `Check the installation in ${folder}.${user}`);
+    }
+    this.#launch([], "template1");
+    for (const sql of [catalogSql(major), "VACUUM FREEZE ANALYZE", ...COPIES]) this.query(sql);
+  }
+
+  #launch(settings: readonly (readonly [string, string])[], database: string): void {
+    const keeper = this.#keeper;
+    keeper.write("data/postgresql.conf", configuration(settings, this.installed.major));
+    keeper.write(`data/${WAKE_FILE}`, padded(-1));
+    this.#turnFile = fs.openSync(keeper.write(`data/${TURN_FILE}`, ""), "r+");
+    this.setTurn({ transactionUs: 0, statementUs: 0, nowUs: 0, bootUs: 0, pid: 0, name: 0 });
+    const pid = keeper.start([path.join(this.installed.folder, "postgres"), "-D", "data"]);
+    this.#isRunning = true;
+    const isReady = poll((elapsedMs) => {
+      const lines = keeper.newLines();
+      if (lines.some((line) => line.includes("ready to accept connections"))) return true;
+      return elapsedMs > START_MS_MAX || !isAlive(pid) || lines.some((line) => line.includes("FATAL: "))
+        ? false
+        : undefined;
+    });
+    if (!isReady) {
+      const log = keeper.logTail.replace(/(?:\d{4}-\S+ \S+ \w+ \[\d+\]|\d+) (?=[A-Z]+:)/g, "");
+      throw new ServerError(`Postgres did not start: ${log}`, "Check the flags of the server, and its installation.");
+    }
+    this.#own = this.connect({ user: "postgres", database });
+    this.#own.untilReady();
+  }
+}

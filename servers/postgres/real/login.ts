@@ -1,0 +1,89 @@
+/** Opens the backend for a client's startup message. Users and databases come into being when a program names them. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Backend } from "./backend.ts";
+import type { Cluster } from "./cluster.ts";
+import { storedName } from "./settings.ts";
+import { fieldOf, textsOf, typeOf } from "../wire.ts";
+
+export type Login = { readonly backend: Backend; readonly greeting: readonly Buffer[] };
+
+/** In the data directory, so that it is part of an image: the databases that programs have named, in order. */
+const NAMES_FILE = "seedbed.databases";
+const MAINTENANCE = ["postgres", "template0", "template1"];
+const [NO_ROLE, NO_DATABASE] = ["28000", "3D000"];
+
+export function parametersOf(startup: Buffer): { [name: string]: string } {
+  const texts = textsOf(startup, Infinity, 8);
+  return Object.fromEntries(
+    texts.flatMap((name, i) => (i % 2 === 0 && name !== "" ? [[name, texts[i + 1] ?? ""]] : [])),
+  );
+}
+
+export class Logins {
+  readonly #cluster: Cluster;
+  readonly #file: string;
+  readonly #named: string[];
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#file = path.join(cluster.data.path, NAMES_FILE);
+    this.#named = fs.existsSync(this.#file) ? JSON.parse(fs.readFileSync(this.#file, "utf8")) : [];
+  }
+
+  /** For setup files and invariants, which name none: the programs' first database. */
+  get main(): string {
+    return this.#named.find((name) => !MAINTENANCE.includes(name)) ?? "postgres";
+  }
+
+  /** The greeting ends with an error if the server refused. `endSessions` is called before a database is renamed. */
+  open(startup: Buffer, endSessions: () => void): Login {
+    const { major } = this.#cluster.installed;
+    const given = parametersOf(startup);
+    const { user = "" } = given;
+    const database = given["database"] || this.main;
+    const parameters = Object.fromEntries(
+      Object.entries({ ...given, database }).map(([name, value]) => [
+        storedName(name, major),
+        name === "options" ? value.replace(/(?<=-c\s*|--)[\w-]+(?==)/g, (each) => storedOption(each, major)) : value,
+      ]),
+    );
+    for (const fixed = new Set<string>(); ; ) {
+      const backend = this.#cluster.connect(parameters, startup.readInt32BE(4));
+      const greeting = backend.untilReady();
+      const refusal = greeting.find((each) => typeOf(each) === "E");
+      if (refusal === undefined) {
+        if (given["database"] && !this.#named.includes(database)) {
+          this.#named.push(database);
+          fs.writeFileSync(this.#file, JSON.stringify(this.#named));
+        }
+        return { backend, greeting };
+      }
+      this.#cluster.disconnect(backend);
+      const code = fieldOf(refusal, "C");
+      const isMissing = fieldOf(refusal, "M").endsWith("does not exist") && !fixed.has(code);
+      fixed.add(code);
+      if (isMissing && code === NO_ROLE && !/^(?:pg_|public$|none$)/.test(user))
+        this.#cluster.query(`CREATE ROLE ${identifier(user)} SUPERUSER LOGIN`);
+      // One that a program has used and dropped stays away.
+      else if (isMissing && code === NO_DATABASE && !this.#named.includes(database))
+        this.#create(database, endSessions);
+      else return { backend, greeting };
+    }
+  }
+
+  /** The first database that a program names is the one that setup files have filled. */
+  #create(database: string, endSessions: () => void): void {
+    if (this.#named.length === 0) endSessions();
+    const verb = this.#named.length === 0 ? "ALTER DATABASE postgres RENAME TO" : "CREATE DATABASE";
+    this.#cluster.query(`${verb} ${identifier(database)}`);
+  }
+}
+
+function storedOption(option: string, major: number): string {
+  return storedName(option.replaceAll("-", "_"), major);
+}
+
+function identifier(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}

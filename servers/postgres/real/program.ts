@@ -1,0 +1,91 @@
+/** `postgres({ engine: "installed" })`: the program of a host that the machine's own Postgres serves. */
+import { parseArgs } from "node:util";
+import type { Program } from "../../../sim/host.ts";
+import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { runAs } from "../../../runtime/guards.ts";
+import { INSTALL_POSTGRES, type Installed, installedPostgres } from "../../../runtime/installed.ts";
+import type { GuestOptions } from "../../../runtime/guests/boot.ts";
+import { writableCacheOf } from "../../../runtime/guests/project/cache.ts";
+import { withTls } from "../../../runtime/guests/tls-terminator.ts";
+import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";
+import { Cluster, imageName } from "./cluster.ts";
+import { rewrite } from "./rewrite.ts";
+import { Server } from "./server.ts";
+import { FIXED, TIMEOUTS, timeoutUs } from "./settings.ts";
+
+type Flags = {
+  readonly port: number;
+  readonly sql: string | undefined;
+  readonly settings: readonly (readonly [string, string])[];
+};
+
+const FLAGS = {
+  port: { type: "string", default: "5432" },
+  sql: { type: "string" },
+  set: { type: "string", short: "c", multiple: true },
+} as const;
+const PORT_MAX = 65_535;
+/** These would lead the server to other files. */
+const PLACES = /^(?:include\w*|\w+_(?:file|directory|command)|unix_socket_\w+)$/;
+
+const clusters = new Instances<Cluster>();
+
+export const installedPostgresServer: RealServer = {
+  require: requirePostgres,
+  imageName: () => imageName(requirePostgres()),
+  program: (argv, image) => installedEngine({ argv }, image),
+  saveImage: (hostName, image) => clusters.released(hostName).save(image),
+};
+
+/** Throws UsageError if there is none. */
+export function requirePostgres(): Installed {
+  const installed = runAs(null, installedPostgres);
+  if (installed !== null) return installed;
+  throw new UsageError(`The engine "installed" needs Postgres 14 or later on Linux or macOS. ${INSTALL_POSTGRES}`);
+}
+
+/** `image`: the data that a run starts with. Throws UsageError for an invalid option, or without Postgres. */
+export function installedEngine({ argv = [], ...others }: GuestOptions, image?: string): Program {
+  const [unused] = Object.keys(others);
+  if (unused !== undefined) throw new UsageError(`postgres(): ${unused} has no effect with engine "installed".`);
+  const installed = requirePostgres();
+  const { port, sql, settings } = flagsOf(argv, installed);
+  return (host) => {
+    const lockStep = new LockStep(host, "postgres", installed);
+    lockStep.act(() => {
+      const server = clusters.boot(lockStep, {
+        create: () => new Cluster(installed),
+        start: (cluster) => cluster.start(image ?? cluster.emptyImage(writableCacheOf(process.cwd())), settings),
+        boot: (cluster) => new Server(withTls(host, "postgres"), lockStep, cluster),
+      });
+      server.listen(port, sql);
+    });
+  };
+}
+
+function flagsOf(argv: readonly string[], { major }: Installed): Flags {
+  const refuse = (why: string): never => {
+    throw new UsageError(`postgres() with engine "installed" takes --port, --sql and -c: ${why}`);
+  };
+  const parse = (): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>> => {
+    try {
+      return parseArgs({ args: [...argv], options: FLAGS });
+    } catch (error) {
+      return refuse((error as Error).message);
+    }
+  };
+  const { port, sql, set = [] } = parse().values;
+  if (!/^[1-9]\d*$/.test(port) || Number(port) > PORT_MAX) refuse(`${quoted(port)} is not a port.`);
+  const settings = set.map((setting): [string, string] => {
+    const [, given, value] =
+      /^([\w.]+)=(.*)$/.exec(setting) ?? refuse(`expected name=value, found ${quoted(setting)}.`);
+    const name = given!.toLowerCase();
+    if (Object.hasOwn(FIXED, name) || PLACES.test(name)) refuse(`Seedbed decides the setting ${name}.`);
+    if (TIMEOUTS.some((each) => each === name) && timeoutUs(value!) === null)
+      refuse(`${quoted(value)} is not a duration.`);
+    return [name, value!];
+  });
+  const statement = sql === undefined ? undefined : rewrite(sql, major);
+  if (statement?.refused !== undefined) refuse(`${statement.refused} would reach outside of the simulation.`);
+  return { port: Number(port), sql: statement?.rewritten, settings };
+}

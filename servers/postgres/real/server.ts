@@ -1,0 +1,158 @@
+/**
+ * One boot of a simulated host whose Postgres is real. It runs in lock-step: one backend at a time has a turn, and
+ * virtual time stands still until that has replied or is blocked.
+ */
+import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
+import { LOCK_WAIT } from "../../../runtime/undecided.ts";
+import { ServerError } from "../../kit/channel.ts";
+import type { LockStep } from "../../kit/real-server.ts";
+import type { Cluster } from "./cluster.ts";
+import { Logins, parametersOf } from "./login.ts";
+import { Session } from "./session.ts";
+import { encoded, Framer, fatal, typeOf } from "../wire.ts";
+
+const CANCEL_REQUEST = 80_877_102;
+const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
+const STARTUP_BYTES_MAX = 10_000;
+/** Above the ids of real processes, which `pg_stat_activity` shows. */
+const PID_MIN = 5_000_000;
+const PIDS_PER_BOOT = 100_000;
+/** How long a backend takes to notice that it has its lock. Less than a round trip to a client. */
+const WAKE_US = { min: 5, max: 100 };
+
+export class Server {
+  readonly host: Host;
+  readonly sessions: Set<Session> = new Set();
+  readonly lockStep: LockStep;
+  readonly cluster: Cluster;
+  readonly #bootUs: number;
+  #logins: Logins | null = null;
+  #connections = 0;
+
+  constructor(host: Host, lockStep: LockStep, cluster: Cluster) {
+    this.host = host;
+    this.lockStep = lockStep;
+    this.cluster = cluster;
+    this.#bootUs = host.clock.wallUs();
+  }
+
+  /** `sql` runs first. */
+  listen(port: number, sql: string | undefined): void {
+    this.#logins = new Logins(this.cluster);
+    if (sql !== undefined) {
+      const backend = this.cluster.connect({ user: "postgres", database: this.#logins.main });
+      backend.untilReady();
+      this.beginTurn(PID_MIN, this.#bootUs, this.#bootUs);
+      backend.query("SET seed = 0");
+      backend.query(encoded(sql), "Correct the statements of --sql.");
+      this.cluster.disconnect(backend);
+    }
+    this.host.net.listen(port, (connection) => this.#accept(connection));
+    this.host.onStop(() => {
+      this.lockStep.act(() => this.#endSessions());
+      return false;
+    });
+  }
+
+  /** Tells the backend the time. Returns the name of the turn. */
+  beginTurn(pid: number, transactionUs: number, statementUs: number): number {
+    const { random, clock } = this.host;
+    const name = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
+    this.cluster.setTurn({ transactionUs, statementUs, nowUs: clock.wallUs(), bootUs: this.#bootUs, pid, name });
+    return name;
+  }
+
+  /** Finds out what the turn of a session has done to the others. */
+  afterTurn(session: Session, hasSignals: boolean): void {
+    const others = [...this.sessions].filter((each) => each !== session);
+    for (const each of others) each.deliverNotifications();
+    const waiting = others.filter(({ waitsForLock }) => waitsForLock);
+    const holders = waiting.length === 0 ? [] : this.cluster.holdersOf(waiting.map(({ backend }) => backend.pid));
+    for (const [i, each] of waiting.entries())
+      if (holders[i]!.length === 0) each.wakeAfter(this.host.random.between(WAKE_US.min, WAKE_US.max));
+    if (!hasSignals) return;
+    const signals = this.cluster.takeSignals();
+    // In the order of the sessions: that of `pg_stat_activity` is not the simulation's.
+    for (const target of this.sessions)
+      for (const { signal } of signals.filter(({ pid }) => pid === target.pid || pid === target.backend.pid))
+        this.host.timers.after(0, () =>
+          this.lockStep.act(() => (signal === "cancel" ? target.cancel() : target.end("terminate"))),
+        );
+  }
+
+  /** For explanations, which find the statements by the clients' ends of their connections. */
+  logWait(session: Session, lock: string, pids: readonly number[]): void {
+    const endOf = ({ connection: { remote } }: Session): string => `${remote.host}:${remote.port}`;
+    this.host.mark(LOCK_WAIT);
+    this.host.log(LOCK_WAIT, () => ({
+      client: endOf(session),
+      lock,
+      holders: [...this.sessions].filter(({ backend }) => pids.includes(backend.pid)).map(endOf),
+    }));
+  }
+
+  /** The host has crashed. Open transactions are rolled back. */
+  release(): void {
+    for (const session of this.sessions) session.release();
+  }
+
+  #endSessions(): void {
+    for (const session of this.sessions) session.end("terminate");
+  }
+
+  #accept(connection: Connection): ConnectionHandlers {
+    const framer = new Framer();
+    let session: Session | null = null;
+    let isOver = false;
+    const read = (): void => {
+      while (session === null && !isOver) {
+        const startup = framer.next(0, STARTUP_BYTES_MAX);
+        if (startup === null) return;
+        if (ENCRYPTION_REQUESTS.includes(startup.readInt32BE(4))) connection.write(Buffer.from("N"));
+        else {
+          session = this.#open(connection, startup);
+          isOver = session === null;
+        }
+      }
+      if (session === null) connection.end();
+      else for (let next = framer.next(); next !== null; next = framer.next()) session.onMessage(next);
+    };
+    const onGone = (): void => this.lockStep.act(() => (session === null ? connection.end() : session.onClientGone()));
+    const onData = (bytes: Uint8Array): void =>
+      this.lockStep.act(() => {
+        framer.add(bytes);
+        try {
+          read();
+        } catch (error) {
+          if (!(error instanceof RangeError)) throw error;
+          connection.write(fatal("08P01", error.message));
+          connection.close();
+          session?.onClientGone();
+        }
+        session?.advance();
+      });
+    return { onData, onEnd: onGone, onClose: onGone, sync: true };
+  }
+
+  /** Null if the connection ends with this message. */
+  #open(connection: Connection, startup: Buffer): Session | null {
+    if (startup.readInt32BE(4) === CANCEL_REQUEST) {
+      const [pid, secret] = [startup.readInt32BE(8), startup.readInt32BE(12)];
+      [...this.sessions].find((each) => each.pid === pid && each.secret === secret)?.cancel();
+      return null;
+    }
+    if (!/^(?:false|off|no|0)$/.test(parametersOf(startup)["replication"] ?? "0"))
+      throw new ServerError("Seedbed cannot simulate a replication connection", "Leave it out of the scenario.");
+    const { backend, greeting } = this.#logins!.open(startup, () => this.#endSessions());
+    const refusal = greeting.find((each) => typeOf(each) === "E");
+    if (refusal !== undefined || backend.isEnded) {
+      connection.write(refusal ?? fatal("08P01", "invalid startup packet"));
+      return null;
+    }
+    const pid = PID_MIN + ((this.host.boot.incarnation - 1) % 1000) * PIDS_PER_BOOT + ++this.#connections;
+    const session = new Session(this, connection, backend, pid);
+    this.sessions.add(session);
+    session.greet(greeting);
+    return session;
+  }
+}

@@ -1,0 +1,156 @@
+/** The keys of a Redis server, as one collection for each prefix. Texts hold a byte in each character. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Collection, Row } from "../../checkers/states/state.ts";
+import type { Node } from "../../services/layout.ts";
+import { commandOf } from "./resp.ts";
+import { redisAnswerAt } from "./query.ts";
+import { Line } from "../kit/line.ts";
+import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
+
+type Key = {
+  readonly db: string;
+  readonly name: string;
+  readonly type: string;
+  readonly ttlMs: number;
+  readonly value: PlainJson;
+};
+type Keys = Snapshot & { readonly keys: ReadonlyMap<string, Key> };
+
+const KEYS_MAX = 20_000;
+/** For each type, the command that reads it, with what follows the key, and the one that writes it. */
+const TYPES: { readonly [type: string]: readonly [read: readonly string[], write: string] } = {
+  string: [["GET"], "SET"],
+  hash: [["HGETALL"], "HSET"],
+  list: [["LRANGE", "0", "-1"], "RPUSH"],
+  set: [["SMEMBERS"], "SADD"],
+  zset: [["ZRANGE", "0", "-1", "WITHSCORES"], "ZADD"],
+  stream: [["XRANGE", "-", "+"], "XADD"],
+};
+/** Of Bull and BullMQ only the unfinished jobs count. The rest is their own bookkeeping. */
+const QUEUE = /^\{?bull(?:mq)?\}?:/;
+const UNFINISHED = /:(?:wait|paused|active|prioritized)$/;
+export const JOBS = "unfinished jobs";
+
+export class RedisStore implements Store<Keys> {
+  readonly #line: Line;
+  #last: Keys["keys"] = new Map();
+
+  constructor({ host }: StoreContext, { name, port }: Node) {
+    this.#line = new Line(host, { host: name, port: port! });
+  }
+
+  async read(): Promise<Keys> {
+    const [info] = await this.#ask([["INFO", "keyspace"]]);
+    const keys = new Map<string, Key>();
+    for (const [, db] of String(info).matchAll(/^db(\d+):/gm)) {
+      const names = (
+        await this.#ask([
+          ["SELECT", db!],
+          ["KEYS", "*"],
+        ])
+      )[1] as string[];
+      if (names.length > KEYS_MAX) throw new StoreError(`Redis has more than ${KEYS_MAX} keys.`);
+      const types = (await this.#ask(names.map((name) => ["TYPE", name]))) as string[];
+      const readOf = (name: string, i: number): string[] => (TYPES[types[i]!]?.[0] ?? ["GET"]).toSpliced(1, 0, name);
+      const replies = await this.#ask(names.flatMap((name, i) => [readOf(name, i), ["PTTL", name]]));
+      for (const [i, name] of names.entries()) {
+        const [value, ttlMs] = [replies[2 * i]!, replies[2 * i + 1] as number];
+        // -2: it has expired meanwhile.
+        if (ttlMs !== -2) keys.set(`${db} ${name}`, { db: db!, name, type: types[i]!, ttlMs, value });
+      }
+    }
+    this.#last = keys;
+    return { keys, state: collectionsOf([...keys.values()]) };
+  }
+
+  async restore(wanted: Keys, now: Keys): Promise<void> {
+    const commands = [...new Set([...now.keys.keys(), ...wanted.keys.keys()])].flatMap((id) => {
+      const [was, is] = [wanted.keys.get(id), now.keys.get(id)];
+      const summary = (key?: Key): string => JSON.stringify(key && [key.type, key.value, key.ttlMs < 0]);
+      return summary(was) === summary(is) ? [] : [["SELECT", (was ?? is)!.db], ...restoring(was, is)];
+    });
+    await this.#ask(commands);
+  }
+
+  async locks(): Promise<readonly string[]> {
+    const held = [...this.#last.values()].filter(
+      ({ name, ttlMs }) => ttlMs < 0 && /(?<![a-z])(?:lock|mutex)s?\b/i.test(name),
+    );
+    return held.map(({ name }) => `the key ${decoded(name)}, which never expires`);
+  }
+
+  async #ask(commands: readonly (readonly string[])[]): Promise<PlainJson[]> {
+    if (commands.length === 0) return [];
+    const replies: PlainJson[] = [];
+    let [at, error] = [0, undefined as string | undefined];
+    await this.#line.ask(
+      Buffer.from(commands.map((words) => commandOf(words, "latin1")).join(""), "latin1"),
+      (bytes) => {
+        while (replies.length < commands.length) {
+          const found = redisAnswerAt(bytes, at, "latin1");
+          if (found === undefined) return undefined;
+          if ("error" in found.answer) error ??= found.answer.error;
+          replies.push("reply" in found.answer ? found.answer.reply : null);
+          at = found.end;
+        }
+        return true;
+      },
+    );
+    if (error !== undefined) throw new StoreError(`Redis rejected Seedbed's own command: ${error}`);
+    return replies;
+  }
+}
+
+function restoring(was: Key | undefined, is: Key | undefined): string[][] {
+  if (was === undefined) return [["DEL", is!.name]];
+  const { name, type, ttlMs, value } = was;
+  const expiry = ttlMs < 0 ? [] : [["PEXPIRE", name, String(Math.max(1, ttlMs))]];
+  if (type === "stream") {
+    const entries = value as [string, string[]][];
+    if (is?.type !== type)
+      return [["DEL", name], ...entries.map(([id, fields]) => ["XADD", name, id, ...fields]), ...expiry];
+    // Deleting a stream would delete its consumer groups.
+    const added = (is.value as [string][]).filter(([id]) => !entries.some(([old]) => old === id));
+    return added.map(([id]) => ["XDEL", name, id]);
+  }
+  const words = [value].flat() as string[];
+  const ordered = type === "zset" ? pairsOf(words).flatMap(([member, score]) => [score, member]) : words;
+  return [["DEL", name], [TYPES[type]![1], name, ...ordered], ...expiry];
+}
+
+function collectionsOf(keys: readonly Key[]): Collection[] {
+  const collections = new Map<string, Collection & { readonly rows: Row[] }>();
+  for (const key of keys) {
+    const isJobs = QUEUE.test(key.name);
+    if (isJobs && !UNFINISHED.test(key.name)) continue;
+    const [, word = "", rest] = /^([^:\d]*)(.*)/s.exec(decoded(key.name))!;
+    const isExpiring = key.ttlMs >= 0;
+    const name = isJobs
+      ? JOBS
+      : `${word}${rest === "" ? "" : rest!.startsWith(":") ? ":*" : "*"} in Redis${isExpiring ? " (expiring)" : ""}`;
+    if (!collections.has(name)) collections.set(name, { name, word, isExpiring, key: ["key"], rows: [] });
+    const value = contentOf(key);
+    collections.get(name)!.rows.push({ key: decoded(key.name), value: isJobs ? (value as PlainJson[]).length : value });
+  }
+  return [...collections.values()];
+}
+
+function contentOf({ type, value }: Key): PlainJson {
+  const parsed = (text: string): PlainJson => valueIn(decoded(text));
+  const fieldsOf = (words: readonly string[]): PlainJson =>
+    Object.fromEntries(pairsOf(words).map(([field, each]) => [decoded(field), parsed(each)]));
+  if (type === "string") return parsed(value as string);
+  if (type === "stream") return (value as [string, string[]][]).map(([, fields]) => fieldsOf(fields));
+  const words = value as string[];
+  if (type === "hash") return fieldsOf(words);
+  if (type === "zset") return pairsOf(words).map(([member, score]) => ({ member: parsed(member), score }));
+  return (type === "set" ? words.toSorted((x, y) => (x < y ? -1 : 1)) : words).map(parsed);
+}
+
+function pairsOf(words: readonly string[]): [string, string][] {
+  return words.flatMap((word, i): [string, string][] => (i % 2 === 0 ? [[word, words[i + 1]!]] : []));
+}
+
+function decoded(bytes: string): string {
+  return Buffer.from(bytes, "latin1").toString();
+}

@@ -1,0 +1,75 @@
+/** A mail server that accepts any login and any message, and delivers nothing (RFC 5321, with STARTTLS and AUTH). */
+import { terminate } from "../../runtime/guests/tls-terminator.ts";
+import type { Connection, ConnectionHandlers, Program } from "../../sim/host.ts";
+import { SERVERS } from "../../services/definition.ts";
+
+/** Its clients begin with a TLS handshake, as on port 465. */
+export const SMTP_TLS = "--tls";
+
+const GREETING = "220 localhost ESMTP";
+const LINE_CHARS_MAX = 1 << 20;
+
+export function smtpServer(argv: readonly string[]): Program {
+  const isTls = argv.includes(SMTP_TLS);
+  return (host) =>
+    void host.net.listen(SERVERS.smtp.port, (connection) => {
+      const greet = (): unknown => host.timers.after(0, () => say(connection, GREETING));
+      // The server speaks first, but not before it has answered a client's TLS hello.
+      const write = (hello: Uint8Array): boolean => {
+        if (isTls) greet();
+        return connection.write(hello);
+      };
+      const secured = (): ConnectionHandlers => terminate({ ...connection, write }, converse(connection, null), "any");
+      const startTls = (): void => {
+        handlers = secured();
+      };
+      let handlers = isTls ? secured() : converse(connection, startTls);
+      if (!isTls) greet();
+      return { onData: (bytes) => handlers.onData(bytes), onEnd: () => connection.end() };
+    });
+}
+
+/** `startTls` is null if the connection has TLS already. */
+function converse(connection: Connection, startTls: (() => void) | null): ConnectionHandlers {
+  let rest = "";
+  let isInMessage = false;
+  /** The replies to the remaining lines of a login. */
+  let login: string[] = [];
+  const replyTo = (line: string): string | undefined => {
+    if (isInMessage) {
+      isInMessage = line !== ".";
+      return isInMessage ? undefined : "250 Queued";
+    }
+    const [verb, method = "", initial] = line.toUpperCase().split(" ");
+    if (login.length === 0 && verb === "AUTH")
+      login = [...(method === "LOGIN" ? ["334 VXNlcm5hbWU6", "334 UGFzc3dvcmQ6"] : ["334 "]), "235 Accepted"].slice(
+        initial === undefined ? 0 : 1,
+      );
+    if (login.length > 0) return login.shift();
+    isInMessage = verb === "DATA";
+    if (isInMessage) return "354 Go ahead";
+    // It does not offer AUTH: a client with an empty password would give up.
+    if (verb === "EHLO") return startTls === null ? "250 localhost" : "250-localhost\r\n250 STARTTLS";
+    if (verb === "STARTTLS" && startTls !== null) {
+      startTls();
+      return "220 Go ahead";
+    }
+    if (verb === "QUIT") return "221 Bye";
+    return /^(?:HELO|MAIL|RCPT|RSET|NOOP)$/.test(verb!) ? "250 OK" : "502 Not implemented";
+  };
+  return {
+    onData: (bytes) => {
+      const lines = (rest + Buffer.from(bytes).toString("latin1")).split("\r\n");
+      rest = lines.pop()!.slice(-LINE_CHARS_MAX);
+      for (const line of lines) {
+        const reply = replyTo(line);
+        if (reply !== undefined) say(connection, reply);
+        if (reply?.startsWith("221")) return connection.end();
+      }
+    },
+  };
+}
+
+function say(connection: Connection, reply: string): void {
+  connection.write(Buffer.from(`${reply}\r\n`));
+}

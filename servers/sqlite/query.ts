@@ -1,0 +1,62 @@
+/** The SQLite database of a program, for the .sql files of the setup and for invariants. */
+import * as path from "node:path";
+import type { PlainJson } from "../../checkers/history.ts";
+import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
+import type { Value } from "../../runtime/guests/sqlite/connection.ts";
+import { sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
+import { SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
+import { ImageReader, imageOf, replace } from "../../runtime/guests/sqlite/images.ts";
+import type { FileSystem } from "../../sim/disk/file-system.ts";
+import { systemCallsOf } from "../../sim/disk/system-calls.ts";
+import type { Host } from "../../sim/host.ts";
+import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+
+/** Runs a script on the database of this host, at once and durably. */
+export function executeOnSqlite(host: Host, database: string, sql: string): { readonly error?: string } {
+  const [{ fileSystem }, file] = [systemCallsOf(host.disk), path.posix.resolve(GUEST_ROOT, database)];
+  return orError(() => {
+    replace(fileSystem, file, new ImageReader(host).changed(file, imageOf(fileSystem, file), sql), null);
+    sqliteOn(fileSystem).files.add(file);
+    return {};
+  });
+}
+
+/** Queries a copy of the committed data. `seen` counts the rows of the tables that the query names. */
+export function selectOnSqlite(host: Host, system: FileSystem, database: string, sql: string): Selected {
+  const file = path.posix.resolve(GUEST_ROOT, database);
+  const image = imageOf(system, file);
+  if (image.size === 0) return { error: `the program has no file ${file}` };
+  const words = new Set(sql.toLowerCase().match(/[\p{L}\p{N}_$]+/gu));
+  return orError(() =>
+    new ImageReader(host).read(file, image, (select) => {
+      const { names, rows } = select(sql, ROWS_MAX + 1);
+      const counts = select("SELECT name FROM sqlite_schema WHERE type IN ('table', 'view')")
+        .rows.filter(([name]) => words.has(String(name).toLowerCase()))
+        .map(([name]) => Number(select(`SELECT count(*) FROM ${quotedName(String(name))}`).rows[0]![0]));
+      return {
+        rows: rows.map((values) => Object.fromEntries(values.map((value, i) => [names[i], plainValue(value)]))),
+        seen: counts.reduce((sum, count) => sum + count, rows.length),
+      };
+    }),
+  );
+}
+
+export function quotedName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
+/** A blob becomes hexadecimal text, and a number that JSON cannot hold becomes text. */
+export function plainValue(value: Value): PlainJson {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString("hex");
+  if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+  return typeof value === "number" && !Number.isFinite(value) ? String(value) : value;
+}
+
+function orError<T>(act: () => T): T | { readonly error: string } {
+  try {
+    return act();
+  } catch (error) {
+    if (error instanceof SqliteFailure) return { error: error.message };
+    throw error;
+  }
+}

@@ -1,0 +1,42 @@
+/** What episodes need of each place that holds data. */
+import type { PlainJson } from "../checkers/history.ts";
+import type { State } from "../checkers/states/state.ts";
+import type { Host } from "../sim/host.ts";
+import { jsonOrText } from "../services/flows/session.ts";
+import type { OutsideService } from "../services/outside/service.ts";
+
+/** It may hold more than the state: whatever the store needs to restore it. */
+export type Snapshot = { readonly state: State };
+
+/** Its methods run on the client's host, one at a time. They throw StoreError. */
+export type Store<S extends Snapshot = Snapshot> = {
+  /** The committed data. A program's transaction may be open meanwhile; null if that keeps the data from being read. */
+  read(): Promise<S | null>;
+  /** Turns the data from `now`, which was just read, back into `wanted`. Counters of generated keys should go on. */
+  restore(wanted: S, now: S): Promise<void>;
+  /** Whether the programs must be down for that. They boot again afterwards. */
+  needsBoot?(wanted: S, now: S): boolean;
+  /** The locks that programs hold outside of transactions, as phrases such as "an advisory lock". */
+  locks?(): Promise<readonly string[]>;
+};
+
+/** Larger tables hold reference data. Reading them for every episode would take most of the time. */
+export const ROWS_MAX = 5_000;
+
+/** The data cannot be read or restored. The message says why, and the run is unknown. */
+export class StoreError extends Error {}
+
+export type StoreContext = {
+  /** The client's host. */
+  readonly host: Host;
+  readonly outside: OutsideService | null;
+  /** Whether any program has a transaction open. */
+  readonly hasOpenTransaction: () => boolean;
+  /** Reports data that episodes do not cover. */
+  readonly onGap: (reason: string) => void;
+};
+
+/** A JSON object or list in a text is compared by its parts, since some of them may be noise. */
+export function valueIn(text: string | null): PlainJson {
+  return text !== null && /^\s*[[{]/.test(text) ? jsonOrText(text) : text;
+}

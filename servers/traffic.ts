@@ -1,0 +1,56 @@
+/** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
+import { isMongodb } from "./mongodb/wire.ts";
+import type { Address } from "../sim/host.ts";
+import type { DescribeWrite } from "../sim/kernel.ts";
+import { http, isHttp } from "./http/decoder.ts";
+import { isMysql, mysql } from "./mysql/decoder.ts";
+import { mongodb } from "./mongodb/decoder.ts";
+import { isPostgres, postgres } from "./postgres/decoder.ts";
+import { type Protocol, Reader } from "./kit/reader.ts";
+import { isRedis, redis } from "./redis/decoder.ts";
+import { isHandshake } from "./kit/tls.ts";
+
+type Decoding = {
+  readonly protocol: string;
+  /** Numbers the connections of a run, so that responses can be matched with requests. */
+  readonly connection: number;
+  readonly client: string;
+  readonly requests: Reader;
+  readonly responses: Reader;
+};
+
+/** The first request may follow a greeting. */
+const WRITES_SNIFFED = 4;
+
+/** One for each run. */
+export function trafficDecoder(): DescribeWrite {
+  const decodings = new Map<string, Decoding>();
+  const sniffed = new Map<string, number>();
+  return (id, from: Address, bytes) => {
+    if (isHandshake(bytes)) return null;
+    const end = `${from.host}:${from.port}`;
+    const writes = sniffed.get(id) ?? 0;
+    if (!decodings.has(id) && writes < WRITES_SNIFFED) {
+      sniffed.set(id, writes + 1);
+      const found = protocolOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      if (found !== null) {
+        const readers = { requests: new Reader(found.request), responses: new Reader(found.response) };
+        decodings.set(id, { protocol: found.name, connection: decodings.size + 1, client: end, ...readers });
+      }
+    }
+    const decoding = decodings.get(id);
+    if (decoding === undefined) return null;
+    const { protocol, connection, client, requests, responses } = decoding;
+    const texts = (client === end ? requests : responses).read(bytes);
+    if (texts.length === 0) return null;
+    return { protocol, connection, ...(client === end ? { port: from.port, requests: texts } : { responses: texts }) };
+  };
+}
+
+function protocolOf(bytes: Buffer): Protocol | null {
+  if (isMongodb(bytes)) return mongodb();
+  if (isHttp(bytes)) return http();
+  if (isMysql(bytes)) return mysql();
+  if (isRedis(bytes)) return redis();
+  return isPostgres(bytes) && bytes.readInt32BE(0) <= bytes.length ? postgres() : null;
+}

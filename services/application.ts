@@ -1,0 +1,199 @@
+/** Expands the short form of a scenario into a full one. */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
+import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
+import { callerIn } from "../runtime/caller.ts";
+import { parseDuration } from "../runtime/duration.ts";
+import { comesToRest } from "../servers/index.ts";
+import { linkOf } from "../run/phases.ts";
+import { SETUP_US } from "../run/resolve.ts";
+import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../run/scenario.ts";
+import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
+import {
+  type Application,
+  DEFAULT_FAULTS,
+  hasOwnEngine,
+  isOutside,
+  isServer,
+  withFile,
+  withOutsideFiles,
+} from "./definition.ts";
+import { requireApplication } from "./definition-schema.ts";
+import { episodeRuns } from "./episodes/scenario.ts";
+import { type Flow, routeOfStep } from "./flows/flow.ts";
+import { flowOfRequests, flowsOf, identifyFlows } from "./flows/of-application.ts";
+import { idempotent } from "./idempotent.ts";
+import { checkOf, QUERY } from "./invariants.ts";
+import { Layout } from "./layout.ts";
+import { watchLostUpdates } from "./lost-updates.ts";
+import { responderOf } from "./outside/responder.ts";
+import { isReal, realServerOf } from "./simulated/real-servers.ts";
+import { Supervisor } from "./simulated/supervisor.ts";
+import { templateOf } from "./simulated/template.ts";
+import { Upgrade, withAbsoluteUpgrade } from "./upgrade.ts";
+import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
+import { writeFloors } from "./writes.ts";
+
+/** The chaos phase of runs that outlast no long timeout. */
+const SHORT_US = 15_000_000;
+/** Linux backs off to two minutes between retransmissions, so a connection may need that long after a partition. */
+const RECOVERY_US = 180_000_000;
+/** Longer than a worker takes to notice a stalled job. */
+const EPISODE_TIMEOUT_US = 30_000_000;
+const HERE = fileURLToPath(import.meta.url);
+
+/**
+ * Returns the scenario that tests an application of unmodified programs together with its Postgres, Redis or etcd.
+ * File names are relative to the calling file. Throws a TypeError that names the first unknown or invalid field.
+ */
+export function application(definition: Application): Scenario {
+  requireApplication(definition);
+  for (const host of Object.values(definition.hosts)) realServerOf(host)?.require();
+  const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
+  const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
+  const {
+    name,
+    title = `${name} under faults`,
+    faults: kinds = [...DEFAULT_FAULTS, ...(Object.values(whole.hosts).some(isOutside) ? OUTSIDE_KINDS : [])],
+    setup = [],
+    timeouts = ["30s"],
+    longOutages: hasLongOutages = false,
+  } = whole;
+  const layout = new Layout(whole.hosts);
+  for (const host of Object.values(whole.hosts)) if (isServer(host) && isOutside(host)) responderOf(host);
+  const programs = layout.programs.map((node) => node.name);
+  const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
+  const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
+  const findsLostUpdates = whole.findsLostUpdates ?? Object.values(whole.hosts).some(hasOwnEngine);
+  const channels = findsLostUpdates ? [ACCESS] : [];
+  const upgrade = whole.upgrade === undefined ? null : new Upgrade(whole.upgrade, layout, setup);
+  const initial = upgrade?.old ?? { layout, setup };
+  const states = new WeakMap<ScenarioContext, RunState>();
+  const stateOf = (context: ScenarioContext): RunState => {
+    if (!states.has(context)) {
+      const template = templateOf(initial.layout, initial.setup);
+      const supervisor = new Supervisor(layout, initial.setup, { servers: channels }, template);
+      states.set(context, { supervisor, busyClients: new Set(), executions: { current: new Map(), count: 0 } });
+    }
+    return states.get(context)!;
+  };
+  const flows = flowsOf(whole, layout);
+  const client = clientOf(whole, layout, flows, { startupUs, settleUs });
+  const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
+  const hasServers = programs.length < layout.nodes.length || hasSqlite;
+  const hasSyncs =
+    hasSqlite || Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
+  const random = scenario({
+    name,
+    title,
+    settings: {
+      clients: { kind: "integer", min: 2, max: 4, about: "number of clients" },
+      chaosUs: { kind: "choice", of: chaosLengths(timeoutsUs, startupUs), about: "length of the chaos phase" },
+      hasFaults: { kind: "boolean", truePerMillion: 1_000_000, about: "whether faults are injected" },
+      healing: { kind: "choice", of: ["all"], about: "every host restarts when the faults end" },
+      // Up to the 924.6 s of Linux (tcp_retries2): a short timeout would rescue a program that has none of its own.
+      userTimeoutUs: {
+        kind: "integer",
+        min: 1_000_000,
+        max: 924_600_000,
+        isLogarithmic: true,
+        about: "how long TCP retransmits before it fails with ETIMEDOUT",
+      },
+    },
+    network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } }),
+    nodeNames: layout.nodes.map((node) => node.name),
+    node: (name, context) => {
+      const node = layout.nodes.find((each) => each.name === name)!;
+      return stateOf(context).supervisor.programOf(node, layout.dns, upgrade?.migrationsOf(node));
+    },
+    ...(upgrade && { upgrade: upgrade.ofScenario((context) => stateOf(context).supervisor) }),
+    client: (host, context) => {
+      identifyFlows(host, flows);
+      return client(host, stateOf(context));
+    },
+    operations: (random, context) => drawOperations(whole, layout, flows, random, context, startupUs),
+    livenessOperations: (process) => (process === 0 ? afterHealing(whole, layout, flows) : []),
+    faults: {
+      kinds: upgrade === null || kinds.includes("upgrade") ? kinds : [...kinds, "upgrade"],
+      killsClients: true,
+      intensityPerMille: hasServers ? 1_000 : 2_000,
+      // Emulators sync every write; a program may never touch its disk.
+      points: { message: ["stream"], disk: hasSyncs ? ["sync", "sync-done"] : [] },
+      timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers, hasLongOutages }),
+    },
+    watch: (control, context, { hasMonitors }) => {
+      stateOf(context).supervisor.startup = { control, durationUs: startupUs };
+      const rest: Watch = whole.comesToRest === true ? comesToRest(control, { nodes: programs }) : {};
+      if (!findsLostUpdates || !hasMonitors) return rest;
+      return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout, flows)] };
+    },
+    aimsFaults: whole.aimsFaults ?? false,
+    checks: checksOf(whole, flows),
+    floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
+    limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
+  });
+  if (whole.episodes !== true) return random;
+  const { ignore = [], accept = [] } = whole;
+  const episodes = episodeRuns({
+    ...{ random, layout, ignore, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
+    skipped: Object.keys(whole.skipped ?? {}),
+    flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
+    makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
+  });
+  return scenario({ ...random, episodes });
+}
+
+/** Half of the runs are short. The others have room to outlast one of the long timeouts. */
+function chaosLengths(timeoutsUs: readonly number[], startupUs: number): number[] {
+  const long = timeoutsUs.map((us) => 4 * us).filter((us) => us > SHORT_US);
+  const spans = long.length === 0 ? [SHORT_US] : long.flatMap((us) => [SHORT_US, us]);
+  return spans.map((us) => us + Math.max(0, startupUs - SETUP_US));
+}
+
+function checksOf({ requests = {}, invariants = [], checks = [] }: Application, flows: readonly Flow[]): Check[] {
+  const names = Object.keys(requests);
+  const repeatable = names.filter((f) => requests[f]!.idempotent === true);
+  const ofRequests = (given: Check): Check => ({
+    name: given.name,
+    check: (run) => given.check({ ...run, history: run.history.filter(({ f }) => f !== SETTLE && f !== QUERY) }),
+  });
+  return [
+    ...invariants.map((invariant) =>
+      checkOf(invariant, [
+        ...names.map((f) => requests[f]!.f ?? f),
+        ...flows.flatMap(({ steps }) => steps.map(routeOfStep)),
+      ]),
+    ),
+    ...(repeatable.length === 0 ? [] : [idempotent(repeatable)]),
+    ...checks.map(ofRequests),
+  ];
+}
+
+function withAbsolutePaths(definition: Application, folder: string): Application {
+  const { hosts, setup, upgrade, client, flows } = definition;
+  const placed = Object.entries(hosts).map(([name, host]) => [
+    name,
+    isServer(host)
+      ? withOutsideFiles(host, (file) => path.resolve(folder, file))
+      : {
+          ...host,
+          entry: path.resolve(folder, host.entry),
+          ...(host.root && { root: path.resolve(folder, host.root) }),
+        },
+  ]);
+  return {
+    ...definition,
+    hosts: Object.fromEntries(placed),
+    ...(setup === undefined
+      ? {}
+      : { setup: setup.map((step) => withFile(step, (file) => path.resolve(folder, file))) }),
+    ...(upgrade && { upgrade: withAbsoluteUpgrade(upgrade, (file) => path.resolve(folder, file)) }),
+    ...(flows === undefined ? {} : { flows: path.resolve(folder, flows) }),
+    ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
+  };
+}
+
+function microseconds(duration: string): number {
+  return parseDuration(duration)! * 1000; // the definition is valid
+}

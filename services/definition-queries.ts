@@ -1,0 +1,53 @@
+/** Validates that an application has the servers that its SQL files and invariants need. */
+import { showValue } from "../nemesis/issue.ts";
+import {
+  type Application,
+  type Complain,
+  fileOf,
+  isOutside,
+  isServer,
+  type ServerHost,
+  sqlServerOf,
+  sqliteHostOf,
+} from "./definition.ts";
+import { isReal } from "./simulated/real-servers.ts";
+
+export function requireQueries({ hosts, invariants = [], setup = [], upgrade }: Application, complain: Complain): void {
+  const kindOf = (name: string): string | undefined => (hosts[name] as ServerHost | undefined)?.server;
+  const demand = (path: string, kind: string): void => {
+    if (Object.keys(hosts).every((name) => kindOf(name) !== kind))
+      complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
+  };
+  for (const [field, steps] of Object.entries({ setup, "upgrade.migrations": upgrade?.migrations ?? [] }))
+    for (const [i, each] of steps.entries()) {
+      if (!fileOf(each).endsWith(".sql")) continue;
+      if (typeof each !== "string")
+        complain(`${field}[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
+      if (sqliteHostOf(hosts)?.[0] === Object.keys(hosts).find((name) => !isServer(hosts[name]!))) continue;
+      demand(field, sqlServerOf(hosts)?.[1].server ?? "postgres");
+    }
+  invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
+    const path = `invariants[${i}]`;
+    const server = sqlServerOf(hosts, on)?.[1];
+    const kinds = [
+      ...(sql === undefined ? [] : [server?.server ?? "postgres"]),
+      ...(mongodb === undefined ? [] : ["mongodb"]),
+      ...(redis === undefined ? [] : ["redis"]),
+    ];
+    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis or calls.");
+    if (sql !== undefined && mongodb !== undefined) complain(path, "cannot have both sql and mongodb.");
+    if (calls !== undefined && !Object.values(hosts).some(isOutside))
+      complain(path, "needs outside services.", 'Add a host with { server: "http" }.');
+    if (calls !== undefined && holds === undefined) complain(path, "needs holds: ({ calls }) => … to check the calls.");
+    const sqlite = sql === undefined ? undefined : sqliteHostOf(hosts, on)?.[0];
+    if (sqlite !== undefined && inDatabase !== undefined)
+      complain(path, "has inDatabase, which does not apply to SQLite.");
+    for (const kind of kinds.slice(sqlite === undefined ? 0 : 1)) demand(path, kind);
+    if (redis === undefined && database !== undefined) complain(path, "has a database, which applies only to redis.");
+    if (inDatabase !== undefined && mongodb === undefined && (sql === undefined || !isReal(server!)))
+      complain(path, 'has inDatabase, which applies only to MongoDB, MySQL and a Postgres with engine: "installed".');
+    if (redis !== undefined && holds === undefined) complain(path, "needs holds: ({ reply }) => … to check the reply.");
+    if (on !== undefined && on !== sqlite && !kinds.includes(kindOf(on) ?? ""))
+      complain(`${path}.on`, `${showValue(on)} is no ${kinds.join(" or ")} server.`);
+  });
+}

@@ -1,0 +1,271 @@
+/**
+ * The short form of a scenario, for an application of unmodified programs and their servers
+ * (docs/services/services.md).
+ */
+import type { PlainJson } from "../checkers/history.ts";
+import type { FaultKind } from "../nemesis/index.ts";
+import type { OldVersion, PostgresEngine } from "../servers/index.ts";
+import type { Check } from "../run/scenario.ts";
+import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
+
+export const REPLICAS_MAX = 9;
+export const DEFAULT_FAULTS: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder"] as const),
+  ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
+];
+
+/** Such as "500ms", "30s" or "2m". */
+export type Duration = string;
+
+/** The kinds of server: the name in messages, the usual port, and the name that `try` gives its host. */
+export const SERVERS: {
+  readonly [server in ServerHost["server"]]: { readonly title: string; readonly port: number; readonly host: string };
+} = {
+  postgres: { title: "Postgres", port: 5432, host: "db" },
+  mysql: { title: "MySQL", port: 3306, host: "db" },
+  redis: { title: "Redis", port: 6379, host: "redis" },
+  mongodb: { title: "MongoDB", port: 27_017, host: "mongo" },
+  etcd: { title: "etcd", port: 2379, host: "etcd" },
+  smtp: { title: "SMTP", port: 25, host: "mail" },
+  http: { title: "outside HTTP services", port: 443, host: "outside" },
+};
+
+/** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
+export type ServerHost = OutsideOptions & {
+  readonly server: "postgres" | "mysql" | "mongodb" | "redis" | "etcd" | "smtp" | "http";
+  /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
+  readonly engine?: PostgresEngine;
+  /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
+  readonly at?: readonly string[];
+  /** More flags for the emulator (docs/servers/guests-redis.md). */
+  readonly argv?: readonly string[];
+};
+
+export type ProgramHost = {
+  /** The file that you would pass to `node`, relative to the scenario. */
+  readonly entry: string;
+  readonly env?: { readonly [name: string]: string };
+  readonly argv?: readonly string[];
+  /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
+  readonly preload?: readonly string[];
+  /** The directory that it sees as /app, relative to the scenario (docs/services/guests.md). */
+  readonly root?: string;
+  /** Hidden files, or files outside of its project, that it may read. Relative to its entry file. */
+  readonly files?: readonly string[];
+  /** Set to false if it may read only its packages and `files`. */
+  readonly seesProject?: boolean;
+  /** Its SQLite database, relative to /app, for `.sql` files and the `sql` of invariants (docs/servers/sqlite.md). */
+  readonly sqlite?: string;
+  /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
+  readonly port?: number;
+  /** The addresses at which other programs look for it. They lead to its first replica. */
+  readonly at?: readonly string[];
+  /** With more than one, the hosts are named `<name>-1`, `<name>-2`, …. Those of `n` are n1, n2, …. */
+  readonly replicas?: number;
+  /** The hosts that must have been ready before it first starts. Default: all servers. */
+  readonly after?: readonly string[];
+  /** Set to false if it may exit by itself. It is restarted either way. */
+  readonly mustRun?: boolean;
+};
+
+/** In the path, headers and body, `$id` is a word and `$n` a number unique to the operation; `$key` is 1, 2 or 3. */
+export type Request = {
+  /** The program that receives it. Default: the first one with a port. */
+  readonly to?: string;
+  readonly headers?: { readonly [name: string]: string };
+  /** A string is sent as text, anything else as JSON. */
+  readonly body?: PlainJson;
+  /** Whether clients repeat it. Default: for GET, PUT and DELETE, and with an Idempotency-Key header. */
+  readonly retry?: boolean;
+  /** Checks that all successful responses to its repetitions have the same body. */
+  readonly idempotent?: boolean;
+  /** With your own `client`: the name of the operation, if several requests share it. Default: the request's name. */
+  readonly f?: string;
+  /** With your own `client`: the argument of the operation. Default: the word `$id`. */
+  readonly value?: PlainJson;
+};
+
+export type Row = { readonly [column: string]: PlainJson };
+
+/** The documents of `collection` that match `filter`, passed through `pipeline`. Both take `{ $oid }` and `{ $date }`. */
+export type MongodbQuery = {
+  readonly collection: string;
+  readonly filter?: Row;
+  readonly pipeline?: readonly Row[];
+};
+
+export type FinalState = {
+  /** The result of the invariant's `sql` or `mongodb`. */
+  readonly rows: readonly Row[];
+  /** The reply to the invariant's `redis` command. */
+  readonly reply: PlainJson;
+  /** With `calls` in the invariant: the outside calls that match, in the order in which they were carried out. */
+  readonly calls?: readonly OutsideCall[];
+  /** The requests that had succeeded, each with its `$id` or `value`. */
+  readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
+};
+
+/** A condition on the data after the faults have ended. It needs at least one of `sql`, `mongodb`, `redis` and `calls`. */
+export type Invariant = {
+  readonly name: string;
+  /** One query. Without `holds`, it must return no rows. */
+  readonly sql?: string;
+  /** In place of `sql`. Without `holds`, it must return no documents. */
+  readonly mongodb?: MongodbQuery;
+  /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
+  readonly redis?: readonly string[];
+  /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
+  readonly calls?: string;
+  /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
+  readonly database?: number;
+  /** The database on a real server. Default: the first one that the programs have used. */
+  readonly inDatabase?: string;
+  /** The server to ask. Default: the first one of its kind. */
+  readonly on?: string;
+  /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */
+  readonly holds?: (state: FinalState) => boolean | undefined;
+};
+
+/**
+ * An `.sql` file, a script, or a script with arguments, such as the command line of a migration tool. Its `env` adds to
+ * that of the first program.
+ */
+export type SetupStep = string | Pick<ProgramHost, "entry" | "argv" | "env" | "preload">;
+
+/** Makes an application's scenario an upgrade test (docs/services/upgrades.md). */
+export type ApplicationUpgrade = {
+  /** The version on which each of these programs begins, by the name of its host. */
+  readonly from: { readonly [host: string]: OldVersion };
+  /** Steps of the new version to run once, in order, before its first program starts. */
+  readonly migrations?: readonly SetupStep[];
+  /** Whether an upgraded program may return to the old version. Migrations are not undone. Default: false. */
+  readonly allowsRollbacks?: boolean;
+};
+
+export type Application = {
+  readonly name: string;
+  readonly title?: string;
+  readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
+  /**
+   * Scripts and `.sql` files to run once, in order, before any program starts. Scripts get the `env` and
+   * `files` of the first program.
+   */
+  readonly setup?: readonly SetupStep[];
+  readonly upgrade?: ApplicationUpgrade;
+  /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
+  readonly requests?: { readonly [request: string]: Request };
+  /**
+   * A file of flows: requests that refer to earlier responses, such as those behind a login (docs/services/flows.md).
+   */
+  readonly flows?: string;
+  /**
+   * Adds runs that check races, crashes and errors of each write systematically, without invariants
+   * (docs/services/episodes.md).
+   */
+  readonly episodes?: boolean;
+  /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
+  readonly ignore?: readonly string[];
+  /** With `episodes`: the findings that do not fail a run, as their reports name them. */
+  readonly accept?: readonly string[];
+  /** A file that exports `invoke(operation)`. Default: an HTTP client. */
+  readonly client?: string;
+  /** The number of requests in a run. Default: 60. */
+  readonly operations?: number;
+  readonly invariants?: readonly Invariant[];
+  /** Checks of the clients' history, as in a full scenario. */
+  readonly checks?: readonly Check[];
+  /** Adds the checks of `comesToRest` for the programs. */
+  readonly comesToRest?: boolean;
+  /** Set to false to turn off the check for lost updates, which a server with `engine: "seedbed"` has. */
+  readonly findsLostUpdates?: boolean;
+  /** The fault kinds to inject. Default: network faults, crashes, pauses and clock steps. */
+  readonly faults?: readonly FaultKind[];
+  /** The timeouts and expiry times that faults must outlast. Default: "30s". */
+  readonly timeouts?: readonly Duration[];
+  /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
+  readonly longOutages?: boolean;
+  /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. */
+  readonly aimsFaults?: boolean;
+  /**
+   * A campaign is unknown if no request other than GET, HEAD or OPTIONS succeeded in any run. With true, it is also
+   * unknown if none did in most runs. With false, it can pass without one.
+   */
+  readonly mustWrite?: boolean;
+  /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
+  readonly skipped?: { readonly [request: string]: string };
+  /** How long the application needs to start; faults begin after that. Default: "3s". */
+  readonly startup?: Duration;
+  /** How long the application may work without requests before the invariants are checked. Default: "5s". */
+  readonly settle?: Duration;
+};
+
+/** The public type `Application`. Programs may read its `setup` as file names. */
+export type ApplicationOfFiles = Omit<Application, "setup"> & { readonly setup?: readonly string[] };
+
+/** Throws a TypeError about a field of the definition. `next` says what to do. */
+export type Complain = (path: string, what: string, next?: string) => never;
+
+export function isServer(host: ServerHost | ProgramHost): host is ServerHost {
+  return "server" in host;
+}
+
+export function isOutside(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.server === "http";
+}
+
+/** The program whose SQLite answers SQL: the one that `on` names, or the first one if there is no SQL server. */
+export function sqliteHostOf(
+  hosts: Application["hosts"],
+  on?: string,
+): readonly [name: string, file: string] | undefined {
+  const all = Object.entries(hosts).flatMap(([name, host]) =>
+    !isServer(host) && host.sqlite !== undefined ? [[name, host.sqlite] as const] : [],
+  );
+  return all.find(([name]) => name === on) ?? (sqlServerOf(hosts) === undefined ? all[0] : undefined);
+}
+
+export function fileOf(step: SetupStep): string {
+  return typeof step === "string" ? step : step.entry;
+}
+
+export function withFile(step: SetupStep, change: (file: string) => string): SetupStep {
+  return typeof step === "string" ? change(step) : { ...step, entry: change(step.entry) };
+}
+
+export function withOutsideFiles(host: ServerHost, change: (file: string) => string): ServerHost {
+  const { recorded, openapi } = host;
+  return { ...host, ...(recorded && { recorded: change(recorded) }), ...(openapi && { openapi: openapi.map(change) }) };
+}
+
+/** Whether the host runs Seedbed's own SQL engine. */
+export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.engine === "seedbed";
+}
+
+/** The server for `.sql` files and the `sql` of invariants: the one that `preferred` names, or the first, Postgres before MySQL. */
+export function sqlServerOf(
+  hosts: Application["hosts"],
+  preferred?: string,
+): readonly [name: string, host: ServerHost] | undefined {
+  const all = ["postgres", "mysql"].flatMap((kind) =>
+    Object.entries(hosts).flatMap(([name, host]) =>
+      isServer(host) && host.server === kind ? [[name, host] as const] : [],
+    ),
+  );
+  return all.find(([name]) => name === preferred) ?? all[0];
+}
+
+export function hasInstalledEngine(host: ServerHost | ProgramHost): boolean {
+  return isServer(host) && host.engine === "installed";
+}
+
+/** The method and path of a request's name; null if it has another form. */
+export function routeOf(name: string): { readonly method: string; readonly path: string } | null {
+  const [, method, path] = /^([A-Z]+) (\/[!-~]*)$/.exec(name) ?? [];
+  return method === undefined ? null : { method, path: path! };
+}
+
+/** Whether requests with this HTTP method may change data. */
+export function isWrite(method: string): boolean {
+  return !["GET", "HEAD", "OPTIONS"].includes(method);
+}

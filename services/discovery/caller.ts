@@ -1,0 +1,110 @@
+/** Sends requests to a program of the probe, one at a time, and notes what the application does meanwhile. */
+import { stripVTControlCharacters } from "node:util";
+import type { Address, Host } from "../../sim/host.ts";
+import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
+import type { Probe } from "../probe/probe.ts";
+import { type Reads, watchingReads } from "./reads.ts";
+
+export type Outcome = {
+  readonly request: HttpRequest;
+  readonly response: HttpResponse;
+  readonly reads: Reads;
+  /** What the hosts printed, and the error that ended one. Each line begins with the host. */
+  readonly log: readonly string[];
+  /** The errors that the database reported. */
+  readonly errors: readonly string[];
+  /** A program has exited, or has had an uncaught error. */
+  readonly isCrash: boolean;
+};
+
+/** `isWatched`: find out what the service reads of the body. */
+export type Call = (request: HttpRequest, isWatched?: boolean) => Promise<Outcome>;
+
+const TIMEOUT_US = 5_000_000;
+/** For what a request leaves running, so that a crash is put down to the right one. */
+const AFTERMATH_US = 20_000;
+const RESTART = { waitUs: 500_000, triesMax: 60 };
+/** The usual window of a rate limiter. */
+const LIMITED_US = 61_000_000;
+/** Every request has its own timeout, far within this. */
+const CALLING_US = 36_000_000_000;
+
+/** Runs `task` on a new client host. Null if the probe stopped first, as it does when a program needs another server. */
+export async function onClient<T>(probe: Probe, task: (host: Host) => Promise<T>): Promise<T | null> {
+  const { control } = probe;
+  const name = `c${control.hosts.length}`;
+  let end = null as { readonly value: T } | { readonly error: unknown } | null;
+  const program = async (host: Host): Promise<void> => {
+    end = await task(host).then(
+      (value) => ({ value }),
+      (error: unknown) => ({ error }),
+    );
+  };
+  const { parse } = JSON;
+  control.addHost({ name, program, isSupervised: false });
+  control.boot(name, true);
+  await probe.runWhile(CALLING_US, () => end === null);
+  control.kill(name);
+  JSON.parse = parse; // a request may have been under way
+  if (end !== null && "error" in end) throw end.error;
+  return end?.value ?? null;
+}
+
+export function callerOf(probe: Probe, host: Host, to: Address): Call {
+  const once: Call = async (request, isWatched = false) => {
+    probe.takeEnds();
+    probe.takePrints();
+    probe.tables.takeErrors();
+    const [response, reads] = await watchingReads(
+      isWatched ? request.body : undefined,
+      () => sendHttp(host, to, request, TIMEOUT_US).response,
+    );
+    await host.timers.sleep(AFTERMATH_US);
+    const ends = probe.takeEnds();
+    const log = [...ends, ...probe.takePrints()].map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
+    const outcome = { request, response, reads, log, errors: probe.tables.takeErrors(), isCrash: ends.length > 0 };
+    return outcome;
+  };
+  let hasAnswered = false;
+  return async (request, isWatched) => {
+    let outcome = await once(request, isWatched);
+    const isDown = ({ response }: Outcome): boolean => response.status === null && !response.isSent;
+    for (let i = 0; hasAnswered && i < RESTART.triesMax && isDown(outcome); i++) {
+      await host.timers.sleep(RESTART.waitUs);
+      outcome = await once(request, isWatched);
+    }
+    hasAnswered = !isDown(outcome);
+    if (outcome.response.status !== 429 || isWatched !== true) return outcome;
+    await host.timers.sleep(LIMITED_US);
+    return once(request, isWatched);
+  };
+}
+
+export function textOf(response: HttpResponse): string {
+  return response.status === null ? response.error : response.text;
+}
+
+/** Whether the port accepts a WebSocket at its root. */
+export function upgrades(host: Host, to: Address): Promise<boolean> {
+  const lines = [
+    ...["GET / HTTP/1.1", `Host: localhost:${to.port}`, "Connection: Upgrade", "Upgrade: websocket"],
+    ...["Sec-WebSocket-Key: c2VlZGJlZCBsb29rcyE9PQ==", "Sec-WebSocket-Version: 13", "", ""],
+  ];
+  return new Promise((resolve) => {
+    const connected = host.net.connect(to, (connection) => {
+      const end = (isUpgraded: boolean): void => {
+        connection.close();
+        resolve(isUpgraded);
+      };
+      host.timers.after(TIMEOUT_US, () => end(false));
+      return {
+        onData: (bytes) => end(Buffer.from(bytes).toString().startsWith("HTTP/1.1 101")),
+        onEnd: () => end(false),
+      };
+    });
+    connected.then(
+      (connection) => connection.write(Buffer.from(lines.join("\r\n"))),
+      () => resolve(false),
+    );
+  });
+}

@@ -1,0 +1,154 @@
+/** Finds out what a port speaks, which routes it has, and a flow that reaches as many of them as possible. */
+import type { Address, Host } from "../../sim/host.ts";
+import { isKeyed, methodOf, pathOf, referencesOf, type Step } from "../flows/flow.ts";
+import type { HttpRequest, HttpResponse } from "../flows/http.ts";
+import { Session } from "../flows/session.ts";
+import { wordOf } from "../default-client/http-request.ts";
+import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
+import type { Keeps, Known, Spoken } from "../probe/looked.ts";
+import { schemesOf } from "./accounts.ts";
+import { type Call, type Outcome, textOf, upgrades } from "./caller.ts";
+import { Explorer } from "./explorer.ts";
+import { documentIn, keyHeadersOf, operationsOf, placesOf } from "./openapi.ts";
+import { roleOf } from "./order.ts";
+import { nameOf, type Route, routesOf } from "./routes.ts";
+import { type Attempt, isAccepted, isDenied } from "./search.ts";
+import type { Sources } from "./sources.ts";
+import { Tour } from "./tour.ts";
+
+export type Service = {
+  readonly sources: Sources;
+  readonly declared: readonly DeclaredRoute[];
+  /** The OpenAPI documents among the project's files. */
+  readonly documents: readonly Foreign[];
+};
+
+type Traits = Pick<Known, "keeps" | "isIdempotent">;
+
+const NOWHERE = "/seedbed-asks-for-what-is-not-there";
+const TEXT_MAX = 500;
+const LOG_LINES_MAX = 8;
+const TOKEN_HEADER = /^(?:x-[\w-]*(?:token|key|auth\w*)|(?:auth|access|api)-?(?:token|key)|token|jwt)$/;
+const QUERY = /\b(?:req|request|ctx)\.query\b|\bQuery\)?\(|searchParams/;
+const NO_TRAITS: Traits = { keeps: null, isIdempotent: false };
+
+export async function speaksOf(host: Host, to: Address, call: Call, service: Service): Promise<Spoken> {
+  return (await upgrades(host, to)) ? { speaks: "websocket" } : discover(call, service);
+}
+
+export async function discover(call: Call, { sources, declared, documents: files }: Service): Promise<Spoken> {
+  const nowhere = {
+    GET: await call({ method: "GET", path: NOWHERE, headers: {} }),
+    other: await call({ method: "POST", path: NOWHERE, headers: { "content-type": "application/json" }, body: "{}" }),
+  };
+  const documents = [...(await servedDocuments(call, sources, declared)), ...files];
+  const routes = routesOf(sources, declared, documents.flatMap(operationsOf));
+  const headers = [...documents.flatMap(keyHeadersOf), ...sources.headers(TOKEN_HEADER)];
+  const schemes = schemesOf(
+    headers.filter((name) => !/[cx]srf|idempot|refresh/.test(name)),
+    sources.text,
+  );
+  const explorer = new Explorer(call, sources, schemes);
+  const tour = new Tour(explorer, routes);
+  await tour.build(sources.seeded());
+  const hasAccounts = explorer.accounts.some(
+    ({ tokens, values }) => tokens.access !== undefined || values.has("password"),
+  );
+  const standsAlone = (route: Route, { step, outcome }: Attempt): boolean =>
+    isAccepted(outcome) &&
+    referencesOf(step).length === 0 &&
+    outcome.request.headers["cookie"] === undefined &&
+    step.headers?.["content-type"] === undefined &&
+    (!hasAccounts || tour.open.has(route) || roleOf(route) === "sign-up");
+  const traits = new Map<Route, Traits>();
+  for (const [route, attempt] of tour.results)
+    if (attempt.step.body !== undefined && standsAlone(route, attempt))
+      traits.set(route, await traitsOf(call, attempt.step, 2 + 4 * traits.size));
+  await tour.tearDown();
+  const requests = routes.flatMap((route): Known[] => {
+    const attempt = tour.results.get(route);
+    if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
+    if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
+      return [];
+    return [{ ...knownOf(route, attempt, sources), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
+  });
+  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
+  const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
+  const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));
+  return isHttp ? { speaks: "http", requests, crashes, steps } : { speaks: "tcp" };
+}
+
+/** What a request has got, for the summary. */
+export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "status" | "text" | "log"> {
+  const isFailure = (response.status ?? 500) >= 500 || isCrash;
+  return {
+    status: response.status,
+    text: textOf(response).slice(0, TEXT_MAX),
+    ...(isFailure ? { log: log.slice(0, LOG_LINES_MAX) } : {}),
+  };
+}
+
+async function servedDocuments(call: Call, sources: Sources, declared: readonly DeclaredRoute[]): Promise<Foreign[]> {
+  const paths = declared.filter(({ method }) => method === "GET").map(({ path }) => path);
+  for (const path of placesOf(paths, sources.text)) {
+    const { response } = await call({ method: "GET", path: encodeURI(path), headers: {} });
+    const document = response.status === 200 ? documentIn(response.text) : null;
+    if (document !== null) return [document];
+  }
+  return [];
+}
+
+function exists({ isGuessed, isDoubtful, path }: Route, outcome: Outcome, nowhere: Outcome): boolean {
+  const { status } = outcome.response;
+  // 501 is the service's own statement that the route is not implemented, and no failure.
+  if (isGuessed !== true) return status !== 501;
+  const isAsNowhere =
+    status === nowhere.response.status &&
+    textOf(outcome.response) === textOf(nowhere.response).replaceAll(NOWHERE, outcome.request.path);
+  const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isAsNowhere && path !== "/");
+  return !isUnknown && (isDoubtful !== true || isAccepted(outcome));
+}
+
+function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): Known {
+  const { headers, body } = step;
+  const { reads } = outcome;
+  const usesBody = body !== undefined && (!reads.isParsed || reads.isListed || reads.paths.length > 0);
+  // The request has no query, and the handler may have expected one.
+  const lacksQuery =
+    QUERY.test(text) && /undefined|NaN|is required/i.test(outcome.log.join() + textOf(outcome.response));
+  return {
+    route: nameOf(route),
+    method: methodOf(step),
+    path: referencesOf({ request: step.request }).length === 0 ? pathOf(step) : outcome.request.path,
+    ...(headers === undefined ? {} : { headers }),
+    ...(body === undefined ? {} : { body }),
+    isGuessed:
+      usesBody || lacksQuery || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
+    isAccepted: isAccepted(outcome),
+    isAlone: false,
+    ...answerOf(outcome),
+    ...NO_TRAITS,
+  };
+}
+
+/** The only routes that the tour leaves out. */
+function spared(route: Route): Known {
+  const answer = { route: nameOf(route), method: route.method, path: route.path, status: null };
+  const text = "not sent: it would change the account of the seeds";
+  return { ...answer, text, isGuessed: true, isAccepted: false, isAlone: false, ...NO_TRAITS };
+}
+
+/** Uses four numbers from `first` on. */
+async function traitsOf(call: Call, step: Step, first: number): Promise<Traits> {
+  const send = async (each: Step, number: number): Promise<HttpResponse> =>
+    (await call(new Session(number).requestOf(each) as HttpRequest)).response; // it has no references
+  const responses: HttpResponse[] = [];
+  for (const number of isKeyed(step) ? [first, first, first + 1] : []) responses.push(await send(step, number));
+  const [once, again, other] = responses.map(textOf);
+  const isIdempotent =
+    isKeyed(step) && responses.every(({ status }) => (status ?? 500) < 400) && again === once && other !== once;
+  for (const number of [first + 2, first + 3]) await send(step, number);
+  const shown = textOf(await send({ request: `GET ${pathOf(step)}` }, first));
+  const keeps: Keeps = shown.includes(wordOf(first + 2)) ? "all" : "last";
+  return { isIdempotent, keeps: shown.includes(wordOf(first + 3)) ? keeps : null };
+}

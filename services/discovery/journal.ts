@@ -1,0 +1,75 @@
+/** The steps that have worked so far, and the session in which the next attempt is sent. */
+import { isExpected, type Step } from "../flows/flow.ts";
+import type { HttpRequest, HttpResponse } from "../flows/http.ts";
+import { Session } from "../flows/session.ts";
+import type { Call, Outcome } from "./caller.ts";
+import type { Route } from "./routes.ts";
+import { type Attempt, isDenied, type Target } from "./search.ts";
+
+/** Sessions after the first are numbered from here, above the numbers that other parts of discovery use. */
+const LATER_SESSIONS = 2_000;
+
+export class Journal {
+  readonly steps: Step[] = [];
+  /** The first request of each route that ended a program. */
+  readonly crashes: Map<Route, Attempt> = new Map();
+  readonly #call: Call;
+  #session: Session = new Session(1);
+  #attempts = 0;
+  /** A program has ended, and may have taken logins and resources with it. */
+  #isStale = false;
+
+  constructor(call: Call) {
+    this.#call = call;
+  }
+
+  /** What `$n` stands for. */
+  get number(): number {
+    return this.#session.number;
+  }
+
+  append(step: Step, response: HttpResponse): void {
+    this.steps.push(step);
+    this.#session = this.#session.after(step, response);
+  }
+
+  async send(route: Route, step: Step, target: Target): Promise<Attempt> {
+    let outcome = await this.#once(step);
+    if (this.#isStale && (isDenied(outcome) || outcome.response.status === 404) && (await this.#recover()))
+      outcome = await this.#once(step);
+    this.#isStale ||= outcome.isCrash;
+    if (outcome.isCrash && !this.crashes.has(route)) this.crashes.set(route, { target, step, outcome });
+    return { target, step, outcome };
+  }
+
+  async #once(step: Step): Promise<Outcome> {
+    const request = this.#session.requestOf(step);
+    if (!("missing" in request)) return this.#call(withNewKey(request, ++this.#attempts), true);
+    // Only the responses of a later session can lack something.
+    const response = { status: null, error: `${request.missing} has no value`, isSent: false };
+    const reads = { isParsed: false, isListed: false, paths: [] };
+    return { request: { method: "", path: "", headers: {} }, response, reads, log: [], errors: [], isCrash: false };
+  }
+
+  /** Sends all steps again in a new session. Returns whether they have worked. */
+  async #recover(): Promise<boolean> {
+    this.#isStale = false;
+    let session = new Session(LATER_SESSIONS + this.#attempts);
+    for (const step of this.steps) {
+      const request = session.requestOf(step);
+      const response = "missing" in request ? null : (await this.#call(request)).response;
+      if (response !== null && isExpected(step, response.status)) session = session.after(step, response);
+      else if (!step.request.startsWith("GET ")) return false;
+    }
+    this.#session = session;
+    return true;
+  }
+}
+
+/** A service may remember the idempotency key of a failed attempt, with its response. */
+function withNewKey(request: HttpRequest, count: number): HttpRequest {
+  const key = Object.keys(request.headers).find((name) => name.includes("idempoten"));
+  return key === undefined
+    ? request
+    : { ...request, headers: { ...request.headers, [key]: `${request.headers[key]}${count}` } };
+}

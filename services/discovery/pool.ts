@@ -1,0 +1,196 @@
+/** The resources that responses have shown, as references for the parameters and foreign keys of later requests. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { parametersOf, type Route, resourceOf } from "./routes.ts";
+import { distinct, kindOf, plain } from "./words.ts";
+
+export type Entity = {
+  readonly kinds: readonly string[];
+  /** By the plain name of the field: a template, and the value that it had. */
+  readonly keys: Map<string, { readonly template: PlainJson; readonly value: PlainJson }>;
+  /** The account that created it; null if it was only seen. */
+  readonly owner: string | null;
+  /** The step whose response showed it. */
+  readonly step: string;
+};
+
+/** A path with a template for each parameter, and the resources that they name. */
+export type Filled = { readonly path: string; readonly entities: readonly (Entity | null)[] };
+
+type Choice = { readonly template: PlainJson; readonly entity: Entity | null };
+
+const IDS = ["id", "uuid", "uid", "publicid"];
+const HANDLES = ["slug", "key", "code", "username", "name"];
+/** Keys that hold the result, and do not name its kind. */
+const ENVELOPE =
+  /^(?:\d+|data|results?|items|rows|payload|docs|records|response|body|list|content|node|edges|value|attributes)$/;
+export const PERSON: RegExp =
+  /^(?:user|profile|author|member|owner|assignee|friend|follower|followee|following|recipient|receiver|sender|customer|me)$/;
+const DEPTH_MAX = 4;
+const CHOICES_MAX = 3;
+const PATHS_MAX = 6;
+
+export class Pool {
+  #entities: Entity[] = [];
+
+  get size(): number {
+    return this.#entities.length;
+  }
+
+  /** Returns what it has found, the main resource first. `word` is that of this flow, and marks its own rows in a list. */
+  collect(step: string, kind: string, body: PlainJson, owner: string | null, word: string): Entity[] {
+    const found: Entity[] = [];
+    const visit = (value: PlainJson, at: readonly string[], named: string): void => {
+      if (typeof value !== "object" || value === null || at.length > DEPTH_MAX) return;
+      const members = Object.entries(value).filter(([key]) => /^[^.{}]+$/.test(key)) as [string, PlainJson][];
+      if (Array.isArray(value)) {
+        const own = members.filter(([, each]) => JSON.stringify(each).includes(word));
+        for (const [key, each] of distinct([...own.slice(0, 2), ...members]).slice(0, 2))
+          visit(each, [...at, key], named);
+        return;
+      }
+      const scalars = members.filter(
+        ([, each]) => typeof each === "number" || (typeof each === "string" && each !== ""),
+      );
+      const keys = new Map(
+        scalars.map(([key, each]) => [
+          plain(key),
+          { template: `{{${[step, "body", ...at, key].join(".")}}}`, value: each },
+        ]),
+      );
+      const isEnvelope = members.some(([key, each]) => ENVELOPE.test(key) && typeof each === "object" && each !== null);
+      if (
+        [...keys.keys()].some(
+          (key) => IDS.includes(key) || (!isEnvelope && (HANDLES.includes(key) || /[a-z](?:id|code)$/.test(key))),
+        )
+      ) {
+        const isMain = found.length === 0;
+        found.push({ kinds: distinct([named, ...(isMain ? [kind] : [])]), keys, owner: isMain ? owner : null, step });
+      }
+      for (const [key, each] of members) visit(each, [...at, key], ENVELOPE.test(key) ? named : kindOf(key));
+    };
+    visit(body, [], kind);
+    if (owner !== null && /^(?:\d+|[\w-]{16,40})$/.test(typeof body === "object" ? "" : String(body)))
+      found.push({
+        kinds: [kind],
+        keys: new Map([["id", { template: `{{${step}.body}}`, value: body }]]),
+        owner,
+        step,
+      });
+    return found;
+  }
+
+  /** What is known already gains the keys that it lacked. */
+  add(entities: readonly Entity[]): void {
+    for (const entity of entities) {
+      const same = this.#entities.find((other) => isSame(entity, other));
+      if (same === undefined) this.#entities.push(entity);
+      else for (const [key, each] of entity.keys) if (!same.keys.has(key)) same.keys.set(key, each);
+    }
+  }
+
+  remove(entity: Entity): void {
+    this.#entities = this.#entities.filter((other) => other !== entity);
+  }
+
+  has(kind: string): boolean {
+    return this.#entities.some(({ kinds }) => kinds.includes(kind));
+  }
+
+  /** The likeliest first. `owners` are the accounts whose resources are preferred, in order. `idsOf` gives those of seeded rows. */
+  pathsOf(
+    { path }: Route,
+    owners: (kind: string) => readonly string[],
+    idsOf: (kind: string) => readonly string[],
+  ): Filled[] {
+    let all = [{ path, entities: [] as (Entity | null)[], rank: 0 }];
+    for (const name of parametersOf(path)) {
+      const marker = new RegExp(`:${name}\\b`);
+      // In /users/ban/:id the last segment names no resource.
+      const segments = path
+        .slice(0, path.search(marker))
+        .replace(/^.*:\w+/, "")
+        .split("/")
+        .map(kindOf);
+      const last = resourceOf(path.slice(0, path.search(marker)));
+      const kind = this.has(last) ? last : (segments.findLast((each) => each !== "" && this.has(each)) ?? last);
+      const choices = this.#choicesOf(name, kind, owners);
+      const literal =
+        /id$/i.test(name) || choices.length === 0
+          ? [...idsOf(kind).slice(0, 1), "1"].map((template) => ({ template, entity: null }))
+          : [];
+      all = all.flatMap((before) =>
+        [...choices, ...literal].map(({ template, entity }, i) => ({
+          path: before.path.replace(marker, () => String(template)),
+          entities: [...before.entities, entity],
+          rank: before.rank + i,
+        })),
+      );
+      all = all.sort((x, y) => x.rank - y.rank).slice(0, PATHS_MAX);
+    }
+    return all;
+  }
+
+  /** For a field such as productId, product or toAccountId. `kind` counts if the name has none, as in `id` or `to`. */
+  valuesOf(name: string, kind: string, owners: readonly string[]): PlainJson[] {
+    return this.#choicesOf(name, kind, () => owners, true).map(({ template }) => template);
+  }
+
+  #choicesOf(name: string, segment: string, owners: (kind: string) => readonly string[], isStrict = false): Choice[] {
+    const word = plain(name);
+    const [, stem = "", suffix = word] =
+      /^(.+?)(id|uuid|slug|code|key|name)$/.exec(word === "username" || word === "uuid" ? "" : word) ?? [];
+    const asKind = (kind: string): string => (PERSON.test(kind) && !this.has(kind) ? "user" : kind);
+    const kinds = distinct(
+      [stem, kindOf(word), ...(isStrict && stem !== "" ? [] : [segment])].filter(Boolean).map(asKind),
+    );
+    const keys = distinct([suffix, ...(isStrict ? [] : [word]), ...IDS, `${kinds[0]}id`, ...HANDLES]);
+    const ranked = (kind: string): Entity[] => {
+      const order = owners(kind);
+      const rank = ({ owner }: Entity): number => (order.includes(owner ?? "") ? order.indexOf(owner!) : order.length);
+      return this.#entities.toSorted((x, y) => rank(x) - rank(y));
+    };
+    const choice = (entity: Entity, key: string | undefined): Choice[] =>
+      key === undefined || !entity.keys.has(key) ? [] : [{ template: entity.keys.get(key)!.template, entity }];
+    const ofKind = kinds.flatMap((kind) =>
+      ranked(kind)
+        .filter((entity) => entity.kinds.includes(kind))
+        .flatMap((entity) =>
+          choice(
+            entity,
+            keys.find((key) => entity.keys.has(key)),
+          ),
+        ),
+    );
+    const byKey =
+      word === "id" || (isStrict && stem === "")
+        ? []
+        : ranked(word === "username" ? "user" : "").flatMap((entity) => choice(entity, word));
+    const [first] = ofKind;
+    // A parameter named id may well hold a slug.
+    const otherKey =
+      first === undefined || isStrict ? [] : keys.flatMap((key) => choice(first.entity!, key)).slice(1, 2);
+    const created =
+      isStrict || ofKind.length + byKey.length > 0
+        ? []
+        : this.#entities.filter(({ owner, kinds }) => owner !== null && !kinds.includes("user"));
+    const anyId = created.slice(0, 2).flatMap((entity) =>
+      choice(
+        entity,
+        keys.find((key) => entity.keys.has(key)),
+      ),
+    );
+    const exact = ofKind.filter(({ entity }) => entity!.keys.has(suffix));
+    const all = [
+      ...[...exact, ...(exact.length === 0 ? byKey : []), ...ofKind].slice(0, CHOICES_MAX),
+      ...otherKey,
+      ...anyId,
+    ];
+    return all.filter((each, i) => all.findIndex(({ template }) => template === each.template) === i);
+  }
+}
+
+function isSame(x: Entity, y: Entity): boolean {
+  const key = [...IDS, "slug", "username", "email", "key"].find((each) => x.keys.has(each) && y.keys.has(each));
+  const isAlike = x.kinds.some((kind) => y.kinds.includes(kind) || (PERSON.test(kind) && y.kinds.includes("user")));
+  return key !== undefined && isAlike && x.keys.get(key)!.value === y.keys.get(key)!.value;
+}

@@ -1,0 +1,48 @@
+/** Sends the steps of a flow without faults, and leaves out those that do not get their status. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { type Flow, isExpected, methodOf, pathOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { jsonOrText, Session } from "../flows/session.ts";
+import type { Dropped, Replayed } from "../probe/looked.ts";
+import type { Call } from "./caller.ts";
+import { answerOf } from "./discover.ts";
+import { withFittingFields } from "./fit.ts";
+import { matches } from "./routes.ts";
+
+/** `routes`: the names of those that the service has. `number` stands for `$n`. `isDraft`: references may be corrected. */
+export async function replay(
+  flow: Flow,
+  callOf: (step: Step) => Call | undefined,
+  routes: readonly string[],
+  number: number,
+  isDraft: boolean,
+): Promise<Replayed> {
+  let session = new Session(number);
+  const [steps, dropped]: [Step[], Dropped[]] = [[], []];
+  const bodies = new Map<string, PlainJson>();
+  for (const written of flow.steps) {
+    const given = isDraft ? withFittingFields(written, bodies) : written;
+    const step = { ...given, route: routeAmong(routes, given) };
+    const [request, call] = [session.requestOf(step), callOf(step)];
+    const head = { route: step.route, method: methodOf(step), path: pathOf(step) };
+    if ("missing" in request || call === undefined) {
+      const text = "missing" in request ? `${request.missing} has no value` : "its program does not speak HTTP";
+      dropped.push({ ...head, status: null, text, isSent: false, isCrash: false });
+      continue;
+    }
+    const outcome = await call(request);
+    if (isExpected(step, outcome.response.status) && !outcome.isCrash) {
+      session = session.after(step, outcome.response);
+      if (step.name !== undefined && outcome.response.status !== null)
+        bodies.set(step.name, jsonOrText(outcome.response.text));
+      steps.push({ ...step, status: outcome.response.status! });
+    } else dropped.push({ ...head, ...answerOf(outcome), isSent: true, isCrash: outcome.isCrash });
+  }
+  return { flow: { ...flow, steps }, dropped };
+}
+
+/** The route with the fewest parameters that the step fits, or else the step's own name for it. */
+export function routeAmong(routes: readonly string[], step: Step): string {
+  if (step.route !== undefined && routes.includes(step.route)) return step.route;
+  const fitting = routes.filter((route) => matches(route, step.request));
+  return fitting.sort((x, y) => x.split(":").length - y.split(":").length)[0] ?? routeOfStep(step);
+}

@@ -1,0 +1,163 @@
+/**
+ * The routes of a service. They come from its framework, or else from its OpenAPI document. Without either they are
+ * guessed from the paths and methods in its sources, and those that the service does not know are dropped later.
+ */
+import type { DeclaredRoute } from "./frameworks/framework.ts";
+import { type Field, fieldsOfSchema } from "./hints.ts";
+import type { Operation } from "./openapi.ts";
+import type { Sources } from "./sources.ts";
+import { kindOf } from "./words.ts";
+
+export type Route = {
+  readonly method: string;
+  /** Each parameter is a colon and a name, as in "/todos/:id". */
+  readonly path: string;
+  /** What the body seems to consist of. */
+  readonly fields: readonly Field[];
+  /** The required parameters of the query. */
+  readonly query?: readonly Field[];
+  readonly isForm?: boolean;
+  /** Only the sources, or a wildcard, suggest that it exists. */
+  readonly isGuessed?: boolean;
+  /** A wrong guess would reach the handler of another route, as its parameter. So a failure says nothing. */
+  readonly isDoubtful?: boolean;
+  /** Its handler may read the body as text. */
+  readonly mayTakeText?: boolean;
+};
+
+/** `handler` is the source from the route to the next one. */
+type Call = { readonly method: string; readonly path: string; readonly handler: string };
+
+const QUOTED_PATH = "(?<quote>[\"'`])(?<path>/[\\w\\-./:*]*)\\k<quote>";
+/** `app.get("/todos", …)`, as in most routers. */
+const CALL = new RegExp(`\\.(?<method>get|post|put|patch|delete|all|use|route)\\s*\\(\\s*${QUOTED_PATH}`, "g");
+const ANY_PATH = new RegExp(QUOTED_PATH, "g");
+const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
+const WITH_BODY = ["POST", "PUT", "PATCH"];
+const GUESSES_MAX = 60;
+const DECLARED_MAX = 300;
+/** `:id`, also with a pattern as in `:id(\d+)` or `:id{[0-9]+}`, or with a modifier. */
+const PARAMETER = /(:\w+)(?:\((?:[^()]|\([^()]*\))*\)|\{(?![/.])(?:[^{}]|\{[^{}]*\})*\})?[?+*]?/g;
+/** Segments that name no resource. */
+const FILLER = /^(?::.*|api|v\d+|admin|create|add|new|update|edit|delete|remove|list|all|get|my|mine)?$/i;
+
+export function routesOf(
+  sources: Sources,
+  declared: readonly DeclaredRoute[] = [],
+  operations: readonly Operation[] = [],
+): readonly Route[] {
+  const calls = sources.files.flatMap(callsIn);
+  const live = ofDeclared(declared, calls, sources).map((route) => described(route, operations));
+  const documented = operations.filter(({ method }) => METHODS.includes(method));
+  const known =
+    live.length > 0 ? live : documented.map(({ prefix, ...each }) => ({ ...each, path: prefix + each.path }));
+  const routes: Route[] = known.length > 0 ? known.slice(0, DECLARED_MAX) : guessed(calls, sources);
+  // Middleware may serve it, such as that for static files.
+  if (!routes.some((route) => nameOf(route) === "GET /"))
+    routes.unshift({ method: "GET", path: "/", fields: [], isGuessed: true });
+  return routes.sort((x, y) => METHODS.indexOf(x.method) - METHODS.indexOf(y.method));
+}
+
+export function nameOf({ method, path }: Pick<Route, "method" | "path">): string {
+  return `${method} ${path}`;
+}
+
+export function parametersOf(path: string): string[] {
+  return [...path.matchAll(/:(\w+)/g)].map(([, name]) => name!);
+}
+
+/** The kind of resource that a path is about: "comment" for /articles/:slug/comments/:id. */
+export function resourceOf(path: string): string {
+  return kindOf(path.split("/").findLast((segment) => !FILLER.test(segment)) ?? "");
+}
+
+/** Whether a request, or another pattern, fits a pattern. Both are a method and a path. */
+export function matches(pattern: string, name: string): boolean {
+  const [wanted, given] = [pattern, name].map((each) => each.replace(/\/?(?:\?.*)?$/, "").split("/")) as [
+    string[],
+    string[],
+  ];
+  return wanted.length === given.length && wanted.every((part, i) => part.includes(":") || part === given[i]);
+}
+
+function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], sources: Sources): Route[] {
+  const byName = new Map<string, DeclaredRoute[]>();
+  for (const route of declared) {
+    // A wildcard for all methods is middleware, or the handler of unknown paths.
+    const methods = route.method !== "ALL" ? [route.method] : route.path.includes("*") ? [] : ["GET", "POST"];
+    for (const method of methods.filter((each) => METHODS.includes(each))) {
+      const name = `${method} ${encodeURI(patternOf(route.path).replace(/^\/?/, "/"))}`;
+      byName.set(name, [...(byName.get(name) ?? []), route]);
+    }
+  }
+  return [...byName].slice(0, DECLARED_MAX).map(([name, same]) => {
+    const [method, path] = name.split(" ") as [string, string];
+    const isGuessed = same.every((each) => each.method === "ALL" || each.path.includes("*"));
+    if (!WITH_BODY.includes(method)) return { method, path, fields: [], isGuessed };
+    const own = same.flatMap(({ handlers }) => handlers.slice(-1).map(String)).join("\n");
+    // The source of a validator does not name its schema, but the call that adds the route does.
+    const fitting = calls.filter((each) => each.method === method && same[0]!.path.endsWith(each.path));
+    const [best, second] = fitting.sort((x, y) => y.path.length - x.path.length);
+    const call = best === undefined || best.path === second?.path ? "" : best.handler;
+    const all = [fieldsOfSchema(same[0]!.schema), sources.fieldsOf(own), sources.fieldsOf(call)];
+    const mayTakeText = /\.(?:text\(|on\(["']data|pipe\(|body\b)|for await/.test(own + call);
+    return { method, path, fields: all.find((each) => each.length > 0) ?? [], isGuessed, mayTakeText };
+  });
+}
+
+/** A document may leave out the prefix of its paths. */
+function described(route: Route, operations: readonly Operation[]): Route {
+  const shapeOf = (path: string): string => path.replace(/:\w+/g, ":").replace(/\/$/, "");
+  const [operation] = operations
+    .filter(({ method, path }) => method === route.method && shapeOf(route.path).endsWith(shapeOf(path)))
+    .filter(({ path }) => parametersOf(path).length === parametersOf(route.path).length)
+    .filter(({ path }) => resourceOf(path) === resourceOf(route.path))
+    .sort((x, y) => y.path.length - x.path.length);
+  if (operation === undefined) return route;
+  const { fields, query, isForm } = operation;
+  return { ...route, query, isForm, ...(fields.length > 0 ? { fields } : {}) };
+}
+
+function guessed(calls: readonly Call[], sources: Sources): Route[] {
+  const { text } = sources;
+  const isMount = ({ method }: Call): boolean => method === "USE" || method === "ROUTE";
+  const mounts = ["", ...calls.filter(isMount).map(({ path }) => path.replace(/\/$/, ""))];
+  const handlers = new Map([["GET /", ""]]);
+  const patterns: string[] = [];
+  for (const { method, path, handler } of calls.filter((call) => !isMount(call)))
+    for (const mount of mounts)
+      for (const each of method === "ALL" ? ["GET", "POST"] : [method]) {
+        patterns.push(patternOf(`${each} ${path === "/" && mount !== "" ? mount : mount + path}`));
+        handlers.set(patterns.at(-1)!, handler);
+      }
+  // A service without a router compares paths and methods itself.
+  const named = WITH_BODY.filter((method) => new RegExp(`["'\`]${method}["'\`]`).test(text));
+  const others = new Set(["/", ...[...text.matchAll(ANY_PATH)].map(({ groups }) => patternOf(groups!["path"]!))]);
+  const known = new Set([...handlers.keys()].map((each) => each.slice(each.indexOf(" ") + 1)));
+  if (calls.length === 0)
+    for (const path of others)
+      for (const method of ["GET", ...(named.length > 0 ? named : ["POST"])]) handlers.set(`${method} ${path}`, "");
+  else for (const path of others) if (!known.has(path)) handlers.set(`GET ${path}`, "");
+  return [...handlers].slice(0, GUESSES_MAX).map(([name, handler]) => {
+    const [method, path] = name.split(" ") as [string, string];
+    const isDoubtful =
+      (mounts.length > 1 || !patterns.includes(name)) && patterns.some((each) => each !== name && matches(each, name));
+    const fields = WITH_BODY.includes(method) ? sources.fieldsOf(handler) : [];
+    return { method, path, fields, isGuessed: true, isDoubtful, mayTakeText: true };
+  });
+}
+
+function callsIn(source: string): Call[] {
+  return [...source.matchAll(CALL)].map(({ groups, index }, i, all) => ({
+    method: groups!["method"]!.toUpperCase(),
+    path: groups!["path"]!,
+    handler: source.slice(index, all[i + 1]?.index),
+  }));
+}
+
+function patternOf(path: string): string {
+  return path
+    .replace(PARAMETER, "$1")
+    .replace(/\*\w*|\(\.\*\)/g, "x")
+    .replace(/[{}]/g, "");
+}

@@ -1,0 +1,253 @@
+/** Looks for a request that a route accepts: with which account, for which resource, and with which body. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Step } from "../flows/flow.ts";
+import type { Account, Scheme } from "./accounts.ts";
+import { type Outcome, textOf } from "./caller.ts";
+import { complaintsIn } from "./complaints.ts";
+import type { Guess } from "./guess.ts";
+import type { Field } from "./hints.ts";
+import type { Role } from "./order.ts";
+import type { Filled } from "./pool.ts";
+import { REFERRING } from "./values.ts";
+
+/** Who sends a request, and for what. `token` is a reference. */
+export type Target = {
+  readonly account: Account | null;
+  readonly scheme: Scheme | null;
+  readonly token: string | null;
+  readonly filled: Filled;
+};
+
+export type Attempt = { readonly target: Target; readonly step: Step; readonly outcome: Outcome };
+
+export type Task = {
+  /** The likeliest first; not empty. */
+  readonly targets: readonly Target[];
+  /** Null for a request without a body. */
+  readonly guess: Guess | null;
+  /** What to send if the service does not say what it wants: the fields of a similar request. */
+  readonly otherFields: readonly Field[];
+  readonly role: Role;
+  /** The signatures of the failures that no variation has helped. The search adds to them. */
+  readonly deadEnds: Set<string>;
+  /** The others are tried if the service does not parse the first. */
+  readonly encodings: readonly Encoding[];
+  readonly send: (target: Target, body: PlainJson | undefined, encoding: Encoding) => Promise<Attempt>;
+  /** The text that was sent for a template. */
+  readonly sentAs: (template: string) => string;
+  /** Makes the unique values of the next attempt new ones. */
+  readonly renew: () => void;
+};
+
+export type Encoding = "json" | "form" | "text";
+
+const ATTEMPTS_MAX = 70;
+/** Each of these restarts the program or waits for a timeout. */
+const SILENCES_MAX = 3;
+const RENEWALS_MAX = 2;
+/** No other request would help: a table, a server or the handler is missing. */
+const HOPELESS = /ERROR (?:42P01|1146)|no such table|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|GuestError|not implemented/i;
+const DENIAL =
+  /unauthori[sz]ed|unauthenticated|not authenticated|no auth|authorization (?:token|header)|jwt (?:must|malformed)|no token|access denied|csrf/i;
+
+export function isAccepted({ response, isCrash }: Outcome): boolean {
+  return response.status !== null && response.status < 400 && !isCrash && !isSentToLogin(response);
+}
+
+/** Some services answer a missing login with 400 or 500, or with a redirection. */
+export function isDenied({ response }: Outcome): boolean {
+  if (response.status === null) return false;
+  if (response.status === 401 || response.status === 403 || isSentToLogin(response)) return true;
+  return response.status >= 400 && DENIAL.test(response.text.slice(0, 300));
+}
+
+function isSentToLogin({ status, headers }: Outcome["response"] & { readonly status: number }): boolean {
+  return status === 302 && headers.some(([name, value]) => name === "location" && /\/(?:log|sign)-?in\?\w/.test(value));
+}
+
+/** The attempt that succeeded, or else the most telling failure. */
+export function search(task: Task): Promise<Attempt> {
+  return new Search(task).run();
+}
+
+class Search {
+  readonly #task: Task;
+  #encoding: Encoding;
+  #attempts = 0;
+  #silences = 0;
+  #renewals = 0;
+  #hasOtherFields = false;
+
+  constructor(task: Task) {
+    this.#task = task;
+    this.#encoding = task.encodings[0]!;
+  }
+
+  async run(): Promise<Attempt> {
+    let best = await this.#overTargets(this.#task.targets);
+    for (const encoding of this.#task.encodings.slice(1)) {
+      if (this.#isOver(best) || best.outcome.reads.isParsed || isDenied(best.outcome)) break;
+      this.#encoding = encoding;
+      const other = await this.#corrected(best.target);
+      if (isAccepted(other.outcome)) best = other;
+      else this.#encoding = this.#task.encodings[0]!;
+    }
+    while (!this.#isOver(best)) {
+      const next = await this.#varied(best);
+      if (next === null) break;
+      best = next;
+    }
+    return isAccepted(best.outcome) ? this.#enriched(best) : best;
+  }
+
+  /** A denial rules out a way to log in. Any other failure shows that it works, and rules out the resource. */
+  async #overTargets(targets: readonly Target[]): Promise<Attempt> {
+    let best: Attempt | null = null;
+    for (let left = targets; left.length > 0; ) {
+      const attempt = await this.#corrected(left[0]!);
+      const { target, outcome } = attempt;
+      if (best === null || rankOf(outcome) > rankOf(best.outcome)) best = attempt;
+      if (this.#isOver(attempt)) break;
+      const isSameLogin = ({ account, scheme, token }: Target): boolean =>
+        account === target.account && scheme === target.scheme && token === target.token;
+      left = left.slice(1);
+      if (!isDenied(outcome)) left = left.filter(isSameLogin);
+    }
+    return best!;
+  }
+
+  /** Retries while the error responses indicate what to change. */
+  async #corrected(target: Target): Promise<Attempt> {
+    // Once a field has been given up, the response only says that it is missing.
+    for (let fullest: Attempt | null = null, sizeMax = 0; ; ) {
+      const size = this.#task.guess?.size ?? 0;
+      const attempt = await this.#send(target);
+      const isEmptier = size < sizeMax && attempt.outcome.response.status === fullest?.outcome.response.status;
+      if (!isEmptier) [fullest, sizeMax] = [attempt, size];
+      if (this.#isOver(attempt)) return attempt;
+      if (!this.#learn(attempt.outcome))
+        return attempt.outcome.reads.paths.length > fullest!.outcome.reads.paths.length ? attempt : fullest!;
+    }
+  }
+
+  /** Null if no variation gets any further. */
+  async #varied(failed: Attempt): Promise<Attempt | null> {
+    const { guess } = this.#task;
+    const { reads, response } = failed.outcome;
+    if (guess === null || (isDenied(failed.outcome) && reads.paths.length === 0) || response.status === null)
+      return null;
+    if (reads.paths.length === 0 && (reads.isListed || !reads.isParsed) && this.#addOtherFields())
+      return this.#corrected(failed.target);
+    if (reads.isParsed && reads.paths.length === 0 && !reads.isListed) return null;
+    const references = JSON.stringify(guess.body).match(/\{\{.*?\}\}/g) ?? [];
+    const isAboutPath =
+      response.status === 404 &&
+      failed.step.route!.includes(":") &&
+      !guess.fields.some(({ path }) => REFERRING.test(path.at(-1) ?? ""));
+    const signature = JSON.stringify([
+      failed.step.request,
+      references,
+      response.status,
+      reads.paths,
+      response.text.replace(/[\da-f-]*\d[\da-f-]*/g, ""),
+    ]);
+    if (isAboutPath || this.#task.deadEnds.has(signature)) return null;
+    this.#task.deadEnds.add(signature);
+    for (const _ of guess.variations(reads)) {
+      const attempt = await this.#send(failed.target);
+      if (isAccepted(attempt.outcome)) this.#task.deadEnds.delete(signature);
+      if (this.#isOver(attempt)) return isAccepted(attempt.outcome) ? attempt : null;
+      const isFurther = attempt.outcome.reads.paths.length > reads.paths.length;
+      if (isFurther) return this.#learn(attempt.outcome) ? this.#corrected(failed.target) : attempt;
+    }
+    return null;
+  }
+
+  /** An empty body that is accepted has probably changed nothing. */
+  async #enriched(accepted: Attempt): Promise<Attempt> {
+    const { guess, encodings, renew } = this.#task;
+    const { reads } = accepted.outcome;
+    if (guess === null || !this.#isBare() || this.#task.role === "sanction" || this.#encoding === "text")
+      return accepted;
+    if (!reads.isParsed && encodings.includes("text")) this.#encoding = "text";
+    else if (!guess.learn(reads, true) && !(reads.isListed && this.#addOtherFields())) return accepted;
+    renew();
+    let attempt: Attempt | null = await this.#corrected(accepted.target);
+    while (attempt !== null && !this.#isOver(attempt)) attempt = await this.#varied(attempt);
+    return attempt !== null && isAccepted(attempt.outcome) ? this.#enriched(attempt) : accepted;
+  }
+
+  #addOtherFields(): boolean {
+    const { guess, otherFields } = this.#task;
+    if (this.#hasOtherFields || !this.#isBare()) return false;
+    this.#hasOtherFields = true;
+    guess!.add(otherFields);
+    return !this.#isBare();
+  }
+
+  /** The account's own password changes nothing either. */
+  #isBare(): boolean {
+    const { guess, role } = this.#task;
+    return (
+      guess!.isEmpty ||
+      (role === "update" && guess!.size === 1 && guess!.fields.some(({ path }) => path.at(-1) === "password"))
+    );
+  }
+
+  /** Returns whether the next attempt will differ. */
+  #learn(outcome: Outcome): boolean {
+    const { guess, sentAs, renew } = this.#task;
+    const { request, response, reads, log, errors } = outcome;
+    if (guess === null || this.#encoding === "text") return false;
+    const isError = (response.status ?? 500) >= 500;
+    const lines = [...errors, ...(isError ? log.map((line) => line.replace(/^[^:]*: /, "")) : [])];
+    const all = complaintsIn(response.status === null ? "" : response.text, request.path, lines);
+    const isRefusal = isDenied(outcome) || response.status === 404;
+    const complaints = isRefusal
+      ? all.filter(({ path, verdict }) => reads.isListed && path.length > 0 && verdict === "missing")
+      : all;
+    // The options of a ban may widen it to the account itself.
+    if (this.#task.role === "sanction" && !complaints.some(({ verdict }) => verdict === "missing")) return false;
+    if (isError) renew(); // it may have stored something
+    if (complaints.some(({ verdict }) => verdict === "taken") && !guess.isEmpty && this.#renewals++ < RENEWALS_MAX) {
+      const before = JSON.stringify(guess.body);
+      renew();
+      if (JSON.stringify(guess.body) !== before) return true;
+    }
+    if (!isRefusal && guess.wrap(reads)) return true;
+    const hasNewFields = reads.paths.some((path) => !guess.has(path));
+    // Until the fields that it looked for are there, other complaints may only be their consequence.
+    const isCorrected = guess.correct(
+      hasNewFields ? complaints.filter(({ path, message }) => path.length > 0 || /Cannot/.test(message)) : complaints,
+      reads,
+      sentAs,
+    );
+    return guess.learn(reads) || isCorrected;
+  }
+
+  async #send(target: Target): Promise<Attempt> {
+    const attempt = await this.#task.send(
+      target,
+      this.#encoding === "text" ? "$id" : this.#task.guess?.body,
+      this.#encoding,
+    );
+    this.#attempts++;
+    if (attempt.outcome.response.status === null || attempt.outcome.isCrash) this.#silences++;
+    return attempt;
+  }
+
+  #isOver({ outcome }: Attempt): boolean {
+    const isHopeless =
+      [405, 426, 429, 501].includes(outcome.response.status ?? 0) ||
+      ((outcome.response.status ?? 500) >= 500 &&
+        HOPELESS.test([...outcome.errors, ...outcome.log, textOf(outcome.response)].join()));
+    return isAccepted(outcome) || isHopeless || this.#attempts >= ATTEMPTS_MAX || this.#silences >= SILENCES_MAX;
+  }
+}
+
+/** How far a request has got. */
+function rankOf(outcome: Outcome): number {
+  if (isAccepted(outcome)) return 4;
+  if (isDenied(outcome)) return outcome.response.status === 403 ? 1 : 0;
+  return outcome.response.status === 404 ? 2 : 3;
+}

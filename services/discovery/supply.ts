@@ -1,0 +1,86 @@
+/** The values of fields that depend on the route and on the flow so far: accounts, tokens and foreign keys. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { type Account, identityOf, MAIN, OTHER } from "./accounts.ts";
+import type { Role } from "./order.ts";
+import { PERSON, type Pool } from "./pool.ts";
+import { type Route, resourceOf } from "./routes.ts";
+import { REFERRING, type Supply } from "./values.ts";
+import { kindOf, plain } from "./words.ts";
+
+export type Situation = {
+  readonly route: Route;
+  readonly role: Role;
+  /** The one that sends the request, or that it signs up. */
+  readonly account: Account | null;
+  readonly other: Account | null;
+  readonly pool: Pool;
+  /** References to the tokens and codes that responses have held, by their plain names. */
+  readonly secrets: ReadonlyMap<string, string>;
+};
+
+const GIVER = /^(?:from|source|src|sender|payer|debit)/;
+const TAKER =
+  /^(?:to(?![a-z])|toaccount|touser|towallet|target|dest(?:ination)?|recipient|receiver|payee|credit|friend|follow(?:ee|ing|ed)?|member|assignee|invitee)/;
+const ABOUT_OTHERS = /invit|share|member|transfer|friend|follow|send|collaborator/i;
+const ABOUT_SELF = /auth|forgot|reset|resend|verif|recover|password/i;
+
+export function knownValues(situation: Situation, path: readonly string[]): ReturnType<Supply["known"]> {
+  const { route, role, account, other, secrets } = situation;
+  const field = path.findLast((part) => part !== "0") ?? "";
+  const name = plain(field);
+  const own = account === null ? [] : identityOf(account, field);
+  if (role === "login" && own.length > 0 && name !== "user") return { values: own, isFinal: true };
+  if (/token$|^(?:hash|otp|refresh)$|(?:verification|reset|invite)code$/.test(name)) {
+    const isRefresh = name.includes("refresh") || role === "refresh" || role === "logout";
+    const found = [
+      isRefresh ? account?.tokens.refresh : undefined,
+      secrets.get(name),
+      ...(isRefresh ? [] : secrets.values()),
+    ];
+    return { values: found.filter((each) => each !== undefined).slice(0, 2) };
+  }
+  if (role === "sign-up" && /mail|^(?:user)?name$/.test(name)) return { values: [] };
+  if (/pass|pwd/.test(name)) return { values: role === "sign-up" || role === "create" ? [] : own };
+  if (/mail|^username$/.test(name) && !REFERRING.test(field)) {
+    // Another address would lock the account out of its next login.
+    const isAccount = PERSON.test(resourceOf(route.path)) || /\/account$/.test(route.path);
+    if (role === "update")
+      return isAccount && own.length > 0 ? { values: own.slice(0, 1), isFinal: true } : { values: [] };
+    if (role !== "credentials" && ABOUT_SELF.test(route.path)) return { values: own.slice(0, 1) };
+    const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
+    return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };
+  }
+  return { values: referencesFor(situation, field, path) };
+}
+
+/** Whether the name is that of the route's resource, or a usual one for a wrapper. */
+export function isWrapperIn({ route, role }: Situation, name: string): boolean {
+  const isAboutAccount = ["sign-up", "login", "credentials"].includes(role);
+  if (/^(?:data|input|payload|attributes|params|credentials)$/.test(name) || (isAboutAccount && name === "user"))
+    return true;
+  return plain(name) === resourceOf(route.path) && !/^(?:email|password|status|name|token|role|url)$/.test(name);
+}
+
+function referencesFor({ route, account, pool }: Situation, field: string, path: readonly string[]): PlainJson[] {
+  const name = plain(field);
+  const side = TAKER.exec(name)?.[0] ?? GIVER.exec(name)?.[0] ?? "";
+  const rest = /^to(?:account|user|wallet)/.test(side) ? name.slice(2) : name.slice(side.length);
+  const isReferring = REFERRING.test(field) || /.(?:slug|sku|code|number)$/.test(name);
+  const isOwnKind = plain(field) === resourceOf(route.path) && path.length === 1;
+  if (
+    !isReferring &&
+    !(side !== "" && /^(?:account|user|wallet)?$/.test(rest) && side !== "target") &&
+    (!pool.has(kindOf(name)) || isOwnKind)
+  )
+    return [];
+  // A new resource gets an id of its own.
+  if (name === "id" && path.length === 1 && route.method === "POST" && !/\/\w*[^s]$/.test(route.path)) return [];
+  const parent = kindOf(path.findLast((part, i) => part !== "0" && i < path.lastIndexOf(field)) ?? "");
+  const kinds =
+    side === "" ? [parent, resourceOf(route.path), "product"] : ["account", "wallet", "user", resourceOf(route.path)];
+  const kind = kinds.find((each) => pool.has(each)) ?? "";
+  const self = account?.name ?? MAIN;
+  const isForOther = TAKER.test(name) || (PERSON.test(rest.replace(/id$/, "")) && ABOUT_OTHERS.test(route.path));
+  const owners = isForOther ? [self === OTHER ? MAIN : OTHER, self] : [self, MAIN, OTHER];
+  return pool.valuesOf((side === "" ? name : rest || "id").replace(/ids$/, "id"), kind, owners);
+}

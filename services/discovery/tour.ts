@@ -1,0 +1,188 @@
+/** Visits all routes of a service in an order that works, from signing up to deleting the account. */
+import { referencesOf, type Step } from "../flows/flow.ts";
+import { type Account, accountNamed, CSRF, MAIN, OTHER, SEEDED } from "./accounts.ts";
+import type { Explorer, Visit, Visited } from "./explorer.ts";
+import { ordered, type Role, roleOf } from "./order.ts";
+import type { Entity } from "./pool.ts";
+import { type Route, resourceOf } from "./routes.ts";
+import { isAccepted, isDenied } from "./search.ts";
+import type { Seeded } from "./sources.ts";
+
+const ROUNDS_MAX = 3;
+const READS_MAX = 40;
+/** They show no data of the application. */
+const TECHNICAL = /health|ready|live(?:ness)?z?$|metrics|swagger|openapi|docs?\b|documentation|\.\w{2,4}$|^\/$|ping$/;
+
+export class Tour {
+  /** The first success of each route, or else its last failure. */
+  readonly results: Map<Route, Visited> = new Map();
+  /** The GET routes that work without an account or an earlier request. */
+  readonly open: Map<Route, Visited> = new Map();
+  readonly #explorer: Explorer;
+  readonly #routes: readonly Route[];
+  readonly #creators: Map<Entity, Route> = new Map();
+  #login: Route | undefined;
+
+  constructor(explorer: Explorer, routes: readonly Route[]) {
+    this.#explorer = explorer;
+    this.#routes = ordered(routes);
+  }
+
+  /** Without the reads and spare resources that turned out to be of no use, and without names that nothing refers to. */
+  get steps(): Step[] {
+    const used = new Set<string>();
+    const kept = this.#explorer.journal.steps.toReversed().flatMap((step) => {
+      const { name, ...nameless } = step;
+      if (this.#explorer.optional.has(step) && !used.has(name!)) return [];
+      for (const each of referencesOf(step)) used.add(each);
+      // Episodes also send requests with the credentials of the second account.
+      return [used.has(name!) || step.as === OTHER ? step : nameless];
+    });
+    return kept.reverse();
+  }
+
+  /** Everything that deletes nothing. */
+  async build(seeded: readonly Seeded[]): Promise<void> {
+    const lists = this.#with("read").filter(({ path }) => !path.includes(":"));
+    for (const route of lists) {
+      const visited = await this.#visit(route, { isOptional: true });
+      if (isAccepted(visited.outcome)) this.open.set(route, visited);
+    }
+    await this.#enter(seeded);
+    if (this.#explorer.accounts.length > 0)
+      for (const route of lists.filter((each) => !this.open.has(each))) await this.#visit(route, { isOptional: true });
+    await this.#inRounds(this.#with("create"));
+    for (const [i, route] of this.#with("read").entries())
+      if (!TECHNICAL.test(route.path) || route.path.includes(":") || !this.open.has(route) || this.#isWritten(route))
+        await this.#visit(route, { isOptional: i >= READS_MAX });
+    await this.#inRounds([...this.#with("create"), ...this.#with("update"), ...this.#with("action")]);
+    // The writes may have created what a read did not find before.
+    for (const route of this.#with("read"))
+      if (this.results.get(route)?.outcome.response.status === 404) await this.#visit(route);
+  }
+
+  async tearDown(): Promise<void> {
+    await this.#inRounds(this.#with("delete"));
+    const [main] = this.#explorer.accounts;
+    const closing = (["refresh", "credentials", "logout", "sanction", "delete-account"] as const).flatMap((role) =>
+      this.#with(role),
+    );
+    let hasLeft = false;
+    for (const route of closing) {
+      if (hasLeft && main !== undefined) {
+        await this.#fetchCsrf(main);
+        await this.#logIn(main);
+      }
+      const isOwn = main !== undefined && !route.path.includes(":");
+      // The account of the seeds must stay as it is, so that the flow can run again.
+      if (isOwn && main.name === SEEDED && ["credentials", "delete-account"].includes(roleOf(route))) continue;
+      hasLeft = false;
+      if (roleOf(route) === "sanction") {
+        await this.#write(route);
+        continue;
+      }
+      const { outcome } = await this.#visit(route, isOwn ? { account: main } : {});
+      hasLeft = isAccepted(outcome) && roleOf(route) !== "refresh";
+    }
+  }
+
+  /** Signs up two accounts, and logs in with them and with one of the seeds. */
+  async #enter(seeded: readonly Seeded[]): Promise<void> {
+    const { accounts } = this.#explorer;
+    const hasLogin = this.#with("login").length > 0;
+    const isUsers = ({ path }: Route): boolean =>
+      !path.includes(":") &&
+      (resourceOf(path) === "user" || (hasLogin && /^(?:account|member|customer)$/.test(resourceOf(path))));
+    const signUps = [...this.#with("sign-up"), ...this.#with("create").filter(isUsers)];
+    for (const name of [MAIN, OTHER]) {
+      const account = accountNamed(name);
+      if (name !== MAIN) await this.#fetchCsrf(account);
+      for (const route of signUps.toSorted((x, y) => Number(this.#works(y)) - Number(this.#works(x)))) {
+        if (!isAccepted((await this.#visit(route, { account, role: "sign-up" })).outcome)) continue;
+        await this.#fetchCsrf(account);
+        await this.#logIn(account);
+        accounts.push(account);
+        break;
+      }
+      if (accounts.length === 0) break;
+    }
+    const isLockedOut = hasLogin && this.#login === undefined && accounts[0]?.tokens.access === undefined;
+    for (const values of hasLogin ? seeded : []) {
+      const account = accountNamed(SEEDED, values);
+      await this.#fetchCsrf(account);
+      if (!(await this.#logIn(account))) continue;
+      accounts.splice(isLockedOut ? 0 : accounts.length, 0, account);
+      break;
+    }
+    for (const route of this.#with("sign-up"))
+      if (!this.results.has(route)) await this.#visit(route, { account: accountNamed("carol") });
+    for (const route of this.#with("login"))
+      if (!this.results.has(route)) await this.#visit(route, { account: accounts[0] ?? accountNamed(MAIN) });
+  }
+
+  async #logIn(account: Account): Promise<boolean> {
+    for (const route of this.#login === undefined ? this.#with("login") : [this.#login]) {
+      if (!isAccepted((await this.#visit(route, { account })).outcome)) continue;
+      this.#login = route;
+      await this.#fetchCsrf(account);
+      return true;
+    }
+    return false;
+  }
+
+  /** Such a token belongs to one session. */
+  async #fetchCsrf(account: Account): Promise<void> {
+    const route = [...this.open].find(([{ path }, { outcome }]) =>
+      CSRF.test(path + JSON.stringify(outcome.response)),
+    )?.[0];
+    if (route !== undefined) await this.#visit(route, { account, isOptional: true });
+  }
+
+  /** A route that fails may need what a later one does. */
+  async #inRounds(routes: readonly Route[]): Promise<void> {
+    for (let round = 0, left = routes; round < ROUNDS_MAX; round++) {
+      const open = left.filter((route) => !this.#works(route));
+      for (const route of open) await this.#write(route);
+      const lastSuccess = open.findLastIndex((route) => this.#works(route));
+      left = open.slice(0, Math.max(0, lastSuccess)).filter((route) => !this.#explorer.journal.crashes.has(route));
+    }
+  }
+
+  async #write(route: Route): Promise<void> {
+    const { accounts, pool } = this.#explorer;
+    const { outcome, created, target } = await this.#visit(route);
+    if (isAccepted(outcome) && roleOf(route) === "create") {
+      const list = this.#with("read").find(({ path }) => path === route.path);
+      if (list !== undefined && created?.keys.has("id") !== true) await this.#visit(list, { isOptional: true });
+      if (route.path.includes(":") || !pool.has(resourceOf(route.path)) || resourceOf(route.path) === "user") return;
+      // A second one, of another user, serves the actions that are forbidden on one's own.
+      const other = target.account?.name === MAIN ? accounts.find(({ name }) => name === OTHER) : undefined;
+      await this.#visit(route, { account: other ?? target.account, owner: OTHER, isOptional: true });
+      return;
+    }
+    // An earlier step may have left the resource in a state that rules this one out, as paying does for cancelling.
+    const creator = this.#creators.get(target.filled.entities.at(-1)!);
+    if (isAccepted(outcome) || isDenied(outcome) || outcome.isCrash || creator === undefined) return;
+    const spare = await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true });
+    if (spare.created !== undefined) await this.#visit(route, { about: spare.created });
+  }
+
+  async #visit(route: Route, visit: Visit = {}): Promise<Visited> {
+    const visited = await this.#explorer.visit(route, visit);
+    if (!this.#works(route)) this.results.set(route, visited);
+    if (visited.created !== undefined && roleOf(route) === "create") this.#creators.set(visited.created, route);
+    return visited;
+  }
+
+  #works(route: Route): boolean {
+    return this.results.has(route) && isAccepted(this.results.get(route)!.outcome);
+  }
+
+  #isWritten({ path }: Route): boolean {
+    return this.#routes.some((each) => each.method !== "GET" && each.path === path);
+  }
+
+  #with(role: Role): Route[] {
+    return this.#routes.filter((route) => roleOf(route) === role);
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * Executes requests again and again from the state before one step of a flow, which is called A. Restoring the data is
+ * enough unless the programs keep state in memory. Then they boot for every execution, and the flow is replayed.
+ */
+import { type Change, changeOf } from "../../checkers/states/change.ts";
+import { type Difference, differenceOf, type Effect, effectOf, type Masks } from "../../checkers/states/effect.ts";
+import { Noise } from "../../checkers/states/noise.ts";
+import { type Flow, routeOfStep, type Step } from "../flows/flow.ts";
+import type { Session } from "../flows/session.ts";
+import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
+import { isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
+import type { Message, Tap } from "./tap.ts";
+
+/** Sends requests, and returns A and any B. They may still be in progress. */
+export type Script = (session: Session) => Promise<readonly Sent[]>;
+
+export type Execution = {
+  readonly point: Point;
+  readonly sent: readonly Sent[];
+  readonly change: Change;
+  readonly log: Tap["log"];
+  /** Why programs ended. */
+  readonly crashes: readonly string[];
+  /** The message that began a transaction which stays open. */
+  readonly leak: Message | undefined;
+};
+
+/** What another execution is compared with. Those with the same `key` are executed once. */
+export type Reference = { readonly key: string; readonly label: string; readonly script: Script };
+
+export type Compared = { readonly label: string; readonly effect: Effect; readonly difference: Difference };
+export type Mismatch = { readonly found: Effect; readonly references: readonly Compared[] };
+
+export type BenchParts = {
+  readonly lab: Lab;
+  readonly flow: Flow;
+  readonly index: number;
+  readonly profiles: readonly Profile[];
+  /** The data before the flow, and what the programs change by themselves. */
+  readonly initial: Snapshots;
+  readonly idle: Change;
+  /** For the confirmation of a finding: starts with a boot, and waits longer. */
+  readonly isConfirming: boolean;
+  readonly onExecution: (execution: Execution) => void;
+};
+
+/** Tokens expire, often after 5 or 15 minutes. */
+const POINT_US_MAX = 200_000_000;
+const SHORT_US = 20_000_000;
+/** So that times which are rounded to seconds differ. */
+const APART_US = 1_100_000;
+
+export class Bench {
+  readonly lab: Lab;
+  readonly flow: Flow;
+  readonly step: Step;
+  readonly route: string;
+  readonly profiles: readonly Profile[];
+  readonly profile: Profile;
+  readonly noise: Noise = new Noise();
+  readonly once: Reference = { key: "A", label: "A alone", script: (session) => this.inTurn(session, [this.step]) };
+  readonly twice: Reference = {
+    key: "A A",
+    label: "A twice",
+    script: (session) => this.inTurn(session, [this.step, this.step]),
+  };
+  /** Whether the programs boot for every execution. */
+  alwaysBoots = false;
+  /** Whether to wait for work that goes on after the programs have fallen silent. */
+  isLate: boolean;
+  readonly #parts: BenchParts;
+  readonly #references: Map<string, Execution> = new Map();
+  #point: Point | null;
+  #mustBoot: boolean;
+  #pointUsMax = POINT_US_MAX;
+
+  constructor(parts: BenchParts) {
+    const { lab, flow, index, profiles, idle, isConfirming } = parts;
+    this.#parts = parts;
+    this.lab = lab;
+    this.flow = flow;
+    this.step = flow.steps[index]!;
+    this.route = routeOfStep(this.step);
+    this.profiles = profiles;
+    this.profile = profiles[index]!;
+    this.isLate = isConfirming || this.profile.isLate;
+    this.#point = this.profile.point;
+    this.#mustBoot = isConfirming;
+    this.noise.learn(idle, changeOf([], []));
+  }
+
+  /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
+  async open(): Promise<Execution> {
+    let solo = await this.execute(this.once.script);
+    if (!this.isAsUsual(solo)) {
+      this.#point = null;
+      solo = await this.execute(this.once.script);
+    }
+    await this.lab.sleep(APART_US);
+    let again = await this.execute(this.once.script);
+    if (!this.isAsUsual(solo) || !this.isAsUsual(again)) {
+      this.alwaysBoots = true;
+      [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
+    }
+    this.noise.learn(solo.change, again.change);
+    this.#references.set(this.once.key, again);
+    return again;
+  }
+
+  /** Whether A alone has the same status and row counts as in the first pass. */
+  isAsUsual({ sent, change }: Execution): boolean {
+    const shapeOf = ({ changed }: Change): string =>
+      changed
+        .filter(({ collection }) => collection.isExpiring !== true && !this.noise.collections.has(collection.name))
+        .filter(({ added, removed }) => added.length !== removed.length)
+        .map(({ collection, added, removed }) => `${collection.name} ${added.length - removed.length}`)
+        .join();
+    return sent[0]!.response!.status === this.profile.status && shapeOf(change) === shapeOf(this.profile.change);
+  }
+
+  /** Makes the next execution start from a boot. */
+  reboot(): void {
+    this.#mustBoot = true;
+  }
+
+  async execute(script: Script): Promise<Execution> {
+    const startUs = this.lab.nowUs;
+    let execution = await this.#executeOnce(script);
+    // A rate limiter counts in memory.
+    if (execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS) && !this.alwaysBoots) {
+      this.reboot();
+      execution = await this.#executeOnce(script);
+    }
+    const ageUs = startUs - execution.point.madeUs;
+    if (ageUs > SHORT_US && this.#pointUsMax > SHORT_US && isLoggedOut(this.step, execution.sent[0]?.response)) {
+      // Perhaps its token has expired.
+      this.#point = null;
+      execution = await this.#executeOnce(script);
+      if (!isLoggedOut(this.step, execution.sent[0]?.response)) this.#pointUsMax = SHORT_US;
+    }
+    this.#parts.onExecution(execution);
+    return execution;
+  }
+
+  async reference({ key, script }: Reference): Promise<Execution> {
+    if (!this.#references.has(key)) this.#references.set(key, await this.execute(script));
+    return this.#references.get(key)!;
+  }
+
+  forgetReferences(): void {
+    for (const key of this.#references.keys()) if (key !== this.once.key) this.#references.delete(key);
+  }
+
+  effectOf(change: Change, isIgnored: Masks["isIgnored"]): Effect {
+    return effectOf(change, { noise: this.noise, nowMs: this.lab.nowMs, isIgnored });
+  }
+
+  /** Null if the execution has the effect of one of the references. Before it says otherwise, it learns their noise. */
+  async mismatchOf(
+    execution: Execution,
+    references: readonly Reference[],
+    isIgnored: Masks["isIgnored"],
+  ): Promise<Mismatch | null> {
+    const compare = async (): Promise<Mismatch | null> => {
+      const found = this.effectOf(execution.change, isIgnored);
+      const compared: Compared[] = [];
+      for (const each of references) {
+        const effect = this.effectOf((await this.reference(each)).change, isIgnored);
+        const difference = differenceOf(found, effect);
+        if (difference === null) return null;
+        compared.push({ label: each.label, effect, difference });
+      }
+      return { found, references: compared };
+    };
+    if ((await compare()) === null) return null;
+    for (const each of references) {
+      const first = await this.reference(each);
+      // Each replay of the flow generates other keys.
+      if (first.point === this.#point && first.point !== execution.point) this.#point = null;
+      await this.lab.sleep(APART_US);
+      const second = await this.execute(each.script);
+      if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
+      this.#references.set(each.key, second);
+    }
+    return compare();
+  }
+
+  /** Sends each step when the work of the one before is done. */
+  async inTurn(session: Session, steps: readonly Step[], bodyNumbers: readonly number[] = []): Promise<Sent[]> {
+    const { lab } = this;
+    const all: Sent[] = [];
+    for (const [i, step] of steps.entries()) {
+      if (i > 0) await this.settle();
+      lab.tap.running = [i === 0 ? "A" : "B"];
+      all.push(lab.send(step, session, { bodyNumber: bodyNumbers[i] ?? session.number }));
+      await lab.responseOf(all[i]!);
+    }
+    return all;
+  }
+
+  /** Sends A, and waits until its message with this number is held. `tap.held` is null if it has no such message. */
+  async sendHeld(session: Session, holdAt: number): Promise<Sent> {
+    this.lab.tap.holdAt = holdAt;
+    const sent = this.lab.send(this.step, session);
+    await this.untilHeld(sent);
+    return sent;
+  }
+
+  async untilHeld(sent: Sent): Promise<void> {
+    const { lab } = this;
+    const isHeld = (): boolean => lab.tap.held !== null;
+    await lab.until(() => isHeld() || sent.response !== undefined, Number.POSITIVE_INFINITY);
+    if (!isHeld()) await lab.untilQuiet(isHeld);
+    if (this.profile.isLate) await lab.until(isHeld, lab.settleUs);
+    // What does not wait for the held message goes on, such as a response.
+    if (isHeld()) await lab.sleep(5_000);
+  }
+
+  async settle(): Promise<void> {
+    await this.lab.untilQuiet();
+    if (this.isLate) await this.lab.sleep(this.lab.settleUs);
+    await this.lab.untilUp();
+  }
+
+  async #executeOnce(script: Script): Promise<Execution> {
+    const { lab } = this;
+    const point = await this.#begin();
+    const crashed = lab.crashes.length;
+    lab.tap.begin();
+    const sent = await script(point.session);
+    lab.tap.holdAt = null;
+    lab.tap.release();
+    for (const each of sent) await lab.responseOf(each);
+    await this.settle();
+    const log = lab.tap.end();
+    const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
+    if (leak !== undefined) await lab.kill(lab.programs);
+    if (!(await lab.untilUp())) this.reboot();
+    const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()));
+    return { point, sent, change, log, crashes: lab.crashes.slice(crashed), leak };
+  }
+
+  async #begin(): Promise<Point> {
+    const { lab, flow, index, initial, profiles } = this.#parts;
+    const point = this.#point;
+    const isUsable = point !== null && point.boots === lab.boots && lab.nowUs - point.madeUs < this.#pointUsMax;
+    const boots = this.alwaysBoots || this.#mustBoot || (await lab.needsBoot(isUsable ? point.snapshots : initial));
+    this.#mustBoot = false;
+    if (isUsable && !boots) {
+      await lab.restore(point.snapshots, false);
+      return point;
+    }
+    await lab.restore(initial, boots);
+    this.#point = await replayed(lab, flow.steps.slice(0, index), profiles, !boots);
+    if (this.#point === null) this.reboot();
+    return this.#point ?? this.#begin();
+  }
+}
+
+export function statusesOf({ sent }: Pick<Execution, "sent">): string {
+  return sent.map(({ response }) => response!.status ?? "none").join(" and ");
+}
+
+export function messagesOf({ log }: Pick<Execution, "log">): Message[] {
+  return log.filter((each) => typeof each !== "string");
+}
+
+/** A 5xx status other than 503, with which a server asks for a retry, or no response to a request that was sent. */
+export function isError({ response }: Sent): boolean {
+  return response!.status === null ? response!.isSent : response!.status >= 500 && response!.status !== 503;
+}
+
+export function hasSucceeded({ response }: Sent): boolean {
+  return response !== undefined && response.status !== null && response.status < 400;
+}

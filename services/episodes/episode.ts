@@ -1,0 +1,54 @@
+/** What all kinds of episodes share: their context, and the data that a check leaves out. */
+import type { Masks } from "../../checkers/states/effect.ts";
+import type { Collection } from "../../checkers/states/state.ts";
+import type { CHECKS, Finding } from "../../run/episodes.ts";
+import { JOBS } from "../../servers/redis/store.ts";
+import { type Bench, type Execution, messagesOf } from "./bench.ts";
+
+export type CheckName = (typeof CHECKS)[number];
+
+export type Context = {
+  readonly bench: Bench;
+  /** A alone. */
+  readonly solo: Execution;
+  /** The scenario's `ignore`, and logs, which differ with every order and repetition. */
+  readonly isIgnored: Masks["isIgnored"];
+  /** True once a confirmation has what it looks for. */
+  readonly isDone: () => boolean;
+  /** Counts one schedule for these checks. */
+  readonly onSchedule: (...checks: readonly CheckName[]) => void;
+  readonly onFinding: (finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName }) => void;
+  /** An anomaly that fails no check. It is printed as a warning. */
+  readonly onNote: (note: string) => void;
+  readonly onGap: (reason: string) => void;
+  /** Why the route of A does not count as tested. */
+  readonly onUntested: (reason: string) => void;
+  /** Data that comparisons leave out, as "place (reason)". */
+  readonly onLeftOut: (what: string) => void;
+};
+
+const HOLDS_MAX = 60;
+const LOG = /(?:^|[_.\s]|(?<=[a-z])(?=[A-Z]))(?:[Aa]udits?|[Ll]ogs?)(?:$|[_.\s:]|(?=[A-Z]))/;
+const JOB_TABLE = /^(?:pgboss|graphile_worker)\./;
+
+export function isLog({ name }: Collection): boolean {
+  return LOG.test(name) || JOB_TABLE.test(name);
+}
+
+/** `isIgnored`, and the number of jobs that a worker has yet to finish. */
+export function withoutJobs({ isIgnored }: Context): Masks["isIgnored"] {
+  return (collection, field) => collection.name === JOBS || isIgnored(collection, field);
+}
+
+/** Of reads that fail on what a route has half done. */
+export function halfDoneCause(route: string): string {
+  return `reads in the middle of ${route}`;
+}
+
+/** The numbers of the messages of A that can be held. */
+export function holdsOf({ bench, solo, onGap }: Context): number[] {
+  const holds = messagesOf(solo).flatMap(({ sqlite }, i) => (sqlite?.isSynchronous ? [] : [i]));
+  const count = holds.length;
+  if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
+  return holds.slice(0, HOLDS_MAX);
+}

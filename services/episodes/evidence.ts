@@ -1,0 +1,226 @@
+/** The parts of a finding that show what happened: requests, messages and rows, each on one short line. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { unmatched } from "../../checkers/states/change.ts";
+import { type Effect, type Entry, keyOf } from "../../checkers/states/effect.ts";
+import { isObject } from "../../checkers/states/noise.ts";
+import type { Collection, Row } from "../../checkers/states/state.ts";
+import type { Finding, FindingStep } from "../../run/episodes.ts";
+import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
+import type { Sent } from "./lab.ts";
+import { mayWrite, mentions } from "./messages.ts";
+import type { Message } from "./tap.ts";
+
+/** The reply to the message at which a program is killed. */
+export const NOT_SENT = "(not sent)";
+
+const TEXT_MAX = 150;
+const REPLY_MAX = 90;
+const VALUE_MAX = 36;
+const TOKEN = /\$(?:2[aby]|argon2\w+)\$[\w$./+=,]+|eyJ[\w.-]{20,}|[A-Za-z\d][A-Za-z\d-]{27,}/g;
+const PAGE_MAX = 5_000;
+const SHORT_STEPS = 6;
+const STEPS_MAX = 24;
+const ROWS_MAX = 6;
+
+export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Finding, "requests" | "steps" | "rows"> {
+  const { sent } = execution;
+  const steps = relevantLog(execution, mismatch).map((each): FindingStep => {
+    if (typeof each === "string") return { text: cut(each, 2 * TEXT_MAX) };
+    const { who, text, reply, site } = each;
+    const replyMax = reply?.startsWith("ERROR") ? TEXT_MAX : REPLY_MAX;
+    return {
+      who,
+      text: cut(shortSql(text), TEXT_MAX),
+      ...(reply === undefined ? {} : { reply: cut(reply, replyMax) }),
+      ...(site === undefined ? {} : { site }),
+    };
+  });
+  if (steps.length > STEPS_MAX) {
+    const count = steps.length - STEPS_MAX;
+    steps.splice(STEPS_MAX / 2, count, { text: `${count} more messages` });
+  }
+  return { requests: sent.map(requestOf), steps, rows: mismatch === undefined ? [] : rowsOf(mismatch) };
+}
+
+/** The reference that differs least. */
+export function nearestOf({ references }: Mismatch): Compared {
+  const size = ({ difference }: Compared): number => difference.extra.length + difference.missing.length;
+  return references.toSorted((x, y) => size(x) - size(y))[0]!;
+}
+
+/** The collections in which it differs from the nearest reference. */
+export function placesOf(mismatch: Mismatch): string {
+  const { extra, missing } = nearestOf(mismatch).difference;
+  return namesOf([...extra, ...missing]);
+}
+
+export function namesOf(effect: Effect): string {
+  return rootsOf(effect)
+    .map(({ name }) => name)
+    .sort((x, y) => (x < y ? -1 : 1))
+    .join(", ");
+}
+
+/** The collections of an effect, without those whose rows only belong to rows of the others. */
+function rootsOf(effect: Effect): Collection[] {
+  const all = new Map(effect.map(({ collection }) => [collection.name, collection]));
+  const roots = [...all.values()].filter(({ name, references = {} }) =>
+    Object.values(references).every(([target]) => target === name || !all.has(target)),
+  );
+  return roots.length > 0 ? roots : [...all.values()];
+}
+
+/** A long log without the messages about unchanged tables, and without the queries after a request's last write. */
+function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | undefined): Execution["log"] {
+  if (log.length <= SHORT_STEPS) return log;
+  const messages = log.filter((each) => typeof each !== "string");
+  const isWrong = ({ reply }: Message): boolean => reply?.startsWith("ERROR") === true || reply === NOT_SENT;
+  const { extra = [], missing = [] } = mismatch === undefined ? {} : nearestOf(mismatch).difference;
+  const written = messages
+    .filter((each) => mayWrite(each.text) || isWrong(each))
+    .map(({ text }) => text)
+    .join("\n");
+  const differing = [...extra, ...missing].map(({ collection }) => collection);
+  const isAbout = (collections: readonly Collection[], { text }: Message): boolean =>
+    collections.some((each) => mentions(text, each));
+  // What expires, such as the count of a rate limiter, matters only if it differs.
+  const subjects = [
+    ...differing,
+    ...change.after.filter((each) => each.isExpiring !== true && mentions(written, each)),
+  ];
+  const isRelevant = (message: Message, i: number): boolean => {
+    const { who, text } = message;
+    if (isWrong(message)) return true;
+    if (/^(?:MULTI|EXEC)$/.test(text)) return differing.some(({ name }) => name.includes(" in Redis"));
+    if (!isAbout(change.after, message)) return true;
+    const later = messages.slice(i).filter((each) => each.who === who);
+    const hasFailed = !hasSucceeded(sent[who === "A" ? 0 : 1] ?? sent[0]!);
+    if (hasFailed && later.length === 1) return true;
+    return (
+      isAbout(subjects, message) && (hasFailed || later.some((each) => mayWrite(each.text) && isAbout(subjects, each)))
+    );
+  };
+  const kept = new Set(messages.filter(isRelevant));
+  // An empty transaction is that of a background job.
+  for (const [i, begin] of messages.entries()) {
+    const next = messages.slice(i + 1).find((each) => each.connection === begin.connection && kept.has(each));
+    if (!/^(?:BEGIN|START)/i.test(begin.text) || !/^(?:COMMIT|ROLLBACK)/i.test(next?.text ?? "") || isWrong(next!))
+      continue;
+    kept.delete(begin);
+    kept.delete(next!);
+  }
+  const count = messages.length - kept.size;
+  if (kept.size === 0 || count === 0) return log;
+  return [
+    ...log.filter((each) => typeof each === "string" || kept.has(each)),
+    `${count} other ${count === 1 ? "message is" : "messages are"} not shown`,
+  ];
+}
+
+export function responseText({ response }: Sent): string {
+  if (response === undefined || response.status === null) return response?.error ?? "no response";
+  const isPage = /^\s*<(?:!doctype|html)/i.test(response.text);
+  const text = isPage
+    ? response.text.slice(0, PAGE_MAX).replace(/<head>.*?<\/head>|<[^<>]*>|&nbsp;/gis, " ")
+    : response.text;
+  return cut(`${response.status} ${text}`, REPLY_MAX);
+}
+
+function requestOf(sent: Sent): Finding["requests"][number] {
+  const { method = "", path = "", body = "" } = sent.request ?? {};
+  return { text: cut(`${method} ${path} ${body}`, TEXT_MAX), response: responseText(sent) };
+}
+
+function rowsOf({ found, references }: Mismatch): Finding["rows"] {
+  const differing = references.flatMap(({ difference }) => [...difference.extra, ...difference.missing]);
+  const names = new Set(differing.map(({ collection }) => collection.name));
+  const isSame = (x: Compared, y: Compared): boolean => unmatched(x.effect, y.effect, keyOf).flat().length === 0;
+  const distinct = references.filter((one, i) => !references.slice(0, i).some((other) => isSame(one, other)));
+  // Those that differ from the nearest reference come first, since a long list is cut.
+  const { extra, missing } = nearestOf({ found, references }).difference;
+  const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
+  const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
+  const labelOf = (one: Compared): string =>
+    references
+      .filter((other) => isSame(other, one))
+      .map(({ label }) => label)
+      .join(", or ");
+  return [
+    { label: "found", effect: found },
+    ...distinct.map((each) => ({ label: labelOf(each), effect: each.effect })),
+  ].map(({ label, effect }) => ({
+    label,
+    lines: linesOf(effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y))),
+  }));
+}
+
+/** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
+function linesOf(effect: Effect): string[] {
+  const lines = effect.flatMap((entry) => {
+    const { collection, isAdded, row } = entry;
+    const other = counterpartOf(entry, effect);
+    if (other === undefined) return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row)}}`, TEXT_MAX)];
+    if (!isAdded) return [];
+    const changes = changesOf(other.row, row, "");
+    const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
+    return [cut(`${collection.name} ${key}: ${changes.join(", ")}`, 2 * TEXT_MAX)];
+  });
+  if (lines.length > ROWS_MAX) lines.splice(ROWS_MAX, lines.length, `and ${lines.length - ROWS_MAX} more`);
+  return lines.length === 0 ? ["no change"] : lines;
+}
+
+/** Names the innermost fields that differ. */
+function changesOf(was: PlainJson | undefined, is: PlainJson | undefined, path: string): string[] {
+  if (JSON.stringify(was) === JSON.stringify(is)) return [];
+  if (!isObject(was) || !isObject(is)) return [`${path} ${shown(was, REPLY_MAX)} -> ${shown(is, REPLY_MAX)}`];
+  return Object.keys({ ...was, ...is })
+    .filter((field) => !isTimeField(field))
+    .flatMap((field) => changesOf(was[field], is[field], path === "" ? field : `${path}.${field}`));
+}
+
+/** The other half of an update. */
+export function counterpartOf({ collection, isAdded, row }: Entry, effect: Effect): Entry | undefined {
+  const key = collection.key ?? [];
+  const isSameRow = (other: Row): boolean =>
+    key.length > 0 && key.every((field) => field in row && JSON.stringify(other[field]) === JSON.stringify(row[field]));
+  return effect.find(
+    (other) => other.collection.name === collection.name && other.isAdded !== isAdded && isSameRow(other.row),
+  );
+}
+
+function fieldsOf(row: Row): string {
+  const fields = Object.entries(row).filter(([field, value]) => value !== null && !isTimeField(field));
+  return fields
+    .map(([field, value]) => `${field}: ${shown(value, fields.length > 2 ? VALUE_MAX : REPLY_MAX)}`)
+    .join(", ");
+}
+
+function isTimeField(field: string): boolean {
+  return /^(?:created|updated|modified)_?(?:at|on)$/i.test(field);
+}
+
+function shown(value: PlainJson | undefined, max: number = VALUE_MAX): string {
+  return cut(typeof value === "string" && value !== "" ? value : JSON.stringify(value ?? null), max);
+}
+
+/** Without the lists of columns that query builders write. */
+function shortSql(text: string): string {
+  return text
+    .replace(/\b(SELECT) (?:(?!\bFROM\b).){40,}?\s(FROM)\b/gi, "$1 … $2")
+    .replace(/\b(RETURNING) .{20,}/i, "$1 …")
+    .replace(/\b(INSERT INTO \S+) ?\([^()]{40,}\)/i, "$1 (…)")
+    .replace(/ AS ["`]\w+["`]|"public"\./gi, "")
+    .replace(/["`](\w+)["`]/g, (whole, name: string) =>
+      /^(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b/i.test(text) ? name : whole,
+    );
+}
+
+/** The start of a key, a hash or a token is enough to tell it from others. */
+function shortToken(word: string): string {
+  return (word.match(/\d+/g)?.length ?? 0) < 3 ? word : `${word.slice(0, word.startsWith("$") ? 12 : 8)}…`;
+}
+
+function cut(text: string, max: number): string {
+  const flat = text.replace(/\s+/g, " ").replace(TOKEN, shortToken).trim();
+  return flat.length > max ? `${flat.slice(0, max - 1)}…` : flat;
+}

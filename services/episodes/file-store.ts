@@ -1,0 +1,75 @@
+/** The files that a program has written, as one collection for each directory. Logs and temporary files are no data. */
+import { crc32 } from "node:zlib";
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Collection, Row } from "../../checkers/states/state.ts";
+import { isSqliteFile } from "../../runtime/guests/sqlite/images.ts";
+import { readCache } from "../../sim/disk/file-data.ts";
+import type { FileSystem } from "../../sim/disk/file-system.ts";
+import { eachFile } from "../../sim/disk/names.ts";
+import { readable } from "../../servers/kit/reader.ts";
+import { type Snapshot, type Store, valueIn } from "../../servers/store.ts";
+
+type Files = Snapshot & { readonly files: ReadonlyMap<string, Buffer> };
+
+const NO_DATA = /\.log\b|\/logs?\/|^\/(?:dev|proc)\/|\/node_modules\//i;
+const TEMPORARY = /^\/tmp\/|\.(?:tmp|pid)\b/i;
+/** Programs keep no copy of these in memory. */
+const UPLOADED = /\/(?:uploads?|files|images|media|storage)\//;
+const TEXT_BYTES_MAX = 1 << 20;
+
+export function isDataFile(path: string): boolean {
+  return !NO_DATA.test(path);
+}
+
+export class FileStore implements Store<Files> {
+  readonly #system: FileSystem;
+  readonly #suffix: string;
+
+  /** `suffix` ends the names of its collections. */
+  constructor(system: FileSystem, suffix: string) {
+    this.#system = system;
+    this.#suffix = suffix;
+  }
+
+  async read(): Promise<Files> {
+    const files = new Map<string, Buffer>();
+    const collections = new Map<string, Collection & { readonly rows: Row[] }>();
+    eachFile(this.#system.names.root, "entries", (path, { data }) => {
+      if (!isDataFile(path) || TEMPORARY.test(path) || isSqliteFile(this.#system, path)) return;
+      const bytes = Buffer.from(readCache(data, 0, data.size));
+      files.set(path, bytes);
+      const word = path.slice(0, path.lastIndexOf("/") + 1);
+      if (!collections.has(word))
+        collections.set(word, { name: `files in ${word}${this.#suffix}`, word, key: ["file"], rows: [] });
+      collections.get(word)!.rows.push({ file: path.slice(word.length), content: contentOf(bytes) });
+    });
+    return { files, state: [...collections.values()] };
+  }
+
+  needsBoot(wanted: Files, now: Files): boolean {
+    return stalePaths(wanted, now).some((path) => !UPLOADED.test(path));
+  }
+
+  async restore(wanted: Files, now: Files): Promise<void> {
+    const system = this.#system;
+    for (const path of stalePaths(wanted, now)) {
+      if (now.files.has(path)) system.unlink(path);
+      const bytes = wanted.files.get(path);
+      if (bytes === undefined) continue;
+      for (const { index } of path.matchAll(/(?<=.)\//g)) system.install(path.slice(0, index));
+      system.installFile(path, bytes);
+    }
+  }
+}
+
+function stalePaths({ files: wanted }: Files, { files: now }: Files): string[] {
+  const isSame = (path: string): boolean => wanted.has(path) && now.get(path)?.equals(wanted.get(path)!) === true;
+  return [...new Set([...now.keys(), ...wanted.keys()])].filter((path) => !isSame(path));
+}
+
+function contentOf(bytes: Buffer): PlainJson {
+  const text = bytes.length > TEXT_BYTES_MAX ? null : bytes.toString();
+  if (text === null || readable(bytes) !== text) return `${bytes.length} bytes with the checksum ${crc32(bytes)}`;
+  const whole = valueIn(text);
+  return typeof whole === "string" && whole.includes("\n") ? whole.split("\n").map(valueIn) : whole;
+}

@@ -1,0 +1,248 @@
+/** The application as episodes see it, from the client's host: requests, waiting, its data, and kills. */
+import type { State } from "../../checkers/states/state.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { isServer } from "../definition.ts";
+import { routeOfStep, type Step } from "../flows/flow.ts";
+import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
+import type { Session } from "../flows/session.ts";
+import type { Layout } from "../layout.ts";
+import { type Snapshot, type Store, StoreError } from "../../servers/store.ts";
+import { storesOf } from "./stores.ts";
+import type { Supervisor } from "../simulated/supervisor.ts";
+import type { Tap } from "./tap.ts";
+
+/** One for each store. */
+export type Snapshots = readonly Snapshot[];
+
+/** A request in progress. `request` is null if a reference had no value. */
+export type Sent = {
+  readonly route: string;
+  readonly request: HttpRequest | null;
+  response: HttpResponse | undefined;
+  abort(): void;
+};
+
+export type LabParts = {
+  readonly host: Host;
+  readonly control: Control;
+  readonly layout: Layout;
+  readonly supervisor: Supervisor;
+  readonly tap: Tap;
+  /** How long the application may work after a response. */
+  readonly settleUs: number;
+  /** The longest of its timeouts. */
+  readonly timeoutUs: number;
+  readonly onGap: (reason: string) => void;
+};
+
+/** The programs are done when they have sent nothing for this long. */
+export const QUIET_US = 100_000;
+const BUSY_US_MAX = 1_000_000;
+const START_US_MAX = 120_000_000;
+const POLL_US = { min: 500, max: 250_000 };
+
+export class Lab {
+  readonly tap: Tap;
+  readonly settleUs: number;
+  /** Time for stalled jobs and expiring locks after a restart. */
+  readonly recoveryUs: number;
+  /** Counts the ends of programs, which lose what they had in memory. */
+  boots = 0;
+  /** Why programs have ended by themselves. */
+  readonly crashes: string[] = [];
+  readonly #parts: LabParts;
+  #stores: readonly Store[] = [];
+  #last: { readonly snapshots: Snapshots; readonly activity: number } | null = null;
+
+  constructor(parts: LabParts) {
+    const { control, layout, supervisor, tap } = parts;
+    this.#parts = parts;
+    this.tap = tap;
+    tap.eventUs = () => control.nowUs;
+    this.settleUs = parts.settleUs;
+    this.recoveryUs = 2 * parts.timeoutUs + parts.settleUs;
+    supervisor.onEnd = (name, reason) => {
+      this.crashes.push(`${name} ended: ${reason}`);
+      tap.log.push(this.crashes.at(-1)!);
+    };
+    control.onLifecycle((name) => {
+      if (control.stateOf(name) !== "down" || !layout.programs.some((node) => node.name === name)) return;
+      this.boots++;
+      tap.forget(name);
+    });
+  }
+
+  get nowUs(): number {
+    return this.#parts.host.clock.monotonicUs();
+  }
+
+  get nowMs(): number {
+    return this.#parts.host.clock.wallUs() / 1000;
+  }
+
+  get programs(): string[] {
+    return this.#parts.layout.programs.map(({ name }) => name);
+  }
+
+  get outside(): Supervisor["outside"] {
+    return this.#parts.supervisor.outside;
+  }
+
+  get servers(): string[] {
+    return this.#parts.layout.nodes.filter(({ definition }) => isServer(definition)).map(({ name }) => name);
+  }
+
+  /** Waits for the first start. Throws StoreError if there is none. */
+  async open(): Promise<void> {
+    const { host, layout, supervisor, tap, onGap } = this.#parts;
+    if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
+    const context = { host, onGap, outside: this.outside, hasOpenTransaction: () => tap.transactions.length > 0 };
+    this.#stores = storesOf(context, layout, (name) => tap.files.get(name)!);
+    await this.sleep(this.settleUs);
+  }
+
+  sleep(durationUs: number): Promise<void> {
+    return this.#parts.host.timers.sleep(durationUs);
+  }
+
+  /** False if the condition is still false after that time. */
+  async until(isTrue: () => boolean, withinUs: number): Promise<boolean> {
+    const startUs = this.nowUs;
+    while (!isTrue()) {
+      const waitedUs = this.nowUs - startUs;
+      if (waitedUs >= withinUs) return false;
+      await this.sleep(Math.min(POLL_US.max, Math.max(POLL_US.min, waitedUs >> 1)));
+    }
+    return true;
+  }
+
+  /** Waits until the programs fall silent, or the condition is true. */
+  async untilQuiet(isDone: () => boolean = () => false): Promise<void> {
+    const endUs = this.nowUs + BUSY_US_MAX;
+    for (let seen = -1; seen !== this.tap.activity && this.nowUs < endUs; ) {
+      seen = this.tap.activity;
+      if (await this.until(isDone, QUIET_US)) return;
+    }
+  }
+
+  /** False if a transaction stays open. Some drivers end one by a timeout. */
+  untilClosed(): Promise<boolean> {
+    const open = this.tap.transactions;
+    return this.until(
+      () => !this.tap.transactions.some((each) => open.includes(each)),
+      this.#parts.timeoutUs + this.settleUs,
+    );
+  }
+
+  /** False if a program does not come up. */
+  async untilUp(): Promise<boolean> {
+    const { control, layout, supervisor, tap } = this.#parts;
+    const isUp = (): boolean =>
+      supervisor.isReady &&
+      layout.programs.every(({ name, port }) =>
+        port === null ? control.stateOf(name) === "up" : tap.listening.has(name),
+      );
+    if (isUp()) return true;
+    if (!(await this.until(isUp, START_US_MAX))) return false;
+    await this.untilQuiet();
+    return true;
+  }
+
+  /** `replica` counts from 0, and wraps around. */
+  send(
+    step: Step,
+    session: Session,
+    { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {},
+  ): Sent {
+    const { host, layout, timeoutUs } = this.#parts;
+    const request = session.requestOf(step, bodyNumber);
+    if ("missing" in request) {
+      const response = { status: null, error: `${request.missing} has no value`, isSent: false };
+      return { route: routeOfStep(step), request: null, response, abort: () => {} };
+    }
+    const nodes = layout.replicasOf(step.to ?? layout.front.group);
+    const { name, port } = nodes[replica % nodes.length]!;
+    const { response, abort } = sendHttp(host, { host: name, port: port! }, request, timeoutUs + this.settleUs);
+    const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
+    this.tap.activity++;
+    void response.then((result) => {
+      sent.response = result;
+    });
+    return sent;
+  }
+
+  async responseOf(sent: Sent): Promise<HttpResponse> {
+    await this.until(() => sent.response !== undefined, Number.POSITIVE_INFINITY);
+    return sent.response!;
+  }
+
+  /** Null if an open transaction keeps a store from being read. */
+  async peek(): Promise<Snapshots | null> {
+    const { activity } = this.tap;
+    const snapshots: Snapshot[] = [];
+    for (const store of this.#stores) {
+      const snapshot = await store.read();
+      if (snapshot === null) return null;
+      snapshots.push(snapshot);
+    }
+    this.#last = { snapshots, activity };
+    return snapshots;
+  }
+
+  async read(): Promise<Snapshots> {
+    for (let tries = 0; tries < 10; tries++) {
+      const snapshots = await this.peek();
+      if (snapshots !== null) return snapshots;
+      await this.sleep(QUIET_US);
+    }
+    await this.kill(this.programs);
+    return this.read();
+  }
+
+  /** Call it after `read`. */
+  async locks(): Promise<string[]> {
+    const locks: string[] = [];
+    for (const store of this.#stores) locks.push(...((await store.locks?.()) ?? []));
+    return locks;
+  }
+
+  async needsBoot(wanted: Snapshots): Promise<boolean> {
+    const now = await this.#current();
+    return this.#stores.some((store, i) => store.needsBoot?.(wanted[i]!, now[i]!) === true);
+  }
+
+  /** With `boots`, the programs start afresh on that data. Throws StoreError if they do not. */
+  async restore(wanted: Snapshots, boots: boolean): Promise<void> {
+    const write = async (): Promise<void> => {
+      const now = await this.#current();
+      for (const [i, store] of this.#stores.entries()) await store.restore(wanted[i]!, now[i]!);
+      this.#last = { snapshots: wanted, activity: this.tap.activity };
+    };
+    if (!boots) return write();
+    await this.kill(this.programs, write);
+    if (!(await this.untilUp())) throw new StoreError(this.crashes.at(-1) ?? "The application did not start again.");
+  }
+
+  /** Kills hosts, and boots them again after `meanwhile`. */
+  async kill(names: readonly string[], meanwhile: () => Promise<void> = async () => {}): Promise<void> {
+    const { control } = this.#parts;
+    const outside = (act: (name: string) => void): Promise<void> => {
+      control.after(0, () => names.forEach(act));
+      return this.sleep(10_000);
+    };
+    await outside((name) => control.kill(name));
+    this.#last = null;
+    await meanwhile();
+    await outside((name) => control.stateOf(name) === "down" && control.boot(name));
+    this.#last = null;
+  }
+
+  async #current(): Promise<Snapshots> {
+    return this.#last?.activity === this.tap.activity ? this.#last.snapshots : this.read();
+  }
+}
+
+export function stateOf(snapshots: Snapshots): State {
+  return snapshots.flatMap(({ state }) => state);
+}

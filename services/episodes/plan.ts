@@ -1,0 +1,108 @@
+/** The runs of episodes: one for each write of the flows, and one for the other steps of a flow. */
+import type { PlannedOperation } from "../../run/scenario.ts";
+import { isWrite } from "../definition.ts";
+import { type Flow, methodOf, REFERENCE, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+
+/** The `value` of an episode's operation. Steps count from 0. */
+export type EpisodeValue = {
+  readonly flow: string;
+  readonly step: number;
+  /** For a race: the step that runs while this one is held. */
+  readonly with?: number;
+  readonly hasOtherValues?: true;
+  readonly hasOtherAccount?: true;
+  /** For a crash or an outage: it is tested even if the step has no work after its response. */
+  readonly isAlways?: true;
+};
+
+/** Steps with the same route are tested separately if their bodies have other fields, up to this many. */
+const FORMS_MAX = 3;
+
+export function planEpisodes(flows: readonly Flow[]): PlannedOperation[][] {
+  const forms = new Map<string, Set<string>>();
+  const isNew = (step: Step): boolean => {
+    const route = routeOfStep(step);
+    const form = `${step.status ?? ""} ${JSON.stringify(step.body ?? null).match(/"[^"]*":/g)}`;
+    const known = forms.get(`${isTested(step)} ${route}`) ?? new Set();
+    if (known.has(form) || known.size === FORMS_MAX) return false;
+    forms.set(`${isTested(step)} ${route}`, known.add(form));
+    return true;
+  };
+  const [writes, others]: PlannedOperation[][][] = [[], []];
+  // A longer flow has more partners for a race.
+  for (const flow of flows.toSorted((x, y) => y.steps.length - x.steps.length)) {
+    const chosen = [...flow.steps.keys()].filter((index) => isNew(flow.steps[index]!));
+    for (const index of chosen.filter((each) => isTested(flow.steps[each]!)))
+      writes!.push(episodesOf(flow, index, writes!.length === 0));
+    const rest = chosen
+      .filter((each) => !isTested(flow.steps[each]!))
+      .map((index) => operationOf("other", flow, index));
+    if (rest.length > 0) others!.push(rest);
+  }
+  return [...writes!, ...others!];
+}
+
+/** The steps that can be sent in place of this one: one for each request, the nearest first. */
+export function partnersOf({ steps }: Flow, index: number): number[] {
+  const names = steps.slice(0, index).map(({ name }) => name);
+  const formOf = ({ request, as, headers, body }: Step): string => JSON.stringify([request, as, headers, body]);
+  const forms = new Set([formOf(steps[index]!)]);
+  return [...steps.keys()]
+    .sort((x, y) => Math.abs(x - index) - Math.abs(y - index) || x - y)
+    .filter((i) => (steps[i]!.status ?? 200) < 400 && referencesOf(steps[i]!).every((name) => names.includes(name)))
+    .filter((i) => !forms.has(formOf(steps[i]!)) && forms.add(formOf(steps[i]!)));
+}
+
+/** The step with the cookies, and the references in its headers, of another account that has logged in before it. */
+export function asOtherAccount({ steps }: Flow, index: number): Step | undefined {
+  const step = steps[index]!;
+  const earlier = steps.slice(0, index);
+  const as = earlier.find((each) => each.as !== step.as);
+  if (as === undefined || /password/i.test(JSON.stringify(step.body ?? null))) return undefined;
+  let isComplete = true;
+  const swapped = (text: string): string =>
+    text.replace(REFERENCE, (_, name: string, part: string, path: string) => {
+      const route = routeOfStep(earlier.find((each) => each.name === name)!);
+      const twin = earlier.findLast(
+        (each) => each.as === as.as && each.name !== undefined && routeOfStep(each) === route,
+      );
+      isComplete &&= twin !== undefined;
+      return `{{${twin?.name}.${part}${path}}}`;
+    });
+  const headers = Object.entries(step.headers ?? {}).map(([name, value]) => [
+    name,
+    /idempoten/i.test(name) ? `other-${value}` : swapped(value),
+  ]);
+  const { as: _own, ...rest } = step;
+  return isComplete
+    ? { ...rest, ...(as.as === undefined ? {} : { as: as.as }), headers: Object.fromEntries(headers) }
+    : undefined;
+}
+
+function isTested(step: Step): boolean {
+  return isWrite(methodOf(step)) && (step.status ?? 200) < 400;
+}
+
+function episodesOf(flow: Flow, index: number, isFirst: boolean): PlannedOperation[] {
+  const hasValues = /\$(?:id|n)\b/.test(JSON.stringify(flow.steps[index]!.body ?? null));
+  return [
+    operationOf("race", flow, index, { with: index }),
+    ...(hasValues ? [operationOf("race", flow, index, { with: index, hasOtherValues: true })] : []),
+    ...(asOtherAccount(flow, index) ? [operationOf("race", flow, index, { with: index, hasOtherAccount: true })] : []),
+    operationOf("repeat", flow, index),
+    operationOf("crash", flow, index, isFirst ? { isAlways: true } : {}),
+    ...partnersOf(flow, index).map((other) => operationOf("race", flow, index, { with: other })),
+    operationOf("leak", flow, index),
+    operationOf("outage", flow, index, isFirst ? { isAlways: true } : {}),
+  ];
+}
+
+function operationOf(f: string, flow: Flow, step: number, more: Partial<EpisodeValue> = {}): PlannedOperation {
+  return {
+    process: 0,
+    afterUs: 1_000,
+    f,
+    key: routeOfStep(flow.steps[step]!),
+    value: { flow: flow.name, step, ...more },
+  };
+}

@@ -1,0 +1,103 @@
+/** One pass through a flow without faults, to see what each step touches. */
+import { type Change, changeOf } from "../../checkers/states/change.ts";
+import type { Flow, Step } from "../flows/flow.ts";
+import type { HttpResponse } from "../flows/http.ts";
+import { Session } from "../flows/session.ts";
+import { mentions } from "./messages.ts";
+import { type Lab, type Snapshots, stateOf } from "./lab.ts";
+
+/** The data and the session before a step. `boots` and `madeUs` determine whether that session is still valid. */
+export type Point = {
+  readonly snapshots: Snapshots;
+  readonly session: Session;
+  readonly boots: number;
+  readonly madeUs: number;
+};
+
+export type Profile = {
+  readonly point: Point;
+  readonly status: number | null;
+  readonly change: Change;
+  /** The texts of its messages. */
+  readonly text: string;
+  /** Its work goes on after the programs have fallen silent. */
+  readonly isLate: boolean;
+  /** It ended a program, or left a transaction open. */
+  readonly isHarmful: boolean;
+};
+
+/** The same in every replay of a flow, so that its values are not taken for noise. */
+export const NUMBER = 1;
+
+export const TOO_MANY_REQUESTS = 429;
+const TOKEN_US_MIN = 20_000_000;
+
+/** Whether a step that should be accepted is refused for its credentials. */
+export function isLoggedOut({ status: expected }: Step, response: HttpResponse | undefined): boolean {
+  return (response?.status === 401 || response?.status === 403) && response.status !== expected;
+}
+
+/** Sends the first steps of a flow. With `mindsLimits`, null if a rate limiter refuses one. */
+export async function replayed(
+  lab: Lab,
+  steps: readonly Step[],
+  profiles: readonly Profile[],
+  mindsLimits: boolean,
+): Promise<Point | null> {
+  const madeUs = lab.nowUs;
+  let session = new Session(NUMBER);
+  for (const [i, step] of steps.entries()) {
+    const { isHarmful, isLate, status } = profiles[i]!;
+    // It would end the program again, and the rest of the flow does not need it.
+    if (isHarmful && status === null) continue;
+    const response = await lab.responseOf(lab.send(step, session));
+    if (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS && mindsLimits) return null;
+    session = session.after(step, response);
+    await lab.untilQuiet();
+    if (isLate) await lab.sleep(lab.settleUs);
+    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
+    await lab.untilUp();
+  }
+  return { snapshots: await lab.read(), session, boots: lab.boots, madeUs };
+}
+
+/** The data must be `initial`. */
+export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Promise<Profile[]> {
+  const { tap } = lab;
+  const profiles: Profile[] = [];
+  let [snapshots, session] = [initial, new Session(NUMBER)];
+  let madeUs = lab.nowUs;
+  for (const [i, step] of flow.steps.entries()) {
+    let point: Point = { snapshots, session, boots: lab.boots, madeUs };
+    tap.begin();
+    let response = await lab.responseOf(lab.send(step, session));
+    if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
+      // Its token may have expired while this pass waited after each step.
+      await lab.restore(initial, await lab.needsBoot(initial));
+      point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
+      ({ session, madeUs } = point);
+      tap.begin();
+      response = await lab.responseOf(lab.send(step, session));
+    }
+    await lab.untilQuiet();
+    const [early, activity] = [await lab.peek(), tap.activity];
+    await lab.sleep(lab.settleUs);
+    const text = tap.messages.map((each) => each.text).join("\n");
+    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
+    await lab.untilUp();
+    snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
+    const isLate = early === null || changeOf(stateOf(early), stateOf(snapshots)).changed.length > 0;
+    const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
+    profiles.push({ point, status: response.status, change, text, isLate, isHarmful: lab.boots > point.boots });
+    session = session.after(step, response);
+  }
+  return profiles;
+}
+
+/** Whether the one changes data that the other uses. */
+export function affects({ change }: Profile, other: Profile): boolean {
+  return change.changed.some(
+    ({ collection }) =>
+      mentions(other.text, collection) || other.change.changed.some((each) => each.collection.name === collection.name),
+  );
+}

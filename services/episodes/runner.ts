@@ -1,0 +1,240 @@
+/** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
+import { type Change, changeOf } from "../../checkers/states/change.ts";
+import type { EpisodeReport, Finding } from "../../run/episodes.ts";
+import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { type Flow, isExpected } from "../flows/flow.ts";
+import { StoreError } from "../../servers/store.ts";
+import { Bench, type Execution } from "./bench.ts";
+import { crash } from "./crashes.ts";
+import { type CheckName, type Context, halfDoneCause, isLog } from "./episode.ts";
+import { evidenceOf, responseText } from "./evidence.ts";
+import { type Lab, type Snapshots, stateOf } from "./lab.ts";
+import { leak, reportTransaction } from "./leaks.ts";
+import { loseReplies } from "./lost-replies.ts";
+import { outage } from "./outages.ts";
+import { asOtherAccount, type EpisodeValue, partnersOf } from "./plan.ts";
+import { type Profile, profilesOf } from "./profile.ts";
+import { race } from "./races.ts";
+import { repeat } from "./repeats.ts";
+
+export type Rules = {
+  readonly flows: readonly Flow[];
+  readonly ignore: readonly string[];
+  readonly accept: readonly string[];
+  /** The routes that are known not to work. */
+  readonly skipped: readonly string[];
+};
+
+type Found = Map<string, Omit<Finding, "operation">>;
+
+/** A bench, and where its findings go. */
+type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
+
+/** These count repetitions and retries by design. */
+const ATTEMPTS = /^(?:attempts?|tries|retries|(?:attempt|retry)_?count)$/i;
+
+const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
+  race: (context, value) =>
+    race(context, {
+      index: value.with!,
+      hasOtherValues: value.hasOtherValues === true,
+      asOther: value.hasOtherAccount && asOtherAccount(context.bench.flow, value.step),
+    }),
+  repeat: async (context) => {
+    await repeat(context);
+    await loseReplies(context);
+  },
+  leak,
+  crash: (context, { isAlways }) => crash(context, isAlways === true),
+  outage: (context, { isAlways }) => outage(context, isAlways === true),
+  // A read that changes something, such as a cache, a counter or a session.
+  other: async (context, { step }) => {
+    if (context.solo.change.changed.length === 0) return;
+    for (const index of [step, ...partnersOf(context.bench.flow, step)])
+      if (context.bench.profiles[index]!.change.changed.length > 0)
+        await race(context, { index, hasOtherValues: false });
+  },
+};
+
+export class Runner {
+  /** How many schedules each check has seen. */
+  readonly schedules: Map<CheckName, number> = new Map();
+  /** Why the run cannot go on. */
+  trouble: string | null = null;
+  /** Why its write was not tested. */
+  untested: string | null = null;
+  readonly #rules: Rules;
+  readonly #report = {
+    routes: new Set<string>(),
+    gaps: new Set<string>(),
+    notes: new Set<string>(),
+    leftOut: new Set<string>(),
+    untested: new Map<string, string>(),
+    episodes: 0,
+    schedules: 0,
+  };
+  readonly #findings: Finding[] = [];
+  readonly #missed: string[] = [];
+  /** What has been through a confirmation. */
+  readonly #judged: Set<string> = new Set();
+  readonly #profiles: Map<Flow, readonly Profile[]> = new Map();
+  #start: { readonly initial: Snapshots; readonly idle: Change } | null = null;
+  #station: Station | null = null;
+
+  constructor(rules: Rules) {
+    this.#rules = rules;
+  }
+
+  get report(): EpisodeReport {
+    const { routes, gaps, notes, leftOut, untested, episodes, schedules } = this.#report;
+    return {
+      routes: [...routes],
+      missed: [...new Set(this.#missed)],
+      untested: [...untested].map(([route, reason]) => ({ route, reason })),
+      leftOut: [...leftOut],
+      episodes,
+      schedules,
+      gaps: [...gaps],
+      findings: this.#findings,
+      notes: [...notes],
+    };
+  }
+
+  onGap(reason: string): void {
+    this.#report.gaps.add(reason);
+  }
+
+  async perform(lab: Lab, operation: PlannedOperation): Promise<Outcome> {
+    const { f, value } = operation;
+    if (this.trouble !== null) return { type: "fail", error: "an earlier episode could not be tested" };
+    const given = (value ?? {}) as EpisodeValue;
+    const flow = this.#rules.flows.find(({ name }) => name === given.flow);
+    const steps = f === "race" ? [given.step, given.with] : [given.step];
+    try {
+      if (flow === undefined || !Object.hasOwn(EPISODES, f) || steps.some((i) => flow.steps[i!] === undefined))
+        throw new StoreError(`The flows have no episode ${f} ${JSON.stringify(value)}.`);
+      await this.#perform(lab, operation, flow, given);
+      return this.untested === null ? { type: "ok" } : { type: "fail", error: this.untested };
+    } catch (error) {
+      this.trouble =
+        error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
+      return { type: "fail", error: this.trouble.split("\n")[0]! };
+    }
+  }
+
+  async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
+    const { f } = operation;
+    const { change, isHarmful } = (await this.#profilesOf(lab, flow))[value.step]!;
+    if (f === "other" && change.changed.length === 0 && !isHarmful) return;
+    if (this.#station?.bench.step !== flow.steps[value.step])
+      this.#station = await this.#open(lab, flow, value.step, false);
+    const station = this.#station!;
+    const { bench, solo, found } = station;
+    const isTestable =
+      solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!.status));
+    if (!isTestable && solo.crashes.length === 0) {
+      this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
+      if (!this.#rules.skipped.includes(bench.route)) this.#missed.push(bench.route);
+      return this.onGap(this.untested);
+    }
+    if (f !== "other") this.#report.routes.add(bench.route);
+    if (bench.profiles.every((each) => each.change.changed.length === 0))
+      this.onGap(`the flow ${JSON.stringify(flow.name)} changes no stored data, so only its errors are checked`);
+    if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
+    for (const name of bench.noise.collections)
+      this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
+    const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
+    found.clear();
+    if (wanted.includes(`all-or-nothing: ${bench.route}`))
+      this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
+    for (const key of wanted) this.#judged.add(key);
+    for (const key of wanted.filter((each) => this.#rules.accept.includes(each)))
+      this.#report.notes.add(`accepted: ${key}`);
+    const open = wanted.filter((key) => !this.#rules.accept.includes(key));
+    if (open.length === 0) return;
+    lab.tap.wantsSites = true;
+    const fresh = await this.#open(lab, flow, value.step, true);
+    if (isTestable) await EPISODES[f]!(this.#contextOf(fresh, open), value);
+    lab.tap.wantsSites = false;
+    // What it leaves in memory must not show in later episodes.
+    if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
+    for (const key of open)
+      if (fresh.found.has(key)) this.#findings.push({ ...fresh.found.get(key)!, operation });
+      else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
+  }
+
+  async #profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {
+    if (this.#start === null) {
+      await lab.open();
+      const early = await lab.read();
+      await lab.sleep(lab.settleUs);
+      const initial = await lab.read();
+      this.#start = { initial, idle: changeOf(stateOf(early), stateOf(initial)) };
+    }
+    if (!this.#profiles.has(flow)) {
+      if (this.#profiles.size > 0) await lab.restore(this.#start.initial, true);
+      this.#profiles.set(flow, await profilesOf(lab, flow, this.#start.initial));
+    }
+    return this.#profiles.get(flow)!;
+  }
+
+  async #open(lab: Lab, flow: Flow, index: number, isConfirming: boolean): Promise<Station> {
+    const found: Found = new Map();
+    const onFinding = adding(found);
+    const onExecution = (execution: Execution): void => {
+      this.#report.episodes++;
+      reportTransaction({ bench, onFinding }, execution);
+    };
+    const bench = new Bench({
+      lab,
+      flow,
+      index,
+      profiles: this.#profiles.get(flow)!,
+      ...this.#start!,
+      isConfirming,
+      onExecution,
+    });
+    const solo = await bench.open();
+    if (solo.crashes.length > 0)
+      onFinding({
+        check: "no-new-errors",
+        cause: `${bench.route} ends the program`,
+        title: `${bench.route} ends the program without any fault`,
+        remedy: "handle the error in the request, and answer with a status.",
+        ...evidenceOf(solo),
+      });
+    return { bench, solo, found };
+  }
+
+  /** `wanted`: for a confirmation, the findings that it looks for. Its schedules are not counted again. */
+  #contextOf({ bench, solo, found }: Station, wanted: readonly string[] | null): Context {
+    const { ignore } = this.#rules;
+    return {
+      bench,
+      solo,
+      isIgnored: (collection, field) =>
+        field === null
+          ? isLog(collection) || ignore.includes(collection.name)
+          : ATTEMPTS.test(field) || ignore.includes(`${collection.name}.${field}`),
+      isDone: () => wanted?.every((key) => found.has(key)) === true,
+      onSchedule: (...checks) => {
+        if (wanted !== null) return;
+        this.#report.schedules++;
+        for (const check of checks) this.schedules.set(check, (this.schedules.get(check) ?? 0) + 1);
+      },
+      onFinding: adding(found),
+      onNote: (note) => void this.#report.notes.add(note),
+      onGap: (reason) => this.onGap(reason),
+      onUntested: (reason) => void this.#report.untested.set(bench.route, reason),
+      onLeftOut: (what) => void this.#report.leftOut.add(what),
+    };
+  }
+}
+
+/** Keeps the first finding of each cause. */
+function adding(found: Found): Context["onFinding"] {
+  return (finding) => {
+    const accept = `${finding.check}: ${finding.cause}`;
+    if (!found.has(accept)) found.set(accept, { ...finding, accept });
+  };
+}

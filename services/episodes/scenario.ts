@@ -1,0 +1,104 @@
+/** The runs of episodes of an application, as scenarios without random faults (docs/services/episodes.md). */
+import type { Verdict } from "../../checkers/verdict.ts";
+import type { Control } from "../../sim/control.ts";
+import { unknownVerdict, validVerdict } from "../../run/checks.ts";
+import { CHECKS, type EpisodeRuns, findingLines } from "../../run/episodes.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
+import { isServer } from "../definition.ts";
+import { identifyFlows } from "../flows/of-application.ts";
+import type { Layout } from "../layout.ts";
+import type { Supervisor } from "../simulated/supervisor.ts";
+import type { CheckName } from "./episode.ts";
+import { Lab, type LabParts } from "./lab.ts";
+import { planEpisodes } from "./plan.ts";
+import { type Rules, Runner } from "./runner.ts";
+import { Tap } from "./tap.ts";
+
+export type EpisodeParts = Rules &
+  Pick<LabParts, "settleUs" | "timeoutUs"> & {
+    /** The scenario with random faults. */
+    readonly random: Scenario;
+    readonly layout: Layout;
+    readonly makeSupervisor: () => Supervisor;
+  };
+
+type RunState = { readonly supervisor: Supervisor; readonly tap: Tap; readonly runner: Runner; control?: Control };
+
+/** A run ends with its last episode, long before this. */
+const RUN_US_MAX = 500_000_000_000;
+const EVENTS_MAX = 20_000_000;
+const LATENCY_US = 200;
+
+export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
+  const { random, layout, settleUs, timeoutUs } = parts;
+  const runs = planEpisodes(parts.flows);
+  const states = new WeakMap<ScenarioContext, RunState>();
+  const stateOf = (context: ScenarioContext): RunState => {
+    if (!states.has(context))
+      states.set(context, { supervisor: parts.makeSupervisor(), tap: new Tap(), runner: new Runner(parts) });
+    return states.get(context)!;
+  };
+  const shared: Omit<Scenario, "operations"> = {
+    name: random.name,
+    title: random.title,
+    settings: {
+      ...random.settings,
+      clients: { kind: "choice", of: [1], about: "number of clients" },
+      chaosUs: { kind: "choice", of: [RUN_US_MAX], about: "time limit of the episodes" },
+      hasFaults: { kind: "boolean", truePerMillion: 0, about: "whether faults are injected" },
+    },
+    network: () => ({ link: { latency: { shape: "constant", minUs: LATENCY_US, meanUs: LATENCY_US } } }),
+    nodeNames: random.nodeNames!,
+    node: (name, context) => {
+      const { supervisor, tap } = stateOf(context);
+      const node = layout.nodes.find((each) => each.name === name)!;
+      const program = supervisor.programOf(node);
+      return isServer(node.definition) ? program : (host) => program(tap.watched(host, node.port));
+    },
+    client: (host, context) => {
+      const { supervisor, tap, runner, control } = stateOf(context);
+      identifyFlows(host, parts.flows);
+      const onGap = (reason: string): void => runner.onGap(reason);
+      const lab = new Lab({ host, control: control!, layout, supervisor, tap, settleUs, timeoutUs, onGap });
+      return { invoke: (operation) => runner.perform(lab, operation) };
+    },
+    faults: { kinds: [] },
+    watch: (control, context) => {
+      const { runner } = Object.assign(stateOf(context), { control });
+      return {
+        monitors: CHECKS.map((name) => ({ name, verdict: () => verdictOf(name, runner) })),
+        episodes: () => runner.report,
+      };
+    },
+    checks: [],
+    floors: {
+      operationsMin: 0,
+      writes: [],
+      mustTest: true,
+      gap: (history) => history.find(({ type }) => type === "fail")?.error?.toString() ?? null,
+    },
+    limits: { eventsMax: EVENTS_MAX },
+  };
+  const scenarioOf = (number: number): Scenario => {
+    const operations = runs[number - 1];
+    if (operations === undefined)
+      throw new UsageError(`The last run of episodes of ${random.name} is episodes/${runs.length}.`);
+    return { ...shared, operations: () => operations };
+  };
+  return { count: runs.length, scenarioOf };
+}
+
+function verdictOf(check: CheckName, { report, schedules, trouble }: Runner): Verdict {
+  const operations = schedules.get(check) ?? 0;
+  const findings = report.findings.filter((each) => each.check === check);
+  if (findings[0] === undefined)
+    return trouble !== null && check === CHECKS[0]
+      ? unknownVerdict(check, operations, trouble)
+      : validVerdict(check, operations);
+  const lines = findings.flatMap((each, i) => [
+    ...(i === 0 ? [each.title] : ["", each.title]),
+    ...findingLines(each).slice(1),
+  ]);
+  return { kind: "invalid", checker: check, operations, evidence: { property: findings[0].cause, lines, proof: [] } };
+}

@@ -1,0 +1,102 @@
+/**
+ * The SQLite statements of one boot under the tap. One that waits for a thread can be held like any message. A
+ * synchronous one cannot, since nothing else runs meanwhile, but the program can be killed before it.
+ */
+import { GuestExit } from "../../runtime/guests/errors.ts";
+import type { Connection } from "../../runtime/guests/sqlite/connection.ts";
+import type { Watcher } from "../../runtime/guests/sqlite/databases.ts";
+import { RESULT_CODES, SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
+import type { Host } from "../../sim/host.ts";
+import { EPISODE_KILL } from "../../run/untested.ts";
+import type { Message, Tap, Who } from "./tap.ts";
+
+/** What drivers and pools send on their own. */
+const HOUSEKEEPING = /^(?:PRAGMA\b|SELECT (?:\d+|sqlite_version\(\));?$)/i;
+
+export class TappedSqlite implements Watcher<Message, Who | undefined> {
+  readonly #tap: Tap;
+  readonly #host: Host;
+  /** The message that began each open transaction. */
+  readonly #begun: Map<Connection, Message> = new Map();
+  /** Of each connection, at its last commit. */
+  readonly #changes: WeakMap<Connection, number> = new WeakMap();
+  #resumed: { readonly atUs: number; readonly who: Who | undefined } | null = null;
+  #last: { readonly atUs: number; readonly message: Message } | null = null;
+
+  constructor(tap: Tap, host: Host) {
+    this.#tap = tap;
+    this.#host = host;
+  }
+
+  get transactions(): Message[] {
+    return [...this.#begun].flatMap(([{ isInTransaction }, message]) => (isInTransaction ? [message] : []));
+  }
+
+  wantsSites(): boolean {
+    return this.#tap.isFollowing;
+  }
+
+  /** What the program does in the event of a result belongs to the request that has waited for it. */
+  caller(): Who | undefined {
+    const { running } = this.#tap;
+    if (this.#resumed?.atUs === this.#tap.eventUs()) return this.#resumed.who;
+    return running.length === 1 ? running[0] : undefined;
+  }
+
+  resume(who: Who | undefined): void {
+    this.#resumed = { atUs: this.#tap.eventUs(), who };
+  }
+
+  gate(text: string, site: string | undefined, who: Who | undefined, pass: () => void): Message | undefined {
+    const [tap, host] = [this.#tap, this.#host];
+    const message = HOUSEKEEPING.test(text)
+      ? undefined
+      : tap.send(host, host.name, null, text, pass, { site, who, sqlite: {} });
+    if (message === undefined || tap.held?.message !== message) pass();
+    return message;
+  }
+
+  onStatement(
+    connection: Connection,
+    text: string,
+    site: string | undefined,
+    gated?: Message,
+  ): (outcome: string) => void {
+    if (HOUSEKEEPING.test(text)) return () => {};
+    const tap = this.#tap;
+    const message = gated ?? this.#sendAtOnce(text, site);
+    const wasOpen = connection.isInTransaction;
+    Object.assign(message, { text, sqlite: { ...message.sqlite, isInTransaction: wasOpen } });
+    if (tap.failing === message) {
+      tap.log.splice(tap.log.indexOf(message), 0, "the next statement fails, as if another connection had the lock");
+      const failure = new SqliteFailure(RESULT_CODES["BUSY"]!, "database is locked");
+      message.reply = failure.outcome;
+      throw failure;
+    }
+    if (!this.#changes.has(connection)) this.#changes.set(connection, connection.totalChanges);
+    return (outcome) => {
+      message.reply = outcome;
+      tap.answer(message);
+      if (connection.isInTransaction && !wasOpen) this.#begun.set(connection, message);
+      if (connection.isInTransaction || !connection.isOpen) return;
+      this.#begun.delete(connection);
+      const commits = this.#changes.get(connection) !== connection.totalChanges && !/^(?:ERROR|ROLLBACK)/.test(outcome);
+      message.sqlite = { ...message.sqlite, commits };
+      this.#changes.set(connection, connection.totalChanges);
+    };
+  }
+
+  #sendAtOnce(text: string, site: string | undefined): Message {
+    const [tap, host] = [this.#tap, this.#host];
+    const atUs = tap.eventUs();
+    const earlier = this.#last !== null && tap.log.includes(this.#last.message) ? this.#last : null;
+    // The statements of one event belong to one request. Two requests that were sent at once take turns.
+    const inTurn: Who = earlier?.message.who === "A" ? "B" : "A";
+    const who = earlier?.atUs === atUs ? earlier.message.who : tap.isAtOnce ? inTurn : undefined;
+    const message = tap.send(host, host.name, null, text, null, { site, sqlite: { isSynchronous: true }, who });
+    this.#last = { atUs, message };
+    if (tap.killed !== message) return message;
+    host.exit(EPISODE_KILL);
+    throw new GuestExit(0);
+  }
+}

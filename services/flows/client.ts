@@ -1,0 +1,119 @@
+/** Flows in a run with random faults. All clients work on the same execution of a flow, so that they meet on its rows. */
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
+import type { Layout } from "../layout.ts";
+import { type Flow, isExpected, isKeyed, methodOf, referencesOf, routeOfStep, type Step } from "./flow.ts";
+import { type HttpResponse, sendHttp } from "./http.ts";
+import { Session } from "./session.ts";
+
+/** The `value` of an operation. Without `step`, it is the whole flow, after the faults. */
+export type FlowValue = { readonly flow: string; readonly step?: number; readonly n: number };
+
+type Progress = { session: Session; readonly done: Set<Step> };
+
+/** What the clients of a run share. `count` numbers the executions. */
+export type Executions = { readonly current: Map<Flow, Progress>; count: number };
+
+const WHOLE_FLOW = "probe flow";
+const PROBED_MAX = 5;
+const ATTEMPTS = 3;
+const BACKOFF_US = 100_000;
+/** Above the numbers of operations. */
+const FIRST_EXECUTION = 20_000;
+
+export function flowChoices(flows: readonly Flow[]): { readonly flow: Flow; readonly step: number }[] {
+  return flows.flatMap((flow) => flow.steps.map((_, step) => ({ flow, step })));
+}
+
+export function flowOperation(
+  layout: Layout,
+  random: Random,
+  { flow, step }: { readonly flow: Flow; readonly step: number },
+  n: number,
+): Pick<PlannedOperation, "f" | "key" | "value"> {
+  const chosen = flow.steps[step]!;
+  const { name } = random.pick(layout.replicasOf(chosen.to ?? layout.front.group));
+  return { f: routeOfStep(chosen), key: name, value: { flow: flow.name, step, n } };
+}
+
+/** The longest flows, in which every step must get a response below 500. */
+export function flowProbes(flows: readonly Flow[]): Pick<PlannedOperation, "f" | "key" | "value">[] {
+  const longest = flows.toSorted((x, y) => y.steps.length - x.steps.length).slice(0, PROBED_MAX);
+  return longest.map(({ name }) => ({ f: WHOLE_FLOW, key: name, value: { flow: name, n: 0 } }));
+}
+
+export function flowOf(flows: readonly Flow[], { value }: Pick<PlannedOperation, "value">): Flow | undefined {
+  return flows.find(({ name }) => name === (value as FlowValue | null)?.flow);
+}
+
+export async function performFlow(
+  host: Host,
+  layout: Layout,
+  flow: Flow,
+  executions: Executions,
+  { key, value }: PlannedOperation,
+  timeoutUs: number,
+): Promise<Outcome> {
+  const { step: index, n } = value as FlowValue;
+  const send = async (
+    step: Step,
+    session: Session,
+    bodyNumber: number = session.number,
+  ): Promise<HttpResponse | null> => {
+    const request = session.requestOf(step, bodyNumber);
+    if ("missing" in request) return null;
+    const nodes = layout.replicasOf(step.to ?? layout.front.group);
+    const { name, port } = nodes.find((node) => node.name === key) ?? nodes[0]!;
+    const isRetried = isKeyed(step) || ["GET", "PUT", "DELETE"].includes(request.method);
+    for (let attempt = 1; ; attempt++) {
+      const response = await sendHttp(host, { host: name, port: port! }, request, timeoutUs).response;
+      if ((response.status ?? 500) < 500 || !isRetried || attempt === ATTEMPTS) return response;
+      await host.timers.sleep(BACKOFF_US << attempt);
+    }
+  };
+  const fresh = (): Progress => ({ session: new Session(FIRST_EXECUTION + ++executions.count), done: new Set() });
+  if (index === undefined) {
+    let { session } = fresh();
+    for (const step of flow.steps) {
+      const response = await send(step, session);
+      if (response === null) continue;
+      if ((response.status ?? 500) >= 500 && response.status !== step.status)
+        return { type: "fail", error: `${routeOfStep(step)}: ${errorOf(response)}` };
+      session = session.after(step, response);
+    }
+    return { type: "ok" };
+  }
+  const step = flow.steps[index];
+  if (step === undefined) return { type: "fail", error: "the flow has no such step" };
+  if (!executions.current.has(flow)) executions.current.set(flow, fresh());
+  const progress = executions.current.get(flow)!;
+  const advance = (each: Step, response: HttpResponse | null): void => {
+    if (response === null || (response.status ?? 500) >= 500 || progress.done.has(each)) return;
+    progress.done.add(each);
+    if (isExpected(each, response.status)) progress.session = progress.session.after(each, response);
+  };
+  const named = new Set(flow.steps.flatMap(referencesOf));
+  for (const earlier of flow.steps.slice(0, index)) {
+    // A POST may set a cookie, or create what later steps need.
+    if (progress.done.has(earlier) || (methodOf(earlier) !== "POST" && !named.has(earlier.name!))) continue;
+    const response = await send(earlier, progress.session);
+    advance(earlier, response);
+    if (response !== null && !progress.done.has(earlier))
+      return { type: "fail", error: `first ${routeOfStep(earlier)}: ${errorOf(response)}` };
+  }
+  // A login must repeat the values of its sign-up.
+  const isNew = progress.done.has(step) && (index === 0 || referencesOf(step).length > 0);
+  const response = await send(step, progress.session, isNew ? n : progress.session.number);
+  advance(step, response);
+  const isSpent = response === null || methodOf(step) === "DELETE" || [401, 404].includes(response.status ?? 0);
+  if (isSpent && executions.current.get(flow) === progress) executions.current.delete(flow);
+  if (response === null) return { type: "fail", error: "an earlier step has failed" };
+  if (response.status !== null && response.status < 400) return { type: "ok" };
+  const isOpen = methodOf(step) !== "GET" && (response.status === null ? response.isSent : response.status >= 500);
+  return { type: isOpen ? "info" : "fail", error: errorOf(response) };
+}
+
+function errorOf(response: HttpResponse): string {
+  return response.status === null ? response.error : `${response.status} ${response.text.slice(0, 80)}`;
+}

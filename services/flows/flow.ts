@@ -1,0 +1,77 @@
+/** Flows: ordered HTTP requests whose values may refer to earlier responses (docs/services/flows.md). */
+import type { PlainJson } from "../../checkers/history.ts";
+
+/**
+ * In the path, headers and body, `$id` is a word and `$n` a number unique to one execution of the flow. A reference
+ * names an earlier step and a part of its response: `{{login.body.user.token}}`, `{{list.body.0.id}}`,
+ * `{{create.headers.location}}` or `{{login.cookies.csrf}}`. A text that is one reference gets the value's JSON type.
+ */
+export type Step = {
+  /** For references: letters, digits, `_` and `-`. */
+  readonly name?: string;
+  /** The method and the path, such as "PUT /articles/{{create.body.slug}}". */
+  readonly request: string;
+  /** How results name the step, such as "PUT /articles/:slug". Default: derived from `request`. */
+  readonly route?: string;
+  /** The program that receives it. Default: the first one with a port. */
+  readonly to?: string;
+  /** Steps with the same value share their cookies, and so do those without one. */
+  readonly as?: string;
+  readonly headers?: { readonly [name: string]: string };
+  /** A string is sent as it is. Anything else is sent as JSON, or as a form if the content type says so. */
+  readonly body?: PlainJson;
+  /** The status without faults. Default: any below 400. */
+  readonly status?: number;
+};
+
+export type Flow = {
+  readonly name: string;
+  /** Where it came from, for the reader. */
+  readonly source?: string;
+  readonly steps: readonly Step[];
+};
+
+/** The groups are the step, the part of its response, and the path in that part with a leading dot. */
+export const REFERENCE: RegExp = /\{\{([\w-]+)\.(body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
+
+export function methodOf({ request }: Step): string {
+  return request.slice(0, request.indexOf(" "));
+}
+
+export function pathOf({ request }: Step): string {
+  return request.slice(request.indexOf(" ") + 1);
+}
+
+export function routeOfStep({ route, request }: Step): string {
+  if (route !== undefined) return route;
+  const named = request.replace(
+    REFERENCE,
+    (_, _step, part: string, path: string) => `:${path.split(".").at(-1) || part}`,
+  );
+  return named.split("?")[0]!;
+}
+
+/** The names of the steps that it refers to. */
+export function referencesOf({ request, headers, body }: Step): string[] {
+  const text = JSON.stringify([request, headers ?? null, body ?? null]);
+  return [...new Set([...text.matchAll(REFERENCE)].map(([, name]) => name!))];
+}
+
+/** Whether a response with this status lets the flow go on. Null is no response. */
+export function isExpected(step: Step, status: number | null): boolean {
+  return status !== null && (step.status === undefined ? status < 400 : status === step.status);
+}
+
+/** Whether the server can recognize a repetition by a header. */
+export function isKeyed({ headers = {} }: Step): boolean {
+  return Object.keys(headers).some((name) => /idempoten/i.test(name));
+}
+
+/** Percent-decodes a text. One with a malformed escape stays as it is. */
+export function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,83 @@
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { UsageError } from "../../runtime/errors.ts";
+import { flowsText, parseFlows } from "./file.ts";
+import { routeOfStep } from "./flow.ts";
+import { parseResponse } from "./http.ts";
+import { Session } from "./session.ts";
+
+const fileOf = (...steps) => JSON.stringify({ format: 1, flows: [{ name: "a", steps }] });
+
+test("a file of flows reads back as it was written", () => {
+  const body = fc.jsonValue({ maxDepth: 3 }).map((value) => JSON.parse(JSON.stringify(value)));
+  const step = fc.record(
+    { request: fc.constant("POST /x"), body, status: fc.constant(201) },
+    { requiredKeys: ["request"], noNullPrototype: true },
+  );
+  const property = fc.property(fc.string({ minLength: 1 }), fc.array(step, { minLength: 1 }), (name, steps) => {
+    expect(parseFlows(flowsText([{ name, steps }]), "f")).toEqual([{ name, steps }]);
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test.each([
+  ['{\n"format": 1,\n"flows": [,]}', "f: line 3: "],
+  ['{ "format": 2 }', "f: format 2 needs a newer version"],
+  [fileOf({ request: "/x" }), "f: flows[0].steps[0].request: expected a method and a path"],
+  [fileOf({ request: "GET /", header: {} }), 'f: flows[0].steps[0]: unknown field "header"'],
+  [fileOf({ request: "GET /", headers: { a: "1\r\nb: 2" } }), "f: flows[0].steps[0].headers.a: expected one line"],
+  [
+    fileOf({ name: "login", request: "GET /" }, { request: "GET /{{logn.body.id}}" }),
+    'steps[1]: no earlier step is named "logn"',
+  ],
+  [fileOf({ name: "a", request: "GET /" }, { name: "a", request: "GET /" }), '"a" names two steps'],
+])("the mistake in %s is named with its place", (text, message) => {
+  expect(() => parseFlows(text, "f")).toThrow(UsageError);
+  expect(() => parseFlows(text, "f")).toThrow(message);
+});
+
+test("references keep their type, are encoded in a path, and are never expanded themselves", () => {
+  const headers = [["location", "http://localhost:3000/items/7"]];
+  const text = JSON.stringify({ id: 7, items: [{ slug: "a/b $id" }] });
+  const session = new Session(3).after({ name: "made", request: "POST /items" }, { status: 201, headers, text });
+  const step = {
+    request: "PUT /items/{{made.body.items.0.slug}}?v=1",
+    body: { id: "{{made.body.id}}", note: "$id of {{made.body.id}}" },
+  };
+  expect(session.requestOf(step)).toMatchObject({
+    path: "/items/a%2Fb%20%24id?v=1",
+    body: '{"id":7,"note":"w3w of 7"}',
+  });
+  expect(routeOfStep(step)).toBe("PUT /items/:slug");
+  expect(session.requestOf({ request: "GET {{made.headers.Location}}" })).toMatchObject({ path: "/items/7" });
+  expect(session.requestOf({ request: "GET /{{made.body.constructor}}" })).toEqual({
+    missing: "{{made.body.constructor}}",
+  });
+});
+
+test("each account has its own cookies, until a response removes them", () => {
+  const setting = (line) => ({ status: 200, headers: [["set-cookie", line]], text: "" });
+  const [own, other] = [{ request: "GET /" }, { request: "GET /", as: "bob" }];
+  const session = new Session(1).after(own, setting("sid=1; Path=/")).after(other, setting("sid=2"));
+  expect([own, other].map((step) => session.requestOf(step).headers.cookie)).toEqual(["sid=1", "sid=2"]);
+  expect(session.after(own, setting("sid=x; Max-Age=0")).requestOf(own).headers).toEqual({});
+});
+
+test("a response is read once it is complete, and not before", () => {
+  const property = fc.property(
+    fc.array(fc.string({ unit: "grapheme", minLength: 1, maxLength: 4 })),
+    fc.boolean(),
+    (parts, isChunked) => {
+      const chunks = parts.map((part) => `${Buffer.byteLength(part).toString(16)}\r\n${part}\r\n`).join("");
+      const rest = isChunked
+        ? `Transfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`
+        : `Content-Length: ${Buffer.byteLength(parts.join(""))}\r\n\r\n${parts.join("")}`;
+      const bytes = Buffer.from(`HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 Created\r\n${rest}`);
+      expect(parseResponse(bytes, "POST", false)).toMatchObject({ status: 201, text: parts.join("") });
+      for (let end = 0; end < bytes.length; end++)
+        expect(parseResponse(bytes.subarray(0, end), "POST", false)).toBeUndefined();
+    },
+  );
+  fc.assert(property, { seed: 2, numRuns: 30 });
+  expect(parseResponse(Buffer.from("SSH-2.0\r\n\r\n"), "GET", false)).toBe("the response is not HTTP");
+});

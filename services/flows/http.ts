@@ -1,0 +1,101 @@
+/** An HTTP/1.1 client on a simulated host, with one connection for each request. */
+import type { Address, Connection, Host } from "../../sim/host.ts";
+import { bodyOf, headOf } from "../../servers/http/message.ts";
+
+export type HttpRequest = {
+  readonly method: string;
+  /** URL-encoded. */
+  readonly path: string;
+  /** The names are in lower case. */
+  readonly headers: { readonly [name: string]: string };
+  readonly body?: string;
+};
+
+export type Answered = {
+  readonly status: number;
+  /** The names are in lower case. */
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  readonly text: string;
+};
+
+/** `isSent` is false if no connection was made, so that the request had no effect. */
+export type HttpResponse = Answered | { readonly status: null; readonly error: string; readonly isSent: boolean };
+
+export type Pending = { readonly response: Promise<HttpResponse>; readonly abort: () => void };
+
+/** They describe the connection or the encoding, which this client chooses. */
+const OWN_HEADERS = ["connection", "content-length", "transfer-encoding", "accept-encoding", "expect"];
+
+export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutUs: number): Pending {
+  const { method, path, body } = request;
+  const headers = {
+    host: `localhost:${to.port}`,
+    ...Object.fromEntries(Object.entries(request.headers).filter(([name]) => !OWN_HEADERS.includes(name))),
+    ...(method === "GET" && body === undefined ? {} : { "content-length": Buffer.byteLength(body ?? "") }),
+  };
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value).replace(/[\r\n]/g, " ")}\r\n`);
+  const bytes = Buffer.from(`${method} ${path} HTTP/1.1\r\n${lines.join("")}\r\n${body ?? ""}`);
+  let fail = (_error: string): void => {};
+  const response = new Promise<HttpResponse>((resolve) => {
+    let open: Connection | null = null;
+    let cancel = (): void => {};
+    let received = Buffer.alloc(0);
+    const end = (result: HttpResponse): void => {
+      timer.cancel();
+      if (open === null) cancel();
+      else open.close();
+      resolve(result);
+    };
+    fail = (error) => end({ status: null, error, isSent: open !== null });
+    const timer = host.timers.after(timeoutUs, () => fail(`no response within ${timeoutUs / 1000} ms`));
+    const read = (hasEnded: boolean): void => {
+      const parsed = parseResponse(received, method, hasEnded);
+      if (typeof parsed === "string") fail(parsed);
+      else if (parsed !== undefined) end(parsed);
+      else if (hasEnded) fail("the connection was closed");
+    };
+    const handlers = {
+      onData: (data: Uint8Array) => {
+        received = Buffer.concat([received, data]);
+        read(false);
+      },
+      onEnd: () => read(true),
+      onClose: (error: { readonly code: string } | null) => fail(error?.code ?? "the connection was closed"),
+    };
+    const onStart = (given: () => void): void => {
+      cancel = given;
+    };
+    host.net
+      .connect(to, () => handlers, { onStart })
+      .then(
+        (connection) => {
+          open = connection;
+          connection.write(bytes);
+        },
+        ({ code }: { readonly code: string }) => fail(code),
+      );
+  });
+  return { response, abort: () => fail("the client gave up") };
+}
+
+/** Undefined while it is incomplete, and a reason if it is malformed. `hasEnded`: no more bytes follow. */
+export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean): Answered | string | undefined {
+  const head = headOf(bytes);
+  if (head === undefined) return undefined;
+  const { first, headers, end } = head;
+  const status = Number(/^HTTP\/1\.[01] (\d{3})\b/.exec(first)?.[1]);
+  if (Number.isNaN(status)) return "the response is not HTTP";
+  if (status < 200 && status !== 101) return parseResponse(bytes.subarray(end), method, hasEnded);
+  if (method === "HEAD" || [101, 204, 304].includes(status)) return { status, headers, text: "" };
+  const fields = new Map(headers);
+  const isChunked = /chunked/i.test(fields.get("transfer-encoding") ?? "");
+  if (!isChunked && !fields.has("content-length"))
+    return hasEnded ? { status, headers, text: bytes.toString("utf8", end) } : undefined;
+  try {
+    const body = bodyOf(bytes, end, isChunked ? null : Number(fields.get("content-length")));
+    return body && { status, headers, text: body.bytes.toString() };
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    return "the response has an invalid length";
+  }
+}

@@ -1,0 +1,38 @@
+/** The flows of an application's definition. */
+import { createHash } from "node:crypto";
+import { shownPath, UsageError } from "../../runtime/errors.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Application } from "../definition.ts";
+import type { Layout } from "../layout.ts";
+import { readFlows } from "./file.ts";
+import type { Flow } from "./flow.ts";
+
+/** Throws UsageError for an invalid file. */
+export function flowsOf({ flows: file }: Application, layout: Layout): readonly Flow[] {
+  if (file === undefined) return [];
+  const flows = readFlows(file);
+  if (flows.length === 0) throw new UsageError(`${shownPath(file)} has no flow.`);
+  for (const [i, { steps }] of flows.entries())
+    for (const [j, { to }] of steps.entries())
+      if (to !== undefined && !layout.programs.some(({ group, port }) => group === to && port !== null))
+        throw new UsageError(
+          `${shownPath(file)}: flows[${i}].steps[${j}].to: ${JSON.stringify(to)} is no program with a port.`,
+        );
+  return flows;
+}
+
+/** Lets a replay detect that the flows have been edited. */
+export function identifyFlows(host: Host, flows: readonly Flow[]): void {
+  if (flows.length > 0) host.identify("the flows", createHash("sha256").update(JSON.stringify(flows)).digest("hex"));
+}
+
+/** Its `requests` in their order, for episodes without a file of flows. */
+export function flowOfRequests({ requests = {} }: Application): Flow {
+  const steps = Object.entries(requests).map(([request, { to, headers, body }]) => ({
+    request,
+    ...(to === undefined ? {} : { to }),
+    ...(headers === undefined ? {} : { headers }),
+    ...(body === undefined ? {} : { body }),
+  }));
+  return { name: "requests", steps };
+}

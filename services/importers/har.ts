@@ -1,0 +1,111 @@
+/** Reads a HAR file, as browsers and proxies export it, into one flow. */
+import { z } from "zod";
+import { demandDocument } from "../../runtime/json-document.ts";
+import { referencesOf, type Step } from "../flows/flow.ts";
+import { isLogin, isSignUp } from "./fields.ts";
+import { type Exchange, linked } from "./links.ts";
+import { mainOrigin, splitUrl } from "./origins.ts";
+import { accountNotices, type Sourced, withoutRepeats } from "./recorded.ts";
+import type { HeaderList } from "./recorder/log.ts";
+import { repeatable, signUpAmong } from "./repeatable.ts";
+import { Omissions } from "./requests.ts";
+import { Secrets } from "./secrets.ts";
+
+const text = z.string().nullish();
+/** Some exporters parse the values of a body. */
+const anyText = z.preprocess((value) => (typeof (value ?? "") === "string" ? value : JSON.stringify(value)), text);
+const pairs = z.array(z.object({ name: z.string(), value: anyText.optional(), fileName: text })).nullish();
+const entry = z.object({
+  startedDateTime: text,
+  request: z.object({
+    method: z.string().regex(/^[A-Za-z]+$/),
+    url: z.string(),
+    headers: pairs,
+    postData: z.object({ mimeType: text, text, params: pairs }).nullish(),
+  }),
+  response: z
+    .object({
+      status: z.number(),
+      headers: pairs,
+      content: z.object({ mimeType: text, text, encoding: text }).nullish(),
+    })
+    .nullish(),
+});
+const document = z.object({ log: z.object({ entries: z.array(entry) }) });
+
+const STATIC_PATH =
+  /\.(?:[cm]?[jt]sx?|vue|svelte|s?css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$|^\/(?:@|_next\/|node_modules\/|__vite|__webpack)/i;
+const STATIC_TYPE = /^(?:image|font|audio|video)\/|css|javascript|event-stream/i;
+const TRANSPORT_PATH = /^\/(?:socket\.io|sockjs-node)\//;
+
+/** `source` begins every message. Throws UsageError. */
+export function harFlows(value: unknown, name: string, source: string): Sourced {
+  demandDocument(document, value, source, "Export the HAR file again.");
+  const timeOf = ({ startedDateTime }: z.infer<typeof entry>): number => Date.parse(startedDateTime ?? "") || 0;
+  const entries = document.parse(value).log.entries.filter(({ request }) => /^https?:/i.test(request.url));
+  const all = entries.sort((x, y) => timeOf(x) - timeOf(y)).map(exchangeOf);
+  const dynamic = all.filter(({ method, target, type }) => {
+    const isAsset = method === "GET" && (STATIC_PATH.test(target.split("?")[0]!) || STATIC_TYPE.test(type));
+    return !isAsset && method !== "OPTIONS" && !TRANSPORT_PATH.test(target);
+  });
+  const page = all.find(({ type }) => type.startsWith("text/html"))?.origin;
+  const origin = mainOrigin(
+    dynamic.map((each) => ({ ...each, isWrite: each.method !== "GET" })),
+    page,
+  );
+  const own = dynamic.filter((each) => each.origin === origin);
+  const omissions = new Omissions();
+  // A browser has one cookie jar.
+  const steps = withoutRepeats(linked(own, omissions)).map(({ as: _, ...step }) => step);
+  const hasCredentials = own.some(({ headers }) => headers.some(([key]) => /^(?:authorization|cookie)$/.test(key)));
+  const complete = hasCredentials ? steps : withTokens(steps, own);
+  const flows =
+    steps.length === 0 ? [] : [{ name, source, steps: repeatable(complete, signUpAmong(steps), new Secrets()) }];
+  const dropped = all.length - own.length;
+  const notice = `left out ${dropped} of ${all.length} requests: static files, preflights and other origins than ${origin}`;
+  return {
+    flows,
+    notices: [...(dropped > 0 && own.length > 0 ? [notice] : []), ...omissions.lines, ...accountNotices(flows)],
+  };
+}
+
+function exchangeOf({ request, response }: z.infer<typeof entry>): Exchange & { origin: string; type: string } {
+  const { postData } = request;
+  const content = response?.content;
+  const listOf = (list: z.infer<typeof pairs>): HeaderList =>
+    // Firefox joins the values of set-cookie with line breaks.
+    (list ?? []).flatMap(({ name, value }) =>
+      (value ?? "").split("\n").map((line) => [name.toLowerCase(), line] as const),
+    );
+  const fields = postData?.params ?? [];
+  const form = fields.some(({ fileName }) => fileName)
+    ? null
+    : fields.map(({ name, value }) => [name, value ?? ""] as const);
+  return {
+    ...splitUrl(request.url),
+    method: request.method.toUpperCase(),
+    headers: [["content-type", postData?.mimeType ?? ""], ...listOf(request.headers)],
+    body: postData?.text || form,
+    status: response?.status ?? 0,
+    type: content?.mimeType ?? "",
+    response: {
+      headers: listOf(response?.headers),
+      text: Buffer.from(content?.text ?? "", content?.encoding === "base64" ? "base64" : "utf8").toString(),
+    },
+  };
+}
+
+/** Chrome leaves out the Authorization header by default. Requests after a login get its token as a bearer token. */
+function withTokens(steps: readonly Step[], exchanges: readonly Exchange[]): Step[] {
+  let authorization: string | undefined;
+  return steps.map((step) => {
+    if (isLogin(step) || isSignUp(step)) {
+      const { text } = exchanges[Number(step.name!.slice(1))]!.response; // `linked` names steps by their index
+      const key = /"((?:access_?|auth_?)?token|jwt)"\s*:\s*"/i.exec(text)?.[1];
+      if (key !== undefined) authorization = `Bearer {{${step.name}.body.${key}}}`;
+      return step;
+    }
+    const hasToken = referencesOf({ request: "GET /", headers: step.headers ?? {} }).length > 0;
+    return authorization === undefined || hasToken ? step : { ...step, headers: { ...step.headers, authorization } };
+  });
+}

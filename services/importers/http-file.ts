@@ -1,0 +1,168 @@
+/** Reads .http and .rest files, in the syntax of REST Client for VS Code and of JetBrains' HTTP client. */
+import * as path from "node:path";
+import { parseJson } from "../../runtime/json-document.ts";
+import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { isFile, textOf } from "../project/manifest.ts";
+import { type Declared, lenientJson } from "./declared.ts";
+import type { HeaderList } from "./recorder/log.ts";
+import { FORM } from "./requests.ts";
+
+type Line = { readonly text: string; readonly number: number };
+/** Gives the text of a file that a request includes, or null. */
+type Include = (file: string) => string | null;
+
+const METHODS = "GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|CONNECT|TRACE|GRAPHQL|GRPC|WEBSOCKET";
+const REQUEST_LINE = new RegExp(String.raw`^(?:(${METHODS})\s+(?=\S)|(?=https?://|\{\{|/\w|localhost\b))(.*)$`, "i");
+const VARIABLE = /^@([^\s=]+)\s*=\s*(.*)$/;
+const COMMENT = /^\s*(?:#|\/\/)/;
+const LOCAL = /local|dev|test/i;
+
+/** The requests of one file. `source` begins every message. Throws UsageError. */
+export function httpRequests(content: string, source: string, include: Include): Declared[] {
+  const blocks: Line[][] = [[]];
+  for (const [i, text] of content.split(/\r\n|\r|\n/).entries())
+    if (/^\s*###/.test(text)) blocks.push([]);
+    else blocks.at(-1)!.push({ text, number: i + 1 });
+  const parsed = blocks.map((lines) => blockOf(lines, source, include));
+  // A variable holds in the whole file, until it is defined again.
+  let pending: HeaderList = parsed.flatMap(({ variables }) => variables).toReversed();
+  return parsed.flatMap(({ variables, request }) => {
+    pending = [...pending, ...variables];
+    if (request === null) return [];
+    const declared = { ...request, variables: pending };
+    pending = [];
+    return [declared];
+  });
+}
+
+/** Includes scripts and bodies from inside the project. Any other file may hold secrets. */
+export function includeFrom(folder: string, root: string): Include {
+  return (name) => {
+    const file = path.resolve(folder, name);
+    const isInside = [root, folder].some((each) => file.startsWith(path.join(each, path.sep)));
+    return isInside && /\.(?:json|xml|graphql|js)$/i.test(file) && isFile(file) ? textOf(file) : null;
+  };
+}
+
+/** The variables of the most local environment of both tools, for the files in `folder`. Throws UsageError. */
+export function httpEnvironment(folder: string, root: string): HeaderList {
+  const settings = Object(lenientJson(textOf(path.join(root, ".vscode", "settings.json"))));
+  const files = [...new Set([root, folder])].flatMap((each) =>
+    ["http-client.env.json", "http-client.private.env.json"].map((name) => path.join(each, name)),
+  );
+  const documents = [
+    settings["rest-client.environmentVariables"],
+    ...files.filter(isFile).map((file) => lenientJson(textOf(file)) ?? parseJson(textOf(file), shownPath(file))),
+  ].map(Object);
+  const names = documents.flatMap(Object.keys).filter((name) => !name.startsWith("$"));
+  const chosen = names.find((name) => LOCAL.test(name)) ?? names[0] ?? "";
+  return ["$shared", chosen]
+    .flatMap((name) => documents.flatMap((document) => Object.entries(Object(document[name]))))
+    .flatMap(([name, value]) => (typeof value === "object" ? [] : [[name, String(value)] as const]));
+}
+
+function blockOf(
+  all: readonly Line[],
+  source: string,
+  include: Include,
+): { variables: HeaderList; request: Omit<Declared, "variables"> | null } {
+  const { lines, before, after } = withoutScripts(all, source, include);
+  const variables: [string, string][] = [];
+  let name: string | undefined;
+  let at = 0;
+  for (; at < lines.length; at++) {
+    const text = lines[at]!.text.trim();
+    const [, key, value] = VARIABLE.exec(text) ?? [];
+    if (key !== undefined) variables.push([key, value!]);
+    else if (COMMENT.test(text)) name = /^(?:#|\/\/)+\s*@name[\s=]+(\S+)/.exec(text)?.[1] ?? name;
+    else if (text !== "" && !/^(?:import|run) \S+/.test(text)) break;
+  }
+  const first = lines[at];
+  if (first === undefined) return { variables, request: null };
+  const place = `${source}: line ${first.number}`;
+  const head = { place, name, before, after };
+  if (/^\s*curl /.test(first.text))
+    return {
+      variables,
+      request: { ...head, method: "curl", url: "/", headers: [], body: "", obstacle: "in the syntax of curl" },
+    };
+  const [, word = "GET", start] = REQUEST_LINE.exec(first.text.trim()) ?? [];
+  if (start === undefined)
+    throw new UsageError(
+      `${place}: expected a request such as "POST /orders", found ${quoted(first.text.trim())}. Comments begin with #.`,
+    );
+  let url = start;
+  while (/^\s*[?&]|^\s+\/(?!\/)/.test(lines[at + 1]?.text ?? "")) url += lines[++at]!.text.trim();
+  const headers: [string, string][] = [];
+  // People forget the empty line before a JSON body.
+  for (at++; at < lines.length && !/^\s*(?:$|\{(?!\{)|\[)/.test(lines[at]!.text); at++) {
+    const { text, number } = lines[at]!;
+    const [, key, value] = /^\s*([^\s:]+)\s*:(.*)$/.exec(text) ?? [];
+    if (COMMENT.test(text)) continue;
+    if (key === undefined)
+      throw new UsageError(
+        `${source}: line ${number}: expected a header such as "Accept: text/plain". An empty line comes before the body.`,
+      );
+    headers.push([key, value!.trim()]);
+  }
+  const rest = lines.slice(at).map(({ text }) => text);
+  while (rest.length > 0 && (/^\s*$/.test(rest.at(-1)!) || COMMENT.test(rest.at(-1)!) || VARIABLE.test(rest.at(-1)!))) {
+    const [, key, value] = VARIABLE.exec(rest.pop()!) ?? [];
+    if (key !== undefined) variables.push([key, value!.trim()]);
+  }
+  const method = word.toUpperCase();
+  const isGraphql = method === "GRAPHQL" || headers.some((pair) => /^x-request-type,graphql$/i.test(`${pair}`));
+  const request = {
+    ...head,
+    method: method === "GRAPHQL" ? "POST" : method,
+    url: url.replace(/\s+HTTP\/[\d.]+(?: \(.*\))?\s*$/i, ""),
+    headers: headers.filter(([key]) => !/^x-request-type$/i.test(key)),
+    body: bodyOf(rest, headers, isGraphql, include),
+    obstacle: /^(?:GRPC|WEBSOCKET)$/.test(method) ? "of other protocols than HTTP" : undefined,
+  };
+  return { variables, request };
+}
+
+/** `< {% … %}` before the request and `> {% … %}` after it are scripts. `<>` and `>>` name files for responses. */
+function withoutScripts(
+  all: readonly Line[],
+  source: string,
+  include: Include,
+): { lines: Line[]; before: string; after: string } {
+  const scripts = { "<": "", ">": "" };
+  const lines: Line[] = [];
+  for (let i = 0; i < all.length; i++) {
+    const line = all[i]!;
+    const [, sign, inline, file] = /^\s*([<>])\s*(?:\{%(.*)|(?<=\s)(\S+\.js)\s*$)/.exec(line.text) ?? [];
+    if (sign === undefined) {
+      if (!/^(?:<>|>>!?) /.test(line.text)) lines.push(line);
+      continue;
+    }
+    let script = inline ?? `${include(file!) ?? ""}%}`;
+    for (let last = script; !last.includes("%}"); script += `\n${last}`) {
+      if (++i === all.length)
+        throw new UsageError(`${source}: line ${line.number}: the script has no end. Close it with %}.`);
+      last = all[i]!.text;
+    }
+    scripts[sign as "<" | ">"] += `${script.slice(0, script.indexOf("%}"))}\n`;
+  }
+  return { lines, before: scripts["<"], after: scripts[">"] };
+}
+
+function bodyOf(lines: readonly string[], headers: HeaderList, isGraphql: boolean, include: Include): Declared["body"] {
+  const pieces = lines.map((line) => {
+    const file = /^<(?:@\w*)? +(\S.*?)\s*$/.exec(line)?.[1];
+    return file === undefined ? line : include(file);
+  });
+  if (pieces.includes(null)) return null;
+  const text = pieces
+    .filter((piece) => !/^\s*#(?: |$)/.test(piece!))
+    .join("\n")
+    .trim();
+  if (isGraphql) {
+    const [, query = text, variables = ""] = /^(.*\})\s*\n\s*\n(\s*\{\s*".*)$/s.exec(text) ?? [];
+    return { query, variables };
+  }
+  const isForm = headers.some(([name, value]) => /^content-type$/i.test(name) && value.startsWith(FORM));
+  return isForm ? text.replace(/\s*([&=])\s*/g, "$1") : text;
+}

@@ -1,0 +1,150 @@
+/** Divides the requests of a test suite into flows, and removes those that add nothing. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { STEPS_MAX } from "../flows/file.ts";
+import { type Flow, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
+import { type Exchange, type Linked, linked } from "./links.ts";
+import { accountsOf, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
+import { Omissions } from "./requests.ts";
+import { Secrets } from "./secrets.ts";
+
+export type Sourced = { readonly flows: readonly Flow[]; readonly notices: readonly string[] };
+
+type Shaped = { readonly steps: readonly Step[]; readonly shapes: readonly string[] };
+
+/** A flow keeps so many requests of one shape, and further ones only if later steps need them. */
+const REPEATS_MAX = 2;
+
+/** `sequences` has the exchanges of each process, in their order. */
+export function recordedFlows(
+  sequences: readonly (readonly Exchange[])[],
+  source: string,
+): Sourced & { duplicates: number } {
+  const omissions = new Omissions();
+  const all = sequences.map((exchanges) => linked(exchanges, omissions));
+  const groups = all.flatMap(groupsOf).map(withoutRepeats);
+  const signUp = signUpAmong(byShapes(groups).flatMap(({ steps }) => steps));
+  const kept: Shaped[] = [];
+  for (const each of byShapes(groups.map((steps) => withNamedJars(repeatable(steps, signUp, new Secrets())))))
+    if (!kept.some(({ shapes }) => isSubsequence(each.shapes, shapes))) kept.push(each);
+  const isLoneRead = (steps: readonly Step[]): boolean => steps.length === 1 && !isWrite(steps[0]!);
+  const lists = kept.map(({ steps }) => steps);
+  const reads = lists.filter(isLoneRead).flat().slice(0, STEPS_MAX);
+  const flows = withUniqueNames(
+    [...lists.filter((steps) => !isLoneRead(steps)), ...(reads.length === 0 ? [] : [reads])].map((steps) => {
+      const last = steps.findLast(isWrite);
+      return { name: last === undefined ? "reads" : routeOfStep(last), source, steps };
+    }),
+  );
+  const notices = [...omissions.lines, ...accountNotices(flows)];
+  return { flows, notices, duplicates: groups.length - kept.length };
+}
+
+/** Numbers the flows whose names an earlier one has. */
+export function withUniqueNames(flows: readonly Flow[]): Flow[] {
+  const taken = new Set<string>();
+  return flows.map((flow) => {
+    let name = flow.name;
+    for (let i = 2; taken.has(name); i++) name = `${flow.name} (${i})`;
+    taken.add(name);
+    return { ...flow, name };
+  });
+}
+
+/** Says which flows depend on an account that they do not create. */
+export function accountNotices(flows: readonly Flow[]): string[] {
+  const routes = new Set(flows.flatMap(({ steps }) => strangeLogins(steps)).map(routeOfStep));
+  const advice = "its password is a placeholder: put that of a seeded account into the flows file";
+  return [...routes].map((route) => `${route} logs in to an account that no request creates, and ${advice}`);
+}
+
+/** Keeps the first requests of each shape, and those that kept steps depend on. */
+export function withoutRepeats(steps: readonly Linked[]): Linked[] {
+  const counts = new Map<string, number>();
+  const isEarly = steps.map((step) => {
+    const shape = shapeOf(step);
+    counts.set(shape, (counts.get(shape) ?? 0) + 1);
+    return counts.get(shape)! <= (isWrite(step) ? REPEATS_MAX : 1);
+  });
+  const needs = needsOf(steps);
+  const needed = new Set(steps.filter((_, i) => isEarly[i]).map(({ name }) => name));
+  for (const { name } of steps.toReversed())
+    if (needed.has(name)) for (const other of needs.get(name)!) needed.add(other);
+  return steps.filter(({ name }) => needed.has(name)).slice(0, STEPS_MAX);
+}
+
+/** Steps that share a token, an id, a cookie or an account belong together. No test runner has to say where a test ends. */
+function groupsOf(steps: readonly Linked[]): Linked[][] {
+  const parents = new Map<string, string>();
+  const rootOf = (name: string): string => {
+    let root = name;
+    while (parents.has(root)) root = parents.get(root)!;
+    if (root !== name) parents.set(name, root);
+    return root;
+  };
+  for (const [name, others] of needsOf(steps))
+    for (const other of others) if (rootOf(other) !== rootOf(name)) parents.set(rootOf(name), rootOf(other));
+  const groups = new Map<string, Linked[]>(steps.map(({ name }) => [rootOf(name), []]));
+  for (const step of steps) groups.get(rootOf(step.name))!.push(step);
+  return [...groups.values()];
+}
+
+/** For each step, the names of the earlier steps that it depends on. */
+function needsOf(steps: readonly Linked[]): Map<string, string[]> {
+  /** By an account, or by a path that the client chose. */
+  const creators = new Map<unknown, string>();
+  return new Map(
+    steps.map((step) => {
+      const accounts = accountsOf(step).map(({ value }) => value);
+      // Tests that empty their database sign up with the same email again.
+      if (isSignUp(step)) for (const account of accounts) creators.delete(account);
+      const path = barePathOf(step);
+      const used = [path, ...fieldsOf(step).map(({ value }) => value)].flatMap((value) => creators.get(value) ?? []);
+      if (isSignUp(step) || (!isLogin(step) && used.length > 0))
+        for (const each of accounts) creators.set(each, step.name);
+      if (step.request.startsWith("PUT ") && !creators.has(path)) creators.set(path, step.name);
+      return [step.name, [...referencesOf(step), ...used, ...(step.as === undefined ? [] : [step.as])]];
+    }),
+  );
+}
+
+/** The longest first. The order of the processes is accidental, so the result must not depend on it. */
+function byShapes(lists: readonly (readonly Step[])[]): Shaped[] {
+  const all = lists.map((steps) => ({ steps, shapes: steps.map(shapeOf) }));
+  const keyed = all.map((each) => ({ ...each, key: JSON.stringify([each.shapes, each.steps]) }));
+  return keyed.sort((x, y) => y.steps.length - x.steps.length || Number(x.key > y.key) - Number(x.key < y.key));
+}
+
+/** Requests of one shape differ only in their values. */
+function shapeOf(step: Step): string {
+  const keysOf = (value: PlainJson | undefined): unknown =>
+    typeof value !== "object" || value === null
+      ? 0
+      : Array.isArray(value)
+        ? [keysOf(value[0])]
+        : Object.entries(value)
+            .map(([key, item]) => `${key}:${keysOf(item)}`)
+            .sort();
+  const route = routeOfStep(step).replace(/(?<=\/)(?!v\d+(?:\/|$))[^/]*[\d$][^/]*/g, ":n");
+  const query = fieldsOf(step).flatMap(({ place, name }) => (place === "query" ? name : []));
+  // One path serves all operations of GraphQL.
+  const { query: graphql } = Object(step.body) as { query?: unknown };
+  const operation = typeof graphql === "string" ? /\{\s*\w+/.exec(graphql)?.[0] : "";
+  const headers = Object.keys(step.headers ?? {}).filter((name) => /^authorization$|idempoten/.test(name));
+  return JSON.stringify([route, query, operation, headers, keysOf(step.body), step.status]);
+}
+
+function isSubsequence(part: readonly string[], whole: readonly string[]): boolean {
+  return whole.reduce((found, shape) => found + Number(shape === part[found]), 0) === part.length;
+}
+
+/** A flow with one client needs no names for its cookie jars. */
+function withNamedJars(steps: readonly Step[]): Step[] {
+  const jars = [...new Set(steps.flatMap(({ as }) => as ?? []))];
+  const shared = jars.filter((jar) => steps.filter(({ as }) => as === jar).length > 1);
+  return steps.map(({ as, ...step }) =>
+    as === undefined || (shared.length === 1 && shared[0] === as)
+      ? step
+      : { ...step, as: `client${jars.indexOf(as) + 1}` },
+  );
+}

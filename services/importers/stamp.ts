@@ -1,0 +1,20 @@
+/** Marks recorded flows in their `source`, so that `record` replaces only those that are unedited. */
+import { crc32 } from "node:zlib";
+import type { Flow } from "../flows/flow.ts";
+
+/** `source` is the command that was recorded. */
+export function stamped(flow: Flow): Flow {
+  return { ...flow, source: sourceOf(flow.source ?? "", flow) };
+}
+
+export function isRecorded({ source = "" }: Flow): boolean {
+  return /, recorded \([\da-f]{8}\)$/.test(source);
+}
+
+export function isUneditedRecording(flow: Flow, command: string): boolean {
+  return flow.source === sourceOf(command, flow);
+}
+
+function sourceOf(command: string, { steps }: Flow): string {
+  return `${command}, recorded (${crc32(JSON.stringify(steps)).toString(16).padStart(8, "0")})`;
+}

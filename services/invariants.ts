@@ -1,0 +1,146 @@
+/** Invariants on the final state: an operation queries the servers, and a check judges its result in the history. */
+import { type Operation, type PlainJson, pairOperations } from "../checkers/history.ts";
+import type { Verdict } from "../checkers/verdict.ts";
+import { showValue } from "../nemesis/issue.ts";
+import type { Host } from "../sim/host.ts";
+import { validVerdict } from "../run/checks.ts";
+import type { Check } from "../run/scenario.ts";
+import { ScenarioError } from "../run/scenario-error.ts";
+import {
+  type FinalState,
+  type Invariant,
+  type ProgramHost,
+  type Row,
+  SERVERS,
+  sqliteHostOf,
+  sqlServerOf,
+} from "./definition.ts";
+import type { Layout } from "./layout.ts";
+import { selectOnMongodb } from "../servers/mongodb/query.ts";
+import { matchesCall, type OutsideCall } from "./outside/call.ts";
+import { selectOnMysql } from "../servers/mysql/query.ts";
+import { askRedis } from "../servers/redis/query.ts";
+import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "../servers/postgres/invariant.ts";
+import { selectOnSqlite } from "../servers/sqlite/query.ts";
+import type { Supervisor } from "./simulated/supervisor.ts";
+
+/** The `f` of the operation; its `key` is the invariant's name. */
+export const QUERY = "invariant";
+
+/** `seen` counts the rows and values that the queries read. */
+type Queried = { rows: readonly Row[]; reply: PlainJson; calls?: readonly OutsideCall[]; seen: number; error?: string };
+
+const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
+const ROWS_SHOWN = 5;
+const LINE_MAX = 300;
+
+export async function query(
+  host: Host,
+  layout: Layout,
+  { sql, mongodb, redis, calls, on, database, inDatabase }: Invariant,
+  { outside, disks }: Supervisor,
+): Promise<Queried> {
+  const found: Queried = { rows: [], reply: null, seen: 0 };
+  const [program, file] = sqliteHostOf(layout.hosts, on) ?? [];
+  if (sql !== undefined && file !== undefined) {
+    const answer = selectOnSqlite(host, disks.get(layout.replicasOf(program!)[0]!.name)!, file, sql); // it has booted
+    if ("error" in answer) return { ...found, error: `SQLite rejected the query: ${answer.error}` };
+    Object.assign(found, answer);
+  } else if (sql !== undefined) {
+    const [name, { server, engine = "pglite" }] = sqlServerOf(layout.hosts, on)!; // the definition is valid
+    const select = server === "mysql" ? selectOnMysql : SELECTS[engine];
+    const answer = await select(host, layout.server(server, name), sql, inDatabase);
+    if ("error" in answer) return { ...found, error: `${SERVERS[server].title} rejected the query: ${answer.error}` };
+    Object.assign(found, answer);
+  }
+  if (mongodb !== undefined) {
+    const answer = await selectOnMongodb(host, layout.server("mongodb", on), mongodb, inDatabase);
+    if ("error" in answer) return { ...found, error: `MongoDB rejected the query: ${answer.error}` };
+    if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} documents.` };
+    Object.assign(found, answer);
+  }
+  if (found.rows.length > ROWS_MAX)
+    return { ...found, rows: [], error: `the query returns more than ${ROWS_MAX} rows.` };
+  if (redis !== undefined) {
+    const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
+    if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
+    const { reply } = answer;
+    Object.assign(found, { reply, seen: found.seen + [reply].flat().filter((value) => value !== null).length });
+  }
+  if (calls !== undefined) {
+    found.calls = outside!.calls.filter((call) => matchesCall(calls, call)); // the definition is valid
+    found.seen += found.calls.length;
+  }
+  return found;
+}
+
+/** The number in the path, or else the `db` parameter, of the first Redis URL among the programs' variables. */
+function databaseOf({ programs }: Layout): number {
+  const values = programs.flatMap(({ definition }) => Object.values((definition as ProgramHost).env ?? {}));
+  const url = values.find((value) => /^rediss?:\/\//.test(value));
+  return Number((/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "") ?? /[?&]db=(\d+)/.exec(url ?? ""))?.[1] ?? 0);
+}
+
+export function checkOf(invariant: Invariant, requests: readonly string[]): Check {
+  const { name } = invariant;
+  return {
+    name,
+    check: ({ history }) => {
+      const done = pairOperations(history).filter(({ isPending }) => !isPending);
+      const asked = done.find(({ f, key }) => f === QUERY && key === name);
+      // Another property has failed and ended the run before the query.
+      if (asked === undefined) return validVerdict(name, 0);
+      const { rows, reply, calls, seen, error } = asked.output as Queried;
+      if (error !== undefined) throw new ScenarioError(`invariant ${showValue(name)}`, error);
+      const acknowledged = done
+        .filter((each) => requests.includes(each.f) && each.return < asked.call)
+        .map(({ f, input }) => ({ f, value: input }));
+      const state = { rows, reply, ...(calls && { calls }), acknowledged };
+      const complaint = complaintOf(invariant, structuredClone(state));
+      return complaint === null ? validVerdict(name, seen) : violation(invariant, state, complaint, asked, seen);
+    },
+  };
+}
+
+/** Null if the invariant holds; else the message of its failed assertion, if any. */
+function complaintOf({ name, holds }: Invariant, state: FinalState): string | null {
+  if (holds === undefined) return state.rows.length === 0 ? null : "";
+  let result: unknown;
+  try {
+    result = holds(state);
+  } catch (error) {
+    if (error instanceof Error && error.name === "AssertionError") return error.message;
+    throw error;
+  }
+  if (result === undefined || typeof result === "boolean") return result === false ? "" : null;
+  throw new ScenarioError(
+    `invariant ${showValue(name)}`,
+    `holds must return true or false, found ${showValue(result)}.`,
+  );
+}
+
+function violation(
+  invariant: Invariant,
+  state: FinalState,
+  complaint: string,
+  asked: Operation,
+  seen: number,
+): Verdict {
+  const { name, sql, mongodb, redis, calls } = invariant;
+  const { rows, reply } = state;
+  const shown = rows.slice(0, ROWS_SHOWN).map((row) => JSON.stringify(row));
+  const more = rows.length > ROWS_SHOWN ? ` and ${rows.length - ROWS_SHOWN} more` : "";
+  const lines = [
+    ...(complaint === "" ? [] : [complaint]),
+    ...((sql ?? mongodb) === undefined
+      ? []
+      : [`the query returned ${rows.length === 0 ? "no rows" : shown.join(", ")}${more}`]),
+    ...(redis === undefined ? [] : [`${redis.join(" ")} returned ${JSON.stringify(reply)}`]),
+    ...(calls === undefined ? [] : [`${calls} was carried out ${state.calls!.length} times`]),
+  ].map((line) => {
+    const flat = line.replace(/\s+/g, " ");
+    return flat.length > LINE_MAX ? `${flat.slice(0, LINE_MAX - 1)}…` : flat;
+  });
+  const evidence = { property: name, sentence: "the final state violates the invariant", lines, proof: [asked] };
+  return { kind: "invalid", checker: name, operations: seen, evidence };
+}

@@ -1,0 +1,95 @@
+/** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
+import { isLoopback } from "../runtime/guests/addresses.ts";
+import type { Address } from "../sim/host.ts";
+import { type Application, isOutside, isServer, type ProgramHost, SERVERS, type ServerHost } from "./definition.ts";
+import { isOutsideName } from "./outside/call.ts";
+
+export type Node = {
+  readonly name: string;
+  /** Its key in `hosts`, which replicas share. */
+  readonly group: string;
+  readonly definition: ServerHost | ProgramHost;
+  readonly port: number | null;
+};
+
+/** Begins the name of a stand-in. No node can have such a name. */
+export const STAND_IN = "at ";
+const LOOPBACK = "localhost";
+/** On these ports, every public name leads to the host of outside services. */
+export const WEB_PORTS: readonly number[] = [80, 443];
+
+export class Layout {
+  readonly hosts: Application["hosts"];
+  readonly nodes: readonly Node[];
+  /** For the `dns` option of guests. A name that is no node leads to a stand-in, which `route` resolves by its port. */
+  readonly dns: { [name: string]: string } = {};
+  /** The host of outside services. */
+  readonly outside: Node | undefined;
+  readonly #routes: Map<string, Address> = new Map();
+
+  constructor(hosts: Application["hosts"]) {
+    this.hosts = hosts;
+    this.nodes = Object.entries(hosts).flatMap(([group, definition]): Node[] => {
+      if (isServer(definition)) return [{ name: group, group, definition, port: SERVERS[definition.server].port }];
+      const { replicas = 1, port = null } = definition;
+      const names = Array.from({ length: replicas }, (_, i) =>
+        group === "n" ? `n${i + 1}` : replicas === 1 ? group : `${group}-${i + 1}`,
+      );
+      return names.map((name) => ({ name, group, definition, port }));
+    });
+    // Clients written for a scenario with numbered nodes look for the service at n1, n2, ….
+    for (const [i, { name }] of this.replicasOf(this.front.group).entries()) this.dns[`n${i + 1}`] = name;
+    for (const { name, group } of this.nodes.toReversed()) Object.assign(this.dns, { [group]: name, [name]: name });
+    for (const group of Object.keys(hosts)) {
+      const { name, port, definition } = this.replicasOf(group)[0]!;
+      for (const address of definition.at ?? []) this.#routes.set(this.#keyOf(address), { host: name, port: port! });
+    }
+    this.outside = this.nodes.find(({ definition }) => isOutside(definition));
+    if (this.outside === undefined) return;
+    this.dns = new Proxy(this.dns, {
+      get: (known, name) =>
+        Reflect.get(known, name) ?? (typeof name === "string" && isOutsideName(name) ? STAND_IN + name : undefined),
+    });
+  }
+
+  get programs(): readonly Node[] {
+    return this.nodes.filter(({ definition }) => !isServer(definition));
+  }
+
+  /** The first program with a port, or else the first program. */
+  get front(): Node {
+    return this.programs.find(({ port }) => port !== null) ?? this.programs[0]!; // an application has one
+  }
+
+  replicasOf(group: string): readonly Node[] {
+    return this.nodes.filter((node) => node.group === group);
+  }
+
+  /** The server of this kind that `preferred` names, or else the first one. */
+  server(kind: ServerHost["server"], preferred?: string): Address {
+    const all = this.nodes.filter(({ definition }) => isServer(definition) && definition.server === kind);
+    return { host: (all.find(({ name }) => name === preferred) ?? all[0]!).name, port: SERVERS[kind].port };
+  }
+
+  /** Where a connection of the host `from` goes. A client reaches every program on loopback, as on a laptop. */
+  route(from: string, to: Address): Address {
+    if (to.host !== from) return this.#routes.get(`${to.host}:${to.port}`) ?? this.#outsideAt(to) ?? to;
+    const own = this.nodes.find(({ name }) => name === from);
+    if (own?.port === to.port) return to;
+    const program = own === undefined ? this.programs.find(({ port }) => port === to.port) : undefined;
+    return this.#routes.get(`${LOOPBACK}:${to.port}`) ?? { host: program?.name ?? to.host, port: to.port };
+  }
+
+  #outsideAt({ host, port }: Address): Address | undefined {
+    const isPublic = host.startsWith(STAND_IN) && isOutsideName(host.slice(STAND_IN.length));
+    if (this.outside === undefined || !isPublic || !WEB_PORTS.includes(port)) return undefined;
+    return { host: this.outside.name, port: SERVERS.http.port };
+  }
+
+  #keyOf(address: string): string {
+    const [name, port] = address.toLowerCase().split(":") as [string, string];
+    if (name === LOOPBACK || name === "0.0.0.0" || isLoopback(name)) return `${LOOPBACK}:${port}`;
+    if (!Object.hasOwn(this.dns, name)) this.dns[name] = `${STAND_IN}${name}`;
+    return `${this.dns[name]}:${port}`;
+  }
+}

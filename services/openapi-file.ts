@@ -1,0 +1,53 @@
+/** Reads OpenAPI documents from files, in JSON or YAML. */
+import { parseDocument } from "yaml";
+import { shownPath, UsageError } from "../runtime/errors.ts";
+import { findJsonProblem } from "../runtime/json-syntax.ts";
+import { MIB, readTextFile } from "../runtime/text-file.ts";
+import type { Foreign } from "./discovery/frameworks/framework.ts";
+
+const BYTES_MAX = 16 * MIB;
+const LEVELS_MAX = 200;
+const VERSION = /^\W*(?:openapi|swagger)["']?\s*:\s*["']?\d|[{,]\s*"(?:openapi|swagger)"\s*:\s*"\d/m;
+
+/** Each host with the start of its paths, such as "api.example.com/v1". */
+export function basesOf(document: Foreign): string[] {
+  const servers: Foreign[] = Array.isArray(document.servers) ? document.servers : [];
+  const urls = servers.map((server) =>
+    String(server?.url).replace(/\{([^{}]*)\}/g, (_, name: string) => String(server.variables?.[name]?.default)),
+  );
+  if (typeof document.host === "string") urls.push(`https://${document.host}${document.basePath ?? ""}`);
+  return urls
+    .filter((url) => /^https?:/i.test(url) && URL.canParse(url))
+    .map((url) => new URL(url).hostname + new URL(url).pathname.replace(/\/$/, ""));
+}
+
+/** None if the file is something else, such as the settings of a generator. Throws UsageError, with the place. */
+export function documentsIn(file: string): unknown[] {
+  const text = readTextFile(file, { bytesMax: BYTES_MAX });
+  if (!VERSION.test(text)) return [];
+  const complain = (what: string): never => {
+    throw new UsageError(`${shownPath(file)}: ${what}\nCorrect this OpenAPI document, or give it another name.`);
+  };
+  const document = (/\.json$/i.test(file) ? jsonIn(text, complain) : yamlIn(text, complain)) as {
+    readonly paths?: unknown;
+  };
+  const paths = document?.paths ?? {};
+  if (typeof paths !== "object" || Array.isArray(paths)) complain("paths: expected an object.");
+  return [document];
+}
+
+function jsonIn(text: string, complain: (what: string) => never): unknown {
+  const problem = findJsonProblem(text, LEVELS_MAX, false);
+  return problem === null ? JSON.parse(text) : complain(`line ${problem.line}: ${problem.cause}`);
+}
+
+function yamlIn(text: string, complain: (what: string) => never): unknown {
+  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: "error" });
+  const [error] = document.errors;
+  if (error !== undefined) complain(`line ${error.linePos?.[0].line ?? 1}: ${error.message.split(/ at line |\n/)[0]}.`);
+  try {
+    return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 })));
+  } catch (cause) {
+    return complain(`an alias cannot be resolved: ${(cause as Error).message.split("\n")[0]}.`);
+  }
+}

@@ -1,0 +1,27 @@
+/** What one boot of a program has loaded and registered: its own source files, and the routes of its framework. */
+import { watchExpress } from "../discovery/frameworks/express.ts";
+import { watchFastify } from "../discovery/frameworks/fastify.ts";
+import type { DeclaredRoute, Framework } from "../discovery/frameworks/framework.ts";
+import { watchHono } from "../discovery/frameworks/hono.ts";
+import { watchKoa } from "../discovery/frameworks/koa.ts";
+
+export class Census {
+  /** As the guest names them. */
+  readonly ownFiles: string[] = [];
+  readonly #frameworks: readonly Framework[] = [watchExpress(), watchKoa(), watchHono()];
+  readonly #fastifyRoutes: DeclaredRoute[] = [];
+
+  onModule(file: string, exports: unknown): void {
+    if (!file.includes("/node_modules/")) this.ownFiles.push(file);
+    else for (const { onModule } of this.#frameworks) onModule(file, exports);
+  }
+
+  onFastify(message: unknown): void {
+    watchFastify(message, (route) => this.#fastifyRoutes.push(route));
+  }
+
+  /** NestJS registers its controllers with Express or Fastify. */
+  routes(): DeclaredRoute[] {
+    return [...this.#frameworks.flatMap(({ routes }) => routes()), ...this.#fastifyRoutes];
+  }
+}

@@ -1,0 +1,185 @@
+/** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import { programOf } from "../../runtime/guests/project/program.ts";
+import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { isNodeName } from "../../run/node-names.ts";
+import { mysqlDatabaseIn } from "../../servers/mysql/decoder.ts";
+import { type Application, fileOf, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
+import { WEB_PORTS } from "../layout.ts";
+import { isOutsideName } from "../outside/call.ts";
+import type { Source } from "../outside/responder.ts";
+import { SMTP_TLS } from "../../servers/smtp/server.ts";
+import type { Looked, LookRequest, Missing } from "./looked.ts";
+import type { Probe, Stray } from "./probe.ts";
+import { protocolOf } from "./protocols.ts";
+
+/** Those of PGlite that applications use. */
+const EXTENSIONS = /^(?:uuid-ossp|pgcrypto|citext|pg_trgm|unaccent|hstore|ltree|fuzzystrmatch|btree_gi(?:n|st))$/;
+const TIMEOUTS_MAX = 4;
+/** Shorter ones are outlasted by ordinary faults. Longer ones would make runs too slow. */
+const EXPIRY_MS = { min: 200, max: 600_000 };
+const TIMER_MS = { min: 3_000, max: 120_000 };
+
+export class Findings {
+  readonly missing: Missing[] = [];
+  /** The addresses that need no server: those in `missing`, and a program's own. */
+  readonly unserved: Set<string> = new Set();
+  readonly #servers: Map<string, ServerHost> = new Map();
+  readonly #programs: Map<string, ProgramHost>;
+  readonly #engine: LookRequest["engine"];
+  readonly #outside: LookRequest["outside"];
+  readonly #calls: Map<string, Source> = new Map();
+  /** The setup has .sql files, which wait for a database. */
+  readonly #hasScripts: boolean;
+
+  constructor({ programs, engine, postgresAt, mysqlAt, outside, setup }: LookRequest) {
+    this.#engine = engine;
+    this.#outside = outside;
+    this.#hasScripts = setup.some((step) => fileOf(step).endsWith(".sql"));
+    this.#programs = new Map(Object.entries(programs).map(([name, host]) => [name, withRoot(host)]));
+    if (postgresAt !== undefined) this.#addServer(postgresAt, "postgres");
+    if (mysqlAt !== undefined) this.#addServer(mysqlAt, "mysql");
+  }
+
+  hosts(): Application["hosts"] {
+    return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
+  }
+
+  /** What all probes together have shown. */
+  settled(): Pick<Looked, "hosts" | "outside"> {
+    return { hosts: this.hosts(), outside: Object.fromEntries(this.#calls) };
+  }
+
+  setPort(program: string, port: number): void {
+    this.#programs.set(program, { port, ...this.#programs.get(program)! });
+  }
+
+  /** Returns whether the probe has seen a new address or extension. Servers come first: a program may need them to listen. */
+  learn(probe: Probe): boolean {
+    const { strays, ports, tables } = probe;
+    for (const [call, source] of probe.outside?.sources ?? []) this.#calls.set(call, source);
+    if (this.#addSqlite(probe) && this.#hasScripts) return true;
+    const found = [...strays].map(([address, stray]) => ({
+      address,
+      stray,
+      protocol: protocolOf(stray.port, stray.sent),
+    }));
+    const calls = found.filter(({ address, protocol }) => protocol === "HTTP" && isOutsideName(address.split(":")[0]!));
+    for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
+    const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
+    for (const { address, protocol, stray } of servers)
+      this.#addServer(
+        address,
+        protocol as ServerHost["server"],
+        protocol === "mysql" ? databaseFlags(stray) : stray.port === 465 ? [SMTP_TLS] : [],
+      );
+    if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
+    for (const { address, stray, protocol } of found) {
+      const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
+      const isInternal = !/\.[a-z]+:/.test(address) || /\.(?:local|internal):/.test(address);
+      if (listener !== undefined && listener !== stray.from && isInternal) this.#connect(address, stray, listener);
+      else this.unserved.add(address);
+      if (listener === undefined || !isInternal) this.missing.push({ address, protocol });
+    }
+    return found.length > 0;
+  }
+
+  /** The expiry times that Redis was given, then the longest timers of the programs. */
+  timeoutsOf(probe: Probe): number[] {
+    const { expiriesMs, timersMs } = probe;
+    const within = (all: readonly number[], { min, max }: typeof EXPIRY_MS): number[] =>
+      all
+        .filter((ms) => ms >= min && ms <= max)
+        .map((ms) => Number(ms.toPrecision(2)))
+        .sort((x, y) => y - x);
+    probe.takePrints();
+    return [...new Set([...within([...expiriesMs], EXPIRY_MS), ...within([...timersMs], TIMER_MS)])].slice(
+      0,
+      TIMEOUTS_MAX,
+    );
+  }
+
+  /** Returns whether a program has opened its first database. Throws UsageError if two hosts have opened the same one. */
+  #addSqlite({ databases, layout }: Probe): boolean {
+    let isNew = false;
+    for (const [name, files] of databases) {
+      const [other, others] =
+        databases.find(([, its]) => its !== files && its.some((file) => files.includes(file))) ?? [];
+      if (other !== undefined)
+        throw new UsageError(
+          `${name} and ${other} both open the SQLite database ${files.find((file) => others!.includes(file))}, but each host has a disk of its own.\nTest one of them, without replicas: seedbed try FILE`,
+        );
+      const { group } = layout.nodes.find((node) => node.name === name)!;
+      const program = this.#programs.get(group)!;
+      if (files[0] === undefined || program.sqlite !== undefined) continue;
+      this.#programs.set(group, { ...program, sqlite: path.posix.relative(GUEST_ROOT, files[0]) });
+      isNew = true;
+    }
+    return isNew;
+  }
+
+  /** One host answers for all of them. */
+  #addOutside(addresses: readonly string[]): void {
+    const free = [SERVERS.http.host, "outside-services"].find((name) => !this.#programs.has(name))!;
+    const [name, known] = [...this.#servers].find(([, { server }]) => server === "http") ?? [free];
+    const at = [...(known?.at ?? []), ...addresses];
+    this.#servers.set(name, { server: "http", ...this.#outside, guesses: true, ...(at.length === 0 ? {} : { at }) });
+  }
+
+  #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
+    // Several addresses of etcd or MongoDB are the members of one cluster.
+    const isCluster = server === "etcd" || server === "mongodb";
+    const cluster = [...this.#servers].find(([, other]) => isCluster && other.server === server);
+    if (cluster !== undefined) {
+      this.#servers.set(cluster[0], { server, at: [...(cluster[1].at ?? []), address] });
+      return;
+    }
+    const label = address.split(/[.:]/)[0]!;
+    const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
+    const fallbacks = [SERVERS[server].host, `${server}-${this.#servers.size + 1}`];
+    const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
+    this.#servers.set(name, {
+      server,
+      ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
+      ...(address === `${name}:${SERVERS[server].port}` ? {} : { at: [address] }),
+      ...(argv.length === 0 ? {} : { argv }),
+    });
+  }
+
+  /** Returns whether one is new. PGlite loads an extension only when it starts. */
+  #addExtensions(names: ReadonlySet<string>): boolean {
+    const flags = [...names].filter((name) => EXTENSIONS.test(name)).map((name) => `--extension=${name}`);
+    let isNew = false;
+    for (const [name, host] of this.#servers) {
+      const added = flags.filter((flag) => !host.argv?.includes(flag));
+      if (this.#engine !== "pglite" || host.server !== "postgres" || added.length === 0) continue;
+      this.#servers.set(name, { ...host, argv: [...(host.argv ?? []), ...added] });
+      isNew = true;
+    }
+    return isNew;
+  }
+
+  /** One program is a client of another. */
+  #connect(address: string, { from, port }: Stray, listener: string): void {
+    const [target, caller] = [this.#programs.get(listener)!, this.#programs.get(from)!];
+    this.#programs.set(listener, { ...target, port, at: [...(target.at ?? []), address] });
+    const isAwaitedBy = (name: string): boolean =>
+      name === from || (this.#programs.get(name)?.after ?? []).some(isAwaitedBy);
+    if (isAwaitedBy(listener)) return;
+    this.#programs.set(from, { ...caller, after: [...new Set([...(caller.after ?? this.#servers.keys()), listener])] });
+  }
+}
+
+/** The `.sql` files of the setup must know the program's database before it starts. */
+function databaseFlags({ sent }: Stray): string[] {
+  const database = mysqlDatabaseIn(Buffer.from(sent));
+  return database === "" ? [] : [`--database=${database}`];
+}
+
+/** A program without packages would otherwise see its own directory as /app, and not the one in which it is started. */
+function withRoot(host: ProgramHost): ProgramHost {
+  const { entry, project } = programOf(host.entry, host.root);
+  const root = manifestFolder(path.dirname(entry));
+  return root === null || isWithin(root, project.root) ? host : { ...host, root };
+}

@@ -1,0 +1,178 @@
+/**
+ * Boots an application without faults, and finds out which servers it needs, what it listens on and what it answers.
+ * Whenever a program connects to a new address, the application is booted again with what belongs there.
+ */
+import * as fs from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import { withNodeEngine } from "../../runtime/engine.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { programOf } from "../../runtime/guests/project/program.ts";
+import { bootGuest } from "../../runtime/guests/realm.ts";
+import { POSTGRES, SQL_ENGINE, type Undecided } from "../../runtime/undecided.ts";
+import type { Program } from "../../sim/host.ts";
+import { fileOf, isServer, type ProgramHost, sqliteHostOf, sqlServerOf } from "../definition.ts";
+import { callerOf, onClient } from "../discovery/caller.ts";
+import { speaksOf } from "../discovery/discover.ts";
+import { Sources } from "../discovery/sources.ts";
+import { Findings } from "./findings.ts";
+import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
+import { measureRetention } from "./memory.ts";
+import { Probe } from "./probe.ts";
+import { type Booted, replayAll } from "./replays.ts";
+
+const ROUNDS_MAX = 12;
+/** Workers get this long for what the requests have queued. */
+const WORKING_US = 3_000_000;
+const PRINTED_MAX = 8;
+
+export async function look(request: LookRequest): Promise<Looked | Refused> {
+  const findings = new Findings(request);
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    // Until a program has connected to one, there is no server for SQL.
+    const hasSql = (sqlServerOf(findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
+    const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
+    let refusal = null as Undecided | null;
+    const booted: Booted = (task) =>
+      withNodeEngine({}, async (engine) => {
+        const probe = new Probe(engine, findings.hosts(), setup, findings.unserved);
+        await probe.start();
+        const isNew = findings.learn(probe);
+        const found = isNew ? null : await task(probe);
+        refusal ??= probe.refusal;
+        return refusal !== null || isNew || findings.learn(probe) ? null : found;
+      });
+    const looked = await withFlows(await booted((probe) => lookOnce(probe, findings, request)), request, booted);
+    if (refusal !== null) {
+      const { property, cause, remedy } = refusal;
+      // Only Postgres has other engines to fall back on.
+      if (property !== POSTGRES && property !== SQL_ENGINE) throw new UsageError(`${cause}.\n${remedy}`);
+      return { refusal: cause };
+    }
+    if (looked?.trouble === null && setup.length < request.setup.length)
+      throw new UsageError(
+        "--setup names an .sql file, but no program connected to Postgres or MySQL, or opened SQLite.",
+      );
+    if (looked !== null) return { ...looked, ...findings.settled() };
+  }
+  throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
+}
+
+async function withFlows(looked: Looked | null, request: LookRequest, booted: Booted): Promise<Looked | null> {
+  const { flows, drafts = [] } = request;
+  if (looked?.trouble !== null || flows === undefined) return looked;
+  if (request.mayMigrate === true && looked.tables.missing.length > 0) return looked;
+  const replayed = await replayAll(flows, drafts, looked, booted);
+  return replayed === null ? null : { ...looked, replayed };
+}
+
+async function lookOnce(probe: Probe, findings: Findings, request: LookRequest): Promise<Looked> {
+  const { client } = request;
+  const { trouble, layout, control } = probe;
+  const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
+  const printed = control.world.prints
+    .filter(({ host }) => isProgram(host))
+    .map(({ text }) => stripVTControlCharacters(text));
+  const operations = client === null ? null : await operationsOf(probe, client);
+  const spoken: { [program: string]: Spoken } = {};
+  for (const [group, ports] of probe.ports) {
+    const best = client === null && trouble === null ? await askPorts(probe, group, ports, request) : null;
+    findings.setPort(group, best?.port ?? Math.min(...ports));
+    if (best !== null) spoken[group] = best.spoken;
+  }
+  await probe.runWhile(WORKING_US, () => trouble === null);
+  const timeoutsMs = findings.timeoutsOf(probe);
+  return {
+    hosts: findings.hosts(),
+    spoken,
+    replayed: [],
+    missing: findings.missing,
+    tables: probe.tables.found,
+    stepsDone: probe.stepsDone,
+    timeoutsMs,
+    startupMs: Math.ceil(probe.readyUs / 1000),
+    // The emulators' data would pass for growth.
+    retention:
+      layout.nodes.some(({ definition }) => isServer(definition)) ||
+      probe.databases.some(([, files]) => files.length > 0) ||
+      probe.strays.size > 0
+        ? null
+        : await retentionOf(probe, findings, spoken),
+    trouble: trouble ?? probe.idleness,
+    printed: [...new Set(printed)].filter((line) => !/^\s+at /.test(line)).slice(-PRINTED_MAX),
+    operations,
+  };
+}
+
+/** The port that a client is most likely meant for. */
+async function askPorts(
+  probe: Probe,
+  group: string,
+  ports: ReadonlySet<number>,
+  request: LookRequest,
+): Promise<{ readonly port: number; readonly spoken: Spoken } | null> {
+  const found: { port: number; spoken: Spoken }[] = [];
+  for (const port of [...ports].sort((x, y) => x - y)) {
+    const spoken = await ask(probe, group, port, request);
+    if (spoken?.speaks === "http") return { port, spoken };
+    if (spoken !== null) found.push({ port, spoken });
+  }
+  return found.find(({ spoken }) => spoken.speaks === "websocket") ?? found[0] ?? null;
+}
+
+async function ask(probe: Probe, group: string, port: number, request: LookRequest): Promise<Spoken | null> {
+  const { layout } = probe;
+  const { name: host, definition } = layout.replicasOf(group)[0]!;
+  const { entry, root, env = {} } = definition as ProgramHost;
+  const { files, project } = programOf(entry, root);
+  const census = probe.censuses.get(host)!; // the program has listened
+  const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
+  const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
+  const scripts = request.setup.map(fileOf).filter((file) => !file.includes("node_modules"));
+  const texts = [...new Set([...sources, ...scripts, ...(request.seeds ?? [])])].map((file) =>
+    fs.readFileSync(file, "utf8"),
+  );
+  const service = {
+    sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
+    declared: census.routes(),
+    documents: request.documents ?? [],
+  };
+  return onClient(probe, (client) =>
+    speaksOf(client, { host, port }, callerOf(probe, client, { host, port }), service),
+  );
+}
+
+/** Other methods have the right to keep something. */
+async function retentionOf(probe: Probe, findings: Findings, spoken: Looked["spoken"]): Promise<Looked["retention"]> {
+  const [group, http] = Object.entries(spoken).find(([, { speaks }]) => speaks === "http") ?? [];
+  if (http?.speaks !== "http") return [];
+  const reads = http.requests.filter(({ method, isAlone }) => method === "GET" && isAlone);
+  const address = {
+    host: probe.layout.replicasOf(group!)[0]!.name,
+    port: (findings.hosts()[group!] as ProgramHost).port!,
+  };
+  return measureRetention(
+    probe.control,
+    address,
+    reads.map(({ path }) => path),
+  );
+}
+
+async function operationsOf(probe: Probe, client: string): Promise<readonly unknown[] | null> {
+  const { control, layout } = probe;
+  const found = programOf(client);
+  let module: { readonly exports: { readonly operations?: unknown } } = { exports: {} };
+  const program: Program = (host) => {
+    module = bootGuest(host, found, { dns: layout.dns }, "client");
+  };
+  control.addHost({ name: "c1", program, isSupervised: false });
+  control.boot("c1", true);
+  await control.run(control.nowUs + WORKING_US);
+  const exported = module.exports;
+  if (!("invoke" in exported)) {
+    const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");
+    const why =
+      crash === undefined ? "does not export invoke(operation)" : `does not start: ${crash.error.split("\n")[0]}`;
+    throw new UsageError(`The client ${found.name} ${why}. See docs/services/guests.md for an example.`);
+  }
+  return Array.isArray(exported.operations) ? (exported.operations as readonly unknown[]) : null;
+}

@@ -1,0 +1,216 @@
+/** One world without faults in which an application runs, and what its programs are seen to do there. */
+import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
+import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
+import { timerDurationsOn } from "../../runtime/guests/timer-census.ts";
+import { SQLITE_STATEMENT, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { Control } from "../../sim/control.ts";
+import type { Engine } from "../../sim/engine.ts";
+import type { Address, Host, Net, Program } from "../../sim/host.ts";
+import { isHandshake } from "../../servers/kit/tls.ts";
+import { hostWith } from "../simulated/connections.ts";
+import { type Application, isServer, type SetupStep } from "../definition.ts";
+import { fromNewAddress } from "../episodes/tap.ts";
+import { Layout, type Node, STAND_IN } from "../layout.ts";
+import { Supervisor } from "../simulated/supervisor.ts";
+import { templateOf } from "../simulated/template.ts";
+import { Census } from "./census.ts";
+import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
+import { sniff } from "./sniffer.ts";
+import { TableCensus } from "./tables.ts";
+
+/** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
+export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
+
+type Line = { readonly host: string | null; readonly text: string };
+
+const EVENTS_MAX = 2_000_000;
+const SUPERVISOR_US = 100_000;
+const STEP_US = 100_000;
+/** A program sends its first bytes, and opens its other connections, within this. */
+const SNIFF_US = 300_000;
+const START_US_MAX = 60_000_000;
+/** How long a program that listens on no port is watched before it counts as a worker. */
+const WORKER_US = 5_000_000;
+/** Accepts the stray connections. No host of an application can have this name. */
+const SNIFFER: Address = { host: "any address", port: 1 };
+
+export class Probe {
+  readonly control: Control;
+  readonly layout: Layout;
+  /** By address, such as "localhost:5432". */
+  readonly strays: Map<string, Stray> = new Map();
+  /** The ports that each program listens on. */
+  readonly ports: Map<string, Set<number>> = new Map();
+  readonly timersMs: Set<number> = new Set();
+  /** Those that Redis was given, as far as `takePrints` has seen. */
+  readonly expiriesMs: Set<number> = new Set();
+  /** Of the latest boot of each host. */
+  readonly censuses: Map<string, Census> = new Map();
+  readonly tables: TableCensus = new TableCensus();
+  /** When the last program started, or first listened. */
+  readyUs = 0;
+  /** Why a server could not serve the application. The world stops then. */
+  refusal: Undecided | null = null;
+  readonly #supervisor: Supervisor;
+  readonly #missing: ReadonlySet<string>;
+  readonly #stepCount: number;
+  #accepted = 0;
+  #strayUs = Number.POSITIVE_INFINITY;
+
+  /** Connections to the addresses in `missing` fail as they will in the scenario. */
+  constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
+    this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
+    this.layout = new Layout(hosts);
+    this.#supervisor = new Supervisor(
+      this.layout,
+      setup,
+      { programs: [MODULE_LOADED, FASTIFY_CHANNEL] },
+      templateOf(this.layout, setup),
+    );
+    this.#missing = missing;
+    this.#stepCount = setup.length;
+    this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
+      this.refusal ??= record as Undecided;
+    });
+    this.control.world.onObservation(SQLITE_STATEMENT, (_host, _incarnation, record) =>
+      this.tables.onSqlite(record as Executed),
+    );
+    this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
+      const { file, exports } = record as { readonly file: string; readonly exports: unknown };
+      this.censuses.get(host)?.onModule(file, exports);
+    });
+    this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
+      this.censuses.get(host)?.onFastify(message),
+    );
+    const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
+    const dns = new Proxy(this.layout.dns, {
+      get: (known, name: string) =>
+        known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${STAND_IN}${name.toLowerCase()}`),
+    });
+    this.control.addHost({ name: SNIFFER.host, program: (host) => sniff(host, SNIFFER.port) });
+    for (const node of this.layout.nodes) {
+      const program = this.#supervisor.programOf(node, dns);
+      const watched: Program = (host) => {
+        this.censuses.set(node.name, new Census());
+        return program(hostWith(host, { net: this.tables.watched(this.#watched(host, node)) }));
+      };
+      this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
+    }
+    for (const { name } of this.control.hosts) this.control.boot(name, true);
+  }
+
+  /** The SQLite files that each host has opened. */
+  get databases(): [host: string, files: string[]][] {
+    return [...this.#supervisor.disks].map(([name, disk]) => [name, [...sqliteOn(disk).files]]);
+  }
+
+  get outside(): Supervisor["outside"] {
+    return this.#supervisor.outside;
+  }
+
+  get stepsDone(): number {
+    return this.#supervisor.stepsDone;
+  }
+
+  /** Why a program has ended by itself; null if none has. */
+  get trouble(): string | null {
+    const { uncaught, violations } = this.control.world.properties;
+    if (violations[0] !== undefined) return String(violations[0].details);
+    if (this.stepsDone < this.#stepCount && this.control.nowUs >= START_US_MAX)
+      return `The setup is stuck: ${this.#supervisor.pending} after ${START_US_MAX / 1_000_000} s.`;
+    return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
+  }
+
+  /** Why there is nothing to test; null if a program has used the network or its disk. */
+  get idleness(): string | null {
+    const { control, layout } = this;
+    const isBusy = ({ name, definition }: Node): boolean =>
+      isServer(definition) || control.host(name).disk.usedBytes > 0;
+    if (this.trouble !== null || this.ports.size + this.#missing.size > 0 || layout.nodes.some(isBusy)) return null;
+    const seconds = Math.round(control.nowUs / 1_000_000);
+    return `In ${seconds} s no program listened on a port, connected to a server or wrote a file, so there is nothing to test.`;
+  }
+
+  /** What the hosts have printed since the last call. The world keeps only so many lines. */
+  takePrints(): Line[] {
+    const prints = this.control.world.prints.splice(0);
+    for (const { text } of prints) {
+      const expiry = /^A key expires after (\d+) ms/.exec(text)?.[1];
+      if (expiry !== undefined) this.expiriesMs.add(Number(expiry));
+    }
+    return prints.filter(({ text }) => !text.startsWith("A key expires"));
+  }
+
+  /** The uncaught errors and exits since the last call. They no longer count as `trouble`. */
+  takeEnds(): Line[] {
+    const { uncaught, violations } = this.control.world.properties;
+    return [
+      ...uncaught
+        .splice(0)
+        .flatMap(({ host, error }) => `Uncaught ${error}`.split("\n").map((text) => ({ host, text }))),
+      ...violations.splice(0).map(({ host, details }) => ({ host, text: String(details) })),
+    ];
+  }
+
+  async start(): Promise<void> {
+    const { control, layout } = this;
+    await this.runWhile(START_US_MAX, () => this.trouble === null && !this.#supervisor.isReady);
+    this.readyUs = Math.max(this.readyUs, control.nowUs);
+    const isSilent = (): boolean => layout.programs.some(({ group }) => !this.ports.has(group));
+    await this.runWhile(WORKER_US, () => this.trouble === null && isSilent());
+    await this.runWhile(SNIFF_US, () => this.trouble === null);
+  }
+
+  /** Also stops soon after a stray connection, since the world has to be built again with its server. */
+  async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
+    const { control } = this;
+    const endUs = control.nowUs + forUsMax;
+    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && this.refusal === null && isNeeded())
+      if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
+  }
+
+  #watched({ net, name }: Host, { group }: Node): Net {
+    return {
+      ...net,
+      listen: (port, accept, options) => {
+        const listener = net.listen(
+          port,
+          (connection) => accept(fromNewAddress(connection, ++this.#accepted)),
+          options,
+        );
+        if (!this.ports.has(group)) this.readyUs = this.control.nowUs;
+        this.ports.set(group, (this.ports.get(group) ?? new Set()).add(listener.address.port));
+        return listener;
+      },
+      connect: (to, handlers, options) => {
+        const stray = this.#strayOf(name, group, to);
+        return net.connect(
+          stray === null ? to : SNIFFER,
+          (connection) =>
+            handlers({
+              ...connection,
+              write: (bytes) => {
+                if (stray?.sent.length === 0 && !isHandshake(bytes)) stray.sent = bytes;
+                // A request's timeout, and the renewal of a lock, are pending at this moment.
+                for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
+                return connection.write(bytes);
+              },
+            }),
+          options,
+        );
+      },
+    };
+  }
+
+  #strayOf(from: string, group: string, { host, port }: Address): Stray | null {
+    const target = this.layout.nodes.find(({ name }) => name === host);
+    const isServed = host === from ? this.ports.get(group)?.has(port) === true : target?.port === port;
+    // A replica may look for its peers before they listen.
+    const isProgram = host !== from && target !== undefined && !isServer(target.definition);
+    const address = `${host === from ? "localhost" : host.replace(STAND_IN, "")}:${port}`;
+    if (isServed || isProgram || this.#missing.has(address)) return null;
+    this.#strayUs = Math.min(this.#strayUs, this.control.nowUs);
+    if (!this.strays.has(address)) this.strays.set(address, { from: group, port, sent: new Uint8Array() });
+    return this.strays.get(address)!;
+  }
+}

@@ -1,0 +1,85 @@
+/** Replays the flows of an application in new boots. Discovered flows count only if the others miss a write route. */
+import type { Address } from "../../sim/host.ts";
+import { isWrite, type ProgramHost } from "../definition.ts";
+import { type Flow, methodOf, routeOfStep } from "../flows/flow.ts";
+import { callerOf, onClient } from "../discovery/caller.ts";
+import { withFittingPaths } from "../discovery/fit.ts";
+import { replay } from "../discovery/replay.ts";
+import type { Looked, Replayed } from "./looked.ts";
+import type { Probe } from "./probe.ts";
+
+/** Runs a task in a new boot. Null if the application has to be probed again. */
+export type Booted = <T>(task: (probe: Probe) => Promise<T | null>) => Promise<T | null>;
+
+/** A boot may take seconds, and a test suite may have hundreds of flows. Those after the first ones share the last boot. */
+const BOOTS_MAX = 8;
+/** Discovery has used a short word for `$id`. */
+const FIRST_NUMBER = 1_001;
+/** A dropped step may have had an effect on which a later one relied. */
+const PASSES_MAX = 3;
+
+/** One result for each of `own` and `drafts`, in order, and then one for each discovered flow that is needed. */
+export async function replayAll(
+  own: readonly Flow[],
+  drafts: readonly Flow[],
+  looked: Looked,
+  booted: Booted,
+): Promise<Replayed[] | null> {
+  const services = Object.entries(looked.spoken).flatMap(([name, each]) =>
+    each.speaks === "http" ? [{ name, ...each }] : [],
+  );
+  const routes = services.flatMap(({ requests }) => requests.map(({ route }) => route));
+  const fitted = drafts.map((flow) => withFittingPaths(flow, routes));
+  const given = [...own, ...fitted];
+  const front = Object.keys(looked.hosts).find((name) => "port" in looked.hosts[name]!);
+  const inOneBoot = (flows: readonly Flow[]): Promise<Replayed[] | null> =>
+    booted((probe) =>
+      onClient(probe, async (host) => {
+        const addressOf = (name: string): Address => ({
+          host: probe.layout.replicasOf(name)[0]!.name,
+          port: (looked.hosts[name] as ProgramHost).port!,
+        });
+        const calls = new Map(services.map(({ name }) => [name, callerOf(probe, host, addressOf(name))]));
+        const results: Replayed[] = [];
+        for (const flow of flows)
+          results.push(
+            await replay(
+              flow,
+              ({ to = front! }) => calls.get(to),
+              routes,
+              FIRST_NUMBER + results.length,
+              fitted.includes(flow),
+            ),
+          );
+        return results;
+      }),
+    );
+  const all: Replayed[] = [];
+  if (services.length === 0) return all;
+  for (let i = 0; i < Math.min(given.length, BOOTS_MAX); i++) {
+    const results = await inOneBoot(given.slice(i, i === BOOTS_MAX - 1 ? undefined : i + 1));
+    if (results === null) return null;
+    all.push(...results);
+  }
+  const covered = new Set(all.flatMap(({ flow }) => writesOf(flow)));
+  for (const { name, steps } of services) {
+    const addressed = name === front ? steps : steps.map((step) => ({ ...step, to: name }));
+    let result: Replayed = {
+      flow: { name: name === front ? "discovered" : `discovered-${name}`, steps: addressed },
+      dropped: [],
+    };
+    if (writesOf(result.flow).every((route) => covered.has(route))) continue;
+    for (let pass = 0, isStable = false; pass < PASSES_MAX && !isStable; pass++) {
+      const [next] = (await inOneBoot([result.flow])) ?? [];
+      if (next === undefined) return null;
+      isStable = !next.dropped.some(({ isSent, method }) => isSent && isWrite(method));
+      result = { flow: next.flow, dropped: [...result.dropped, ...next.dropped] };
+    }
+    all.push(result);
+  }
+  return all;
+}
+
+function writesOf({ steps }: Flow): string[] {
+  return steps.filter((step) => isWrite(methodOf(step))).map(routeOfStep);
+}

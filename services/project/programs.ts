@@ -1,0 +1,81 @@
+/** The programs that `try` starts, from the project and the flags. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { isNodeName } from "../../run/node-names.ts";
+import { type ProgramHost, REPLICAS_MAX } from "../probe/looked.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { integerOf } from "../../runtime/command/values.ts";
+import type { Environment } from "./environment.ts";
+import type { Launch } from "./launches.ts";
+import { type Project, wordsOf } from "./project.ts";
+
+export type ProgramFlags = {
+  /** Each is "3" for all programs, or "worker=3". */
+  readonly replicas: readonly string[];
+  readonly files: readonly string[];
+};
+
+const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;
+
+export function programsOf(
+  { root, launches }: Project,
+  { replicas, files }: ProgramFlags,
+  environment: Environment,
+): { [name: string]: ProgramHost } {
+  const given = files.map((file) => path.resolve(file));
+  const absent = given.findIndex((file) => !fs.existsSync(file));
+  if (absent >= 0) throw new UsageError(`--files: there is no file or directory ${quoted(files[absent])}.`);
+  const names: string[] = [];
+  for (const { entry } of launches) names.push(nameOf(entry.split(`${path.sep}node_modules`)[0]!, root, names));
+  const counts = replicaCounts(replicas, names);
+  const programOf = (launch: Launch, count: number): ProgramHost => ({
+    ...invocationOf(launch, environment),
+    ...(launch.root === undefined ? {} : { root: launch.root }),
+    ...(count === 1 ? {} : { replicas: count }),
+    ...(given.length === 0 ? {} : { files: given.map((file) => relative(path.dirname(launch.entry), file)) }),
+  });
+  return Object.fromEntries(names.map((name, i) => [name, programOf(launches[i]!, counts[i]!)]));
+}
+
+/** The fields that programs and setup steps share. */
+export function invocationOf(
+  launch: Launch,
+  environment: Environment,
+): Pick<ProgramHost, "entry" | "env" | "argv" | "preload"> {
+  const env = environment.of(launch);
+  const argv = environment.arguments(launch.argv, env);
+  const { entry } = launch;
+  const preload = launch.preload.map((name) => (path.isAbsolute(name) ? relative(path.dirname(entry), name) : name));
+  return { entry, env, ...(argv.length === 0 ? {} : { argv }), ...(preload.length === 0 ? {} : { preload }) };
+}
+
+/** "worker" for worker.js and for worker/index.js; "api" for the project's main file. */
+function nameOf(entry: string, root: string, taken: readonly string[]): string {
+  const parts = path
+    .relative(root, entry)
+    .replace(/\.\w+$/, "")
+    .split(path.sep)
+    .map(wordsOf);
+  const specific = parts.findLast((part) => !UNSPECIFIC.test(part) && !/^(?:src|lib|dist|bin|service)$/.test(part));
+  const isFree = (name: string): boolean => isNodeName(name) && !taken.includes(name);
+  return [specific ?? "api", "api"].find(isFree) ?? `program-${taken.length + 1}`;
+}
+
+function replicaCounts(flags: readonly string[], names: readonly string[]): number[] {
+  const counts = names.map(() => 1);
+  for (const flag of flags) {
+    const at = flag.indexOf("=");
+    const name = at < 0 ? null : flag.slice(0, at);
+    const count = integerOf("--replicas", flag.slice(at + 1), 1);
+    if (count > REPLICAS_MAX) throw new UsageError(`--replicas: at most ${REPLICAS_MAX}, found ${count}.`);
+    if (name === null) counts.fill(count);
+    else if (names.includes(name)) counts[names.indexOf(name)] = count;
+    else throw new UsageError(`--replicas: there is no program ${quoted(name)} (programs are ${names.join(", ")}).`);
+  }
+  return counts;
+}
+
+export function relative(folder: string, file: string): string {
+  const text = path.relative(folder, file).split(path.sep).join("/");
+  return text === ".." || text.startsWith("../") ? text : `./${text}`;
+}

@@ -1,0 +1,121 @@
+/** The outgoing connections of one boot: routes them, and notices when the other end is unreachable. */
+import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
+import type { Layout } from "../layout.ts";
+
+/** A program reacts to a lost connection within this time. */
+const REACTION_US = 1_000_000;
+/** SQLSTATEs with which Postgres ends a connection. */
+const DISCONNECTED = /^(?:57P0\d|25P03|08\w{3})$/;
+const PROGRAMMING_ERRORS = ["TypeError", "ReferenceError", "SyntaxError", "RangeError", "AssertionError"];
+
+export class Connections {
+  readonly net: Net;
+  /** The other nodes that it has tried to connect to. */
+  readonly peers: Set<string> = new Set();
+  readonly #host: Host;
+  /** Those that wait for a response, or to be established. */
+  readonly #waiting: Set<object> = new Set();
+  readonly #open: Set<object> = new Set();
+  #heardUs = Number.NEGATIVE_INFINITY;
+  #lostUs = Number.NEGATIVE_INFINITY;
+
+  constructor(host: Host, layout: Layout) {
+    this.#host = host;
+    const connect: Net["connect"] = (wanted, handlers, options) => {
+      const to = layout.route(host.name, wanted);
+      if (to.host === host.name || !layout.nodes.some(({ name }) => name === to.host))
+        return host.net.connect(to, handlers, options);
+      const token = {};
+      this.peers.add(to.host);
+      this.#waiting.add(token);
+      this.#open.add(token);
+      const connected = host.net.connect(to, (connection) => this.#watch(token, connection, handlers), options);
+      connected.catch(() => this.#lose(token));
+      return connected;
+    };
+    this.net = { ...host.net, connect };
+  }
+
+  /** Whether another node has sent anything. */
+  get hasHeard(): boolean {
+    return this.#heardUs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether a connection is open or being opened, and no server has sent anything for this long. */
+  isSilentFor(durationUs: number): boolean {
+    return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
+  }
+
+  /** Whether it has lost a connection, and has none left. */
+  get isCutOff(): boolean {
+    return this.#open.size === 0 && this.#lostUs > Number.NEGATIVE_INFINITY;
+  }
+
+  /**
+   * Whether an unreachable host explains that the program ends now, with this uncaught error or none. `isKnownLost`: the
+   * caller knows of one that the connections may not show.
+   */
+  explains(isKnownLost: boolean, error?: unknown): boolean {
+    const isLost = isKnownLost || this.#host.clock.monotonicUs() - this.#lostUs <= REACTION_US;
+    if (typeof error !== "object" || error === null) return isLost;
+    const { name, message, code, cause } = error as Partial<NodeJS.ErrnoException>;
+    // fetch reports network errors as a TypeError with a cause.
+    if (PROGRAMMING_ERRORS.includes(String(name)) && cause === undefined) return false;
+    const isTimeout = /time.?out|timed out/i.test(`${name} ${message}`);
+    return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.#waiting.size > 0);
+  }
+
+  #watch(token: object, connection: Connection, make: Parameters<Net["connect"]>[1]): ConnectionHandlers {
+    this.#waiting.delete(token);
+    let isEnding = false;
+    const ending = (act: () => void) => (): void => {
+      isEnding = true;
+      this.#open.delete(token);
+      // A program that gives up on a response has timed out.
+      if (this.#waiting.has(token)) this.#lose(token);
+      act();
+    };
+    const handlers = make({
+      ...connection,
+      write: (bytes) => {
+        this.#waiting.add(token);
+        return connection.write(bytes);
+      },
+      end: () => {
+        isEnding = true;
+        connection.end();
+      },
+      close: ending(connection.close),
+      reset: ending(connection.reset),
+    });
+    return {
+      ...handlers,
+      onData: (bytes) => {
+        this.#heardUs = this.#host.clock.monotonicUs();
+        this.#waiting.delete(token);
+        return handlers.onData(bytes);
+      },
+      onEnd: () => {
+        if (isEnding) this.#waiting.delete(token);
+        else this.#lose(token);
+        return handlers.onEnd?.();
+      },
+      onClose: (error) => {
+        this.#open.delete(token);
+        if (error !== null) this.#lose(token);
+        return handlers.onClose?.(error);
+      },
+    };
+  }
+
+  #lose(token: object): void {
+    this.#open.delete(token);
+    this.#waiting.delete(token);
+    this.#lostUs = this.#host.clock.monotonicUs();
+  }
+}
+
+/** The host with some of its members replaced. */
+export function hostWith(host: Host, members: Partial<Host>): Host {
+  return Object.create(host, Object.getOwnPropertyDescriptors(members)) as Host;
+}

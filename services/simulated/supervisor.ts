@@ -1,0 +1,293 @@
+/**
+ * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
+ * program that ends because another host is unreachable is restarted, each time later, and so is one whose start hangs
+ * on a silent server. Any other end fails the run.
+ */
+import * as path from "node:path";
+import { runAs } from "../../runtime/guards.ts";
+import { type GuestOptions, guest } from "../../servers/index.ts";
+import { programOf } from "../../runtime/guests/project/program.ts";
+import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
+import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import type { FileSystem } from "../../sim/disk/file-system.ts";
+import { systemCallsOf } from "../../sim/disk/system-calls.ts";
+import type { Host, Net, Program, Timer } from "../../sim/host.ts";
+import { SETUP_DONE } from "../../run/untested.ts";
+import { Connections, hostWith } from "./connections.ts";
+import {
+  fileOf,
+  hasInstalledEngine,
+  isServer,
+  type ProgramHost,
+  type ServerHost,
+  type SetupStep,
+  sqlServerOf,
+  sqliteHostOf,
+} from "../definition.ts";
+import type { Layout, Node } from "../layout.ts";
+import { withLogins } from "../../servers/mongodb/query.ts";
+import { OutsideService } from "../outside/service.ts";
+import { databaseFor, runScript } from "../../servers/mysql/query.ts";
+import { askPostgres } from "../../servers/postgres/query.ts";
+import { serverOf } from "./server-program.ts";
+import { loginOf, queriesOf } from "../../servers/postgres/script.ts";
+import { executeOnSqlite } from "../../servers/sqlite/query.ts";
+import { type StartupRules, watchStartup } from "./startup.ts";
+import type { Template } from "./template.ts";
+
+const POLL_US = 50_000;
+const BACKOFF_US = { min: 100_000, max: 10_000_000 };
+/** As a startup probe would. Without it, a half-open connection blocks a program without timeouts forever. */
+const START_US_MAX = 30_000_000;
+const SETUP_BYTES_MAX = 4 * MIB;
+/** Begins the part of a migration that undoes it, in the files of dbmate, goose and node-pg-migrate. */
+const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose down|\+migrate down|down migration)\b/im;
+
+/** One for each run. File names are absolute. */
+export class Supervisor {
+  /** Null where no faults are injected. */
+  startup: StartupRules | null = null;
+  /** Null without a host of outside services. */
+  readonly outside: OutsideService | null;
+  /** If set, a program that ends by itself is restarted and reported here, and does not fail the run. */
+  onEnd: ((name: string, reason: string) => void) | null = null;
+  /** Of the programs that have booted. */
+  readonly disks: Map<string, FileSystem> = new Map();
+  readonly #layout: Layout;
+  readonly #setup: readonly SetupStep[];
+  /** The nodes that have been ready. */
+  readonly #ready: Set<string> = new Set();
+  readonly #backoffUs: Map<string, number> = new Map();
+  /** The nodes whose next boot waits for its backoff. */
+  readonly #backingOff: Set<string> = new Set();
+  readonly #channels: readonly string[];
+  readonly #programChannels: readonly string[];
+  readonly #template: Template | undefined;
+  #setupDone: number;
+  #migrationsDone = 0;
+  /** The node that runs the next migration of an upgrade, until it boots again. */
+  #migrator: string | null = null;
+
+  /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
+  constructor(
+    layout: Layout,
+    setup: readonly SetupStep[],
+    channels: { readonly servers?: readonly string[]; readonly programs?: readonly string[] },
+    template?: Template,
+  ) {
+    this.#template = template;
+    this.#setupDone = template?.steps ?? 0;
+    this.#channels = channels.servers ?? [];
+    this.#programChannels = channels.programs ?? [];
+    this.#layout = layout;
+    this.#setup = setup;
+    const outside = layout.outside?.definition as ServerHost | undefined;
+    this.outside = outside === undefined ? null : new OutsideService(outside, () => this.startup?.control);
+  }
+
+  get isReady(): boolean {
+    return this.#ready.size === this.#layout.nodes.length;
+  }
+
+  get stepsDone(): number {
+    return this.#setupDone;
+  }
+
+  /** Why the application is not ready, for a failure's message. */
+  get pending(): string {
+    if (this.#setupDone < this.#setup.length)
+      return `${path.basename(fileOf(this.#setup[this.#setupDone]!))} has not finished`;
+    const waiting = this.#layout.nodes.filter(({ name }) => !this.#ready.has(name));
+    return waiting
+      .map(({ name, port }) => `${name} has not ${port === null ? "started" : `listened on port ${port}`}`)
+      .join(", ");
+  }
+
+  /** `migrations` is given for the version to which a program is upgraded. */
+  programOf(
+    node: Node,
+    dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns,
+    migrations?: readonly SetupStep[],
+  ): Program {
+    const { definition, name } = node;
+    if (isServer(definition)) {
+      const { folder, programs = {} } = this.#template ?? {};
+      const server =
+        node === this.#layout.outside
+          ? this.outside!.program
+          : serverOf(withLogins(definition, this.#layout), this.#channels, folder && path.join(folder, name));
+      return (host) => {
+        for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);
+        return server(hostWith(host, { net: this.#listening(node, host.net) }));
+      };
+    }
+    const { entry, env = {}, argv = [], files = [], preload = [], seesProject = true } = definition;
+    const channels = this.#programChannels;
+    const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
+    const main = guest(entry, { ...options, ...placeOf(entry, definition) });
+    const first = this.#layout.programs[0]!;
+    const steps =
+      first.name === name
+        ? this.#setup.map((step, i) =>
+            i < (this.#template?.steps ?? 0) ? undefined : this.#stepOf(step, definition, dns),
+          )
+        : [];
+    const upgradeSteps = migrations?.map((step) => this.#stepOf(step, first.definition as ProgramHost, dns));
+    const mayMigrate = (sqliteHostOf(this.#layout.hosts)?.[0] ?? node.group) === node.group;
+    const servers = this.#layout.nodes.filter((other) => isServer(other.definition));
+    const awaited = definition.after?.flatMap((group) => this.#layout.replicasOf(group)) ?? servers;
+    const areReady = (nodes: readonly Node[]): boolean => nodes.every((other) => this.#ready.has(other.name));
+    return (host) => {
+      this.disks.set(name, systemCallsOf(host.disk).fileSystem);
+      if (this.#migrator === name) this.#migrator = null;
+      // The invariants wait for the new version, which may migrate the data as it starts.
+      if (migrations !== undefined) this.#ready.delete(name);
+      const start = (): void | Promise<void> => {
+        const step = steps[this.#setupDone];
+        if (step !== undefined && areReady(servers)) return step(this.#supervised(host, node, true));
+        if (this.#setupDone < this.#setup.length || !areReady(awaited)) return void host.timers.after(POLL_US, start);
+        const migration = upgradeSteps?.[this.#migrationsDone];
+        if (migration !== undefined) {
+          if (this.#migrator !== null || !mayMigrate) return void host.timers.after(POLL_US, start);
+          this.#migrator = name;
+          return migration(this.#supervised(host, node, true));
+        }
+        if (node.port === null) this.#ready.add(name);
+        return main(this.#supervised(host, node, false));
+      };
+      if (!this.#backingOff.delete(name)) return start();
+      host.timers.after(this.#backoffUs.get(name)!, start);
+    };
+  }
+
+  #stepOf(step: SetupStep, program: ProgramHost, dns: NonNullable<GuestOptions["dns"]>): Program {
+    const { entry, env = {}, files = [] } = program;
+    const { entry: file, ...own } = typeof step === "string" ? { entry: step, env: {} } : step;
+    if (!file.endsWith(".sql")) {
+      const fromScript = (each: string): string =>
+        path.relative(path.dirname(file), path.resolve(path.dirname(entry), each)).replaceAll(path.sep, "/");
+      return guest(file, {
+        ...own,
+        env: { ...env, ...own.env },
+        dns,
+        files: files.map(fromScript),
+        ...placeOf(file, program),
+        isScript: true,
+        reordersFileCalls: true,
+      });
+    }
+    const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];
+    if (database !== undefined) return (host) => endStep(host, file, executeOnSqlite(host, database, scriptIn(file)));
+    const [name, definition] = sqlServerOf(this.#layout.hosts)!; // an .sql file needs one
+    const [sql, server] = [scriptIn(file), this.#layout.server(definition.server, name)];
+    const scripts = (): string[] =>
+      this.#setup
+        .map(fileOf)
+        .filter((each) => each.endsWith(".sql"))
+        .map(scriptIn);
+    return async (host) => {
+      const answer = await (definition.server === "mysql"
+        ? runScript(host, server, sql, databaseFor(definition.argv ?? [], env, scripts()))
+        : hasInstalledEngine(definition)
+          ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
+          : askPostgres(host, server, sql));
+      endStep(host, file, answer);
+    };
+  }
+
+  #listening({ name, port }: Node, net: Net, onReady?: () => void): Net {
+    return {
+      ...net,
+      listen: (wanted, accept, options) => {
+        if (wanted === port) {
+          this.#ready.add(name);
+          onReady?.();
+        }
+        return net.listen(wanted, accept, options);
+      },
+    };
+  }
+
+  #supervised(host: Host, node: Node, isSetup: boolean): Host {
+    const connections = new Connections(host, this.#layout);
+    const { mustRun = true } = node.definition as ProgramHost;
+    const startedUs = host.clock.monotonicUs();
+    let isStopping = false;
+    const restartLater = (reason: string): void => {
+      const hasRunLong = host.clock.monotonicUs() - startedUs >= BACKOFF_US.max;
+      const beforeUs = hasRunLong ? 0 : (this.#backoffUs.get(node.name) ?? 0);
+      this.#backoffUs.set(node.name, Math.min(BACKOFF_US.max, Math.max(BACKOFF_US.min, beforeUs * 2)));
+      this.#backingOff.add(node.name);
+      host.exit(reason);
+    };
+    const probeLater = (): Timer =>
+      host.timers.after(START_US_MAX, () => {
+        if (connections.isSilentFor(START_US_MAX)) restartLater("it waited too long for its server while starting");
+        // One that only logs the error has nothing left to do, so under Node it would exit.
+        else if (connections.isCutOff) restartLater("it could not reach its server");
+        else probe = probeLater();
+      });
+    let probe = node.port === null || isSetup ? null : probeLater();
+    let awaitsPort = node.port !== null || isSetup;
+    const isStartDisturbed =
+      this.startup === null ? () => false : watchStartup(this.startup, node.name, connections, () => awaitsPort);
+    return hostWith(host, {
+      net: this.#listening(node, connections.net, () => {
+        awaitsPort = false;
+        probe?.cancel();
+      }),
+      onStop: (handler) =>
+        host.onStop(() => {
+          isStopping = true;
+          return handler();
+        }),
+      onUncaught: (handler) =>
+        host.onUncaught((error, rejected) => {
+          if (handler(error, rejected)) return true;
+          if (this.onEnd !== null) this.onEnd(node.name, `uncaught ${String(error)}`);
+          else if (!connections.explains(awaitsPort && isStartDisturbed(), error)) return false;
+          process.stderr.write(`Uncaught ${String(error)}\n`);
+          restartLater("it could not reach its server");
+          return true;
+        }),
+      exit: (reason) => {
+        if (isStopping) return host.exit(reason);
+        if (isSetup && reason === "process.exit(0)") {
+          if (this.#migrator === node.name) this.#migrationsDone++;
+          else this.#setupDone++;
+          syncDatabases(this.disks.get(node.name)!);
+          return host.exit(SETUP_DONE);
+        }
+        const what = this.#migrator === node.name ? "A migration" : isSetup ? "The setup" : node.name;
+        const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
+        if (this.onEnd !== null && mustRun) this.onEnd(node.name, reason);
+        else host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
+        restartLater(reason);
+      },
+    });
+  }
+}
+
+/**
+ * Where `npm start` would run the program, or a script of its setup. In a workspace that is below /app, which also holds
+ * the shared packages. A tool in node_modules runs where the program does, and as the program it runs in `root`.
+ */
+function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions, "root" | "cwd"> {
+  if (root !== undefined && isInPackages(entry) && isInPackages(file)) return { root, cwd: GUEST_ROOT };
+  const isTool = file !== entry && isInPackages(file);
+  const shared = isTool ? programOf(entry, root).project.root : root;
+  const given = shared !== undefined && (file === entry || isWithin(file, shared)) ? { root: shared } : {};
+  const { project, entry: real } = isTool ? programOf(entry, shared) : programOf(file, given.root);
+  const folder = runAs(null, () => manifestFolder(path.dirname(real)));
+  return { ...given, cwd: folder !== null && isWithin(folder, project.root) ? project.guestPath(folder)! : GUEST_ROOT };
+}
+
+function endStep(host: Host, file: string, answer: object): void {
+  if ("error" in answer) process.stderr.write(`${path.basename(file)}: ${answer.error}\n`);
+  host.exit(`process.exit(${"error" in answer ? 1 : 0})`);
+}
+
+function scriptIn(file: string): string {
+  return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
+}
