@@ -29,7 +29,7 @@ export type PostgresGuestOptions = GuestOptions & {
 };
 
 /**
- * A Postgres server. Pass its flags in `argv` (docs/servers/guests-redis.md). Throws UsageError if its engine is not
+ * A Postgres server. Pass its flags in `argv` (docs/servers/postgres.md). Throws UsageError if its engine is not
  * installed.
  */
 export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {

@@ -1,5 +1,5 @@
 /**
- * A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/servers/guests-redis.md has
+ * A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/servers/postgres.md has
  * its flags.
  */
 import { rmSync } from "node:fs";
