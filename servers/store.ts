@@ -2,8 +2,6 @@
 import type { PlainJson } from "../checkers/history.ts";
 import type { State } from "../checkers/states/state.ts";
 import type { Host } from "../sim/host.ts";
-import { jsonOrText } from "../services/flows/session.ts";
-import type { OutsideService } from "../services/outside/service.ts";
 
 /** It may hold more than the state: whatever the store needs to restore it. */
 export type Snapshot = { readonly state: State };
@@ -29,7 +27,6 @@ export class StoreError extends Error {}
 export type StoreContext = {
   /** The client's host. */
   readonly host: Host;
-  readonly outside: OutsideService | null;
   /** Whether any program has a transaction open. */
   readonly hasOpenTransaction: () => boolean;
   /** Reports data that episodes do not cover. */
@@ -38,5 +35,10 @@ export type StoreContext = {
 
 /** A JSON object or list in a text is compared by its parts, since some of them may be noise. */
 export function valueIn(text: string | null): PlainJson {
-  return text !== null && /^\s*[[{]/.test(text) ? jsonOrText(text) : text;
+  if (text === null || !/^\s*[[{]/.test(text)) return text;
+  try {
+    return JSON.parse(text) as PlainJson;
+  } catch {
+    return text;
+  }
 }

@@ -18,6 +18,8 @@ import {
   isServer,
   withFile,
   withOutsideFiles,
+  isReal,
+  realServerOf,
 } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
 import { episodeRuns } from "./episodes/scenario.ts";
@@ -28,7 +30,6 @@ import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { responderOf } from "./outside/responder.ts";
-import { isReal, realServerOf } from "./simulated/real-servers.ts";
 import { Supervisor } from "./simulated/supervisor.ts";
 import { templateOf } from "./simulated/template.ts";
 import { Upgrade, withAbsoluteUpgrade } from "./upgrade.ts";

@@ -1,19 +1,23 @@
 /** Validates that an application has the servers that its SQL files and invariants need. */
 import { showValue } from "../nemesis/issue.ts";
+import { QUERY_FIELDS, type QueryField } from "../servers/query.ts";
 import {
   type Application,
   type Complain,
   fileOf,
   isOutside,
   isServer,
+  kindsFor,
   type ServerHost,
-  sqlServerOf,
+  serverFor,
   sqliteHostOf,
+  isReal,
 } from "./definition.ts";
-import { isReal } from "./simulated/real-servers.ts";
 
 export function requireQueries({ hosts, invariants = [], setup = [], upgrade }: Application, complain: Complain): void {
   const kindOf = (name: string): string | undefined => (hosts[name] as ServerHost | undefined)?.server;
+  const kindFor = (field: QueryField, on?: string): string =>
+    serverFor(field, hosts, on)?.[1].server ?? kindsFor(field)[0]!;
   const demand = (path: string, kind: string): void => {
     if (Object.keys(hosts).every((name) => kindOf(name) !== kind))
       complain(path, `needs a ${kind} server.`, `Add a host with { server: "${kind}" }.`);
@@ -24,16 +28,14 @@ export function requireQueries({ hosts, invariants = [], setup = [], upgrade }: 
       if (typeof each !== "string")
         complain(`${field}[${i}].entry`, "is an .sql file.", "List its name without { entry }.");
       if (sqliteHostOf(hosts)?.[0] === Object.keys(hosts).find((name) => !isServer(hosts[name]!))) continue;
-      demand(field, sqlServerOf(hosts)?.[1].server ?? "postgres");
+      demand(field, kindFor("sql"));
     }
   invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
     const path = `invariants[${i}]`;
-    const server = sqlServerOf(hosts, on)?.[1];
-    const kinds = [
-      ...(sql === undefined ? [] : [server?.server ?? "postgres"]),
-      ...(mongodb === undefined ? [] : ["mongodb"]),
-      ...(redis === undefined ? [] : ["redis"]),
-    ];
+    const server = serverFor("sql", hosts, on)?.[1];
+    const kinds = QUERY_FIELDS.filter((field) => invariants[i]![field] !== undefined).map((field) =>
+      kindFor(field, on),
+    );
     if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis or calls.");
     if (sql !== undefined && mongodb !== undefined) complain(path, "cannot have both sql and mongodb.");
     if (calls !== undefined && !Object.values(hosts).some(isOutside))

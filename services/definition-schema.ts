@@ -8,6 +8,7 @@ import { bsonOf } from "../servers/mongodb/json.ts";
 import { CHECKS } from "../run/episodes.ts";
 import { isNodeName, NODE_NAMES } from "../run/node-names.ts";
 import { needsDisk } from "../run/undecided.ts";
+import { SERVERS } from "../servers/kinds.ts";
 import {
   type Application,
   type Complain,
@@ -17,11 +18,10 @@ import {
   type ProgramHost,
   REPLICAS_MAX,
   routeOf,
-  SERVERS,
+  isReal,
 } from "./definition.ts";
 import { CALL_PATTERN } from "./outside/call.ts";
 import { requireQueries } from "./definition-queries.ts";
-import { isReal } from "./simulated/real-servers.ts";
 import { requireUpgrade } from "./upgrade.ts";
 
 const HOSTS_MAX = 20;

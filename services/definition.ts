@@ -4,7 +4,11 @@
  */
 import type { PlainJson } from "../checkers/history.ts";
 import type { FaultKind } from "../nemesis/index.ts";
-import type { OldVersion, PostgresEngine } from "../servers/index.ts";
+import type { OldVersion } from "../servers/index.ts";
+import type { ServerOptions } from "../servers/kind.ts";
+import { SERVER_NAMES, SERVERS, type ServerName } from "../servers/kinds.ts";
+import type { RealServer } from "../servers/kit/real-server.ts";
+import type { Query, QueryField, Row } from "../servers/query.ts";
 import type { Check } from "../run/scenario.ts";
 import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
 
@@ -17,29 +21,13 @@ export const DEFAULT_FAULTS: readonly FaultKind[] = [
 /** Such as "500ms", "30s" or "2m". */
 export type Duration = string;
 
-/** The kinds of server: the name in messages, the usual port, and the name that `try` gives its host. */
-export const SERVERS: {
-  readonly [server in ServerHost["server"]]: { readonly title: string; readonly port: number; readonly host: string };
-} = {
-  postgres: { title: "Postgres", port: 5432, host: "db" },
-  mysql: { title: "MySQL", port: 3306, host: "db" },
-  redis: { title: "Redis", port: 6379, host: "redis" },
-  mongodb: { title: "MongoDB", port: 27_017, host: "mongo" },
-  etcd: { title: "etcd", port: 2379, host: "etcd" },
-  smtp: { title: "SMTP", port: 25, host: "mail" },
-  http: { title: "outside HTTP services", port: 443, host: "outside" },
-};
-
 /** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
-export type ServerHost = OutsideOptions & {
-  readonly server: "postgres" | "mysql" | "mongodb" | "redis" | "etcd" | "smtp" | "http";
-  /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
-  readonly engine?: PostgresEngine;
-  /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
-  readonly at?: readonly string[];
-  /** More flags for the emulator (docs/servers/guests-redis.md). */
-  readonly argv?: readonly string[];
-};
+export type ServerHost = OutsideOptions &
+  ServerOptions & {
+    readonly server: ServerName;
+    /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
+    readonly at?: readonly string[];
+  };
 
 export type ProgramHost = {
   /** The file that you would pass to `node`, relative to the scenario. */
@@ -85,15 +73,6 @@ export type Request = {
   readonly value?: PlainJson;
 };
 
-export type Row = { readonly [column: string]: PlainJson };
-
-/** The documents of `collection` that match `filter`, passed through `pipeline`. Both take `{ $oid }` and `{ $date }`. */
-export type MongodbQuery = {
-  readonly collection: string;
-  readonly filter?: Row;
-  readonly pipeline?: readonly Row[];
-};
-
 export type FinalState = {
   /** The result of the invariant's `sql` or `mongodb`. */
   readonly rows: readonly Row[];
@@ -106,20 +85,10 @@ export type FinalState = {
 };
 
 /** A condition on the data after the faults have ended. It needs at least one of `sql`, `mongodb`, `redis` and `calls`. */
-export type Invariant = {
+export type Invariant = Query & {
   readonly name: string;
-  /** One query. Without `holds`, it must return no rows. */
-  readonly sql?: string;
-  /** In place of `sql`. Without `holds`, it must return no documents. */
-  readonly mongodb?: MongodbQuery;
-  /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
-  readonly redis?: readonly string[];
   /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
   readonly calls?: string;
-  /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
-  readonly database?: number;
-  /** The database on a real server. Default: the first one that the programs have used. */
-  readonly inDatabase?: string;
   /** The server to ask. Default: the first one of its kind. */
   readonly on?: string;
   /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */
@@ -221,7 +190,7 @@ export function sqliteHostOf(
   const all = Object.entries(hosts).flatMap(([name, host]) =>
     !isServer(host) && host.sqlite !== undefined ? [[name, host.sqlite] as const] : [],
   );
-  return all.find(([name]) => name === on) ?? (sqlServerOf(hosts) === undefined ? all[0] : undefined);
+  return all.find(([name]) => name === on) ?? (serverFor("sql", hosts) === undefined ? all[0] : undefined);
 }
 
 export function fileOf(step: SetupStep): string {
@@ -242,12 +211,13 @@ export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.engine === "seedbed";
 }
 
-/** The server for `.sql` files and the `sql` of invariants: the one that `preferred` names, or the first, Postgres before MySQL. */
-export function sqlServerOf(
+/** The server that answers this field of an invariant: the one that `preferred` names, or else the first one. */
+export function serverFor(
+  field: QueryField,
   hosts: Application["hosts"],
   preferred?: string,
 ): readonly [name: string, host: ServerHost] | undefined {
-  const all = ["postgres", "mysql"].flatMap((kind) =>
+  const all = kindsFor(field).flatMap((kind) =>
     Object.entries(hosts).flatMap(([name, host]) =>
       isServer(host) && host.server === kind ? [[name, host] as const] : [],
     ),
@@ -255,8 +225,17 @@ export function sqlServerOf(
   return all.find(([name]) => name === preferred) ?? all[0];
 }
 
-export function hasInstalledEngine(host: ServerHost | ProgramHost): boolean {
-  return isServer(host) && host.engine === "installed";
+export function kindsFor(field: QueryField): ServerName[] {
+  return SERVER_NAMES.filter((kind) => SERVERS[kind].query?.field === field);
+}
+
+/** Undefined for a program or an emulator. */
+export function realServerOf(host: ServerHost | ProgramHost): RealServer | undefined {
+  return isServer(host) ? SERVERS[host.server].real?.(host) : undefined;
+}
+
+export function isReal(host: ServerHost | ProgramHost): boolean {
+  return realServerOf(host) !== undefined;
 }
 
 /** The method and path of a request's name; null if it has another form. */

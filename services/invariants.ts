@@ -6,21 +6,11 @@ import type { Host } from "../sim/host.ts";
 import { validVerdict } from "../run/checks.ts";
 import type { Check } from "../run/scenario.ts";
 import { ScenarioError } from "../run/scenario-error.ts";
-import {
-  type FinalState,
-  type Invariant,
-  type ProgramHost,
-  type Row,
-  SERVERS,
-  sqliteHostOf,
-  sqlServerOf,
-} from "./definition.ts";
+import { SERVERS } from "../servers/kinds.ts";
+import { type FinalState, type Invariant, sqliteHostOf, serverFor } from "./definition.ts";
 import type { Layout } from "./layout.ts";
-import { selectOnMongodb } from "../servers/mongodb/query.ts";
 import { matchesCall, type OutsideCall } from "./outside/call.ts";
-import { selectOnMysql } from "../servers/mysql/query.ts";
-import { askRedis } from "../servers/redis/query.ts";
-import { ROWS_MAX, selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "../servers/postgres/invariant.ts";
+import { type Answer, QUERY_FIELDS, type QueryField, ROWS_MAX, type Row } from "../servers/query.ts";
 import { selectOnSqlite } from "../servers/sqlite/query.ts";
 import type { Supervisor } from "./simulated/supervisor.ts";
 
@@ -30,55 +20,39 @@ export const QUERY = "invariant";
 /** `seen` counts the rows and values that the queries read. */
 type Queried = { rows: readonly Row[]; reply: PlainJson; calls?: readonly OutsideCall[]; seen: number; error?: string };
 
-const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
 const ROWS_SHOWN = 5;
 const LINE_MAX = 300;
 
 export async function query(
   host: Host,
   layout: Layout,
-  { sql, mongodb, redis, calls, on, database, inDatabase }: Invariant,
+  invariant: Invariant,
   { outside, disks }: Supervisor,
 ): Promise<Queried> {
   const found: Queried = { rows: [], reply: null, seen: 0 };
+  const { calls, on } = invariant;
   const [program, file] = sqliteHostOf(layout.hosts, on) ?? [];
-  if (sql !== undefined && file !== undefined) {
-    const answer = selectOnSqlite(host, disks.get(layout.replicasOf(program!)[0]!.name)!, file, sql); // it has booted
-    if ("error" in answer) return { ...found, error: `SQLite rejected the query: ${answer.error}` };
-    Object.assign(found, answer);
-  } else if (sql !== undefined) {
-    const [name, { server, engine = "pglite" }] = sqlServerOf(layout.hosts, on)!; // the definition is valid
-    const select = server === "mysql" ? selectOnMysql : SELECTS[engine];
-    const answer = await select(host, layout.server(server, name), sql, inDatabase);
-    if ("error" in answer) return { ...found, error: `${SERVERS[server].title} rejected the query: ${answer.error}` };
-    Object.assign(found, answer);
-  }
-  if (mongodb !== undefined) {
-    const answer = await selectOnMongodb(host, layout.server("mongodb", on), mongodb, inDatabase);
-    if ("error" in answer) return { ...found, error: `MongoDB rejected the query: ${answer.error}` };
-    if (answer.rows.length > ROWS_MAX) return { ...found, error: `the query returns more than ${ROWS_MAX} documents.` };
-    Object.assign(found, answer);
-  }
-  if (found.rows.length > ROWS_MAX)
-    return { ...found, rows: [], error: `the query returns more than ${ROWS_MAX} rows.` };
-  if (redis !== undefined) {
-    const answer = await askRedis(host, layout.server("redis", on), redis, database ?? databaseOf(layout));
-    if ("error" in answer) return { ...found, error: `Redis rejected the command: ${answer.error}` };
-    const { reply } = answer;
-    Object.assign(found, { reply, seen: found.seen + [reply].flat().filter((value) => value !== null).length });
+  const ask = async (field: QueryField): Promise<[title: string, answer: Answer]> => {
+    if (field === "sql" && file !== undefined) {
+      const disk = disks.get(layout.replicasOf(program!)[0]!.name)!; // it has booted
+      return ["SQLite", selectOnSqlite(host, disk, file, invariant.sql!)];
+    }
+    const [name, { server }] = serverFor(field, layout.hosts, on)!; // the definition is valid
+    return [SERVERS[server].title, await SERVERS[server].query!.run(host, layout.server(name), invariant)];
+  };
+  for (const field of QUERY_FIELDS.filter((each) => invariant[each] !== undefined)) {
+    const [title, answer] = await ask(field);
+    const what = Array.isArray(invariant[field]) ? "command" : "query";
+    if ("error" in answer) return { ...found, error: `${title} rejected the ${what}: ${answer.error}` };
+    if ("rows" in answer && answer.rows.length > ROWS_MAX)
+      return { ...found, error: `the query returns more than ${ROWS_MAX} ${field === "sql" ? "rows" : "documents"}.` };
+    Object.assign(found, answer, { seen: found.seen + answer.seen });
   }
   if (calls !== undefined) {
     found.calls = outside!.calls.filter((call) => matchesCall(calls, call)); // the definition is valid
     found.seen += found.calls.length;
   }
   return found;
-}
-
-/** The number in the path, or else the `db` parameter, of the first Redis URL among the programs' variables. */
-function databaseOf({ programs }: Layout): number {
-  const values = programs.flatMap(({ definition }) => Object.values((definition as ProgramHost).env ?? {}));
-  const url = values.find((value) => /^rediss?:\/\//.test(value));
-  return Number((/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url ?? "") ?? /[?&]db=(\d+)/.exec(url ?? ""))?.[1] ?? 0);
 }
 
 export function checkOf(invariant: Invariant, requests: readonly string[]): Check {

@@ -1,7 +1,9 @@
 /** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
 import { isLoopback } from "../runtime/guests/addresses.ts";
+import type { ServerNode } from "../servers/kind.ts";
 import type { Address } from "../sim/host.ts";
-import { type Application, isOutside, isServer, type ProgramHost, SERVERS, type ServerHost } from "./definition.ts";
+import { SERVERS } from "../servers/kinds.ts";
+import { type Application, isOutside, isServer, type ProgramHost, type ServerHost } from "./definition.ts";
 import { isOutsideName } from "./outside/call.ts";
 
 export type Node = {
@@ -65,10 +67,11 @@ export class Layout {
     return this.nodes.filter((node) => node.group === group);
   }
 
-  /** The server of this kind that `preferred` names, or else the first one. */
-  server(kind: ServerHost["server"], preferred?: string): Address {
-    const all = this.nodes.filter(({ definition }) => isServer(definition) && definition.server === kind);
-    return { host: (all.find(({ name }) => name === preferred) ?? all[0]!).name, port: SERVERS[kind].port };
+  /** `name` must be a server's. */
+  server(name: string): ServerNode {
+    const definition = this.hosts[name] as ServerHost;
+    const environments = this.programs.map((node) => (node.definition as ProgramHost).env ?? {});
+    return { address: { host: name, port: SERVERS[definition.server].port }, definition, environments };
   }
 
   /** Where a connection of the host `from` goes. A client reaches every program on loopback, as on a laptop. */

@@ -1,14 +1,13 @@
 /** The operations of an application: bursts of requests, and after healing the invariants and one of each request. */
 import type { Random } from "../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../run/scenario.ts";
-import { type Application, hasOwnEngine, routeOf } from "./definition.ts";
+import { type Application, hasOwnEngine, routeOf, isReal } from "./definition.ts";
 import { flowChoices, flowOperation, flowProbes } from "./flows/client.ts";
 import { type Flow, methodOf } from "./flows/flow.ts";
 import type { ClientRequest } from "./default-client/http-client.ts";
 import { wordOf } from "./default-client/http-request.ts";
 import { QUERY } from "./invariants.ts";
 import type { Layout, Node } from "./layout.ts";
-import { isReal } from "./simulated/real-servers.ts";
 
 /** The `f` of the operation that waits until the application has started and settled. */
 export const SETTLE = "settle";

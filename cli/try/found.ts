@@ -1,5 +1,6 @@
 /** What the probe has found, as the user sees it. */
-import { type Looked, type Missing, SERVERS, type Spoken } from "../../services/probe/looked.ts";
+import { SERVERS } from "../../servers/kinds.ts";
+import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { guessAdvice, outsideLines } from "./outside.ts";
 import { type Coverage, routeLines } from "./coverage.ts";

@@ -1,4 +1,6 @@
 /** The text of the scenario that `seedbed try` writes. */
+import { SERVERS } from "../../servers/kinds.ts";
+import { SQL_EXAMPLE } from "../../servers/query.ts";
 import type { Application, Missing } from "../../services/probe/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
@@ -12,14 +14,6 @@ export type Draft = {
   readonly missing: readonly Missing[];
   /** What is written by one request is read by another. */
   readonly remembers: { readonly write: string; readonly read: string; readonly keeps: "last" | "all" } | null;
-};
-
-const EXAMPLES = {
-  http: '{ name: "one charge for each row", calls: "POST api.stripe.com/v1/charges", sql: "SELECT * FROM payments", holds: ({ calls, rows }) => calls.length === rows.length }',
-  postgres: '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }',
-  mysql: '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }',
-  mongodb: '{ name: "no negative balance", mongodb: { collection: "accounts", filter: { balance: { $lt: 0 } } } }',
-  redis: '{ name: "queue is empty", redis: ["LLEN", "queue"], holds: ({ reply }) => reply === 0 }',
 };
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
@@ -38,10 +32,8 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
   );
   const requestLines = (all: Draft["failing"]): string[] =>
     Object.entries(all).map(([f, each]) => member(f, literal(each)));
-  const servers = new Set(
-    Object.values(hosts).flatMap((host) =>
-      "server" in host ? [host.server] : "sqlite" in host ? (["postgres"] as const) : [],
-    ),
+  const examples = Object.values(hosts).flatMap((host) =>
+    "server" in host ? (SERVERS[host.server].example ?? []) : "sqlite" in host ? SQL_EXAMPLE : [],
   );
   const fields = [
     member("name", literal(name)),
@@ -60,9 +52,7 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ),
     ...block(
       "invariants: [",
-      [...servers].flatMap((server) =>
-        server === "etcd" || server === "smtp" ? [] : [comment(`${EXAMPLES[server]},`)],
-      ),
+      [...new Set(examples)].map((example) => comment(`${example},`)),
       "],",
     ),
     ...(remembers === null ? [] : [`checks: [remembers(${literal(remembers)})],`]),

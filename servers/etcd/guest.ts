@@ -12,7 +12,7 @@ import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 
-const CLIENT_PORT = 2379;
+export const CLIENT_PORT = 2379;
 
 export type EtcdGuestOptions = GuestOptions & {
   /** The hosts that form the cluster. Default: each host is a cluster of one. */

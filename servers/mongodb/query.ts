@@ -4,17 +4,15 @@ import type { Address, Host } from "../../sim/host.ts";
 import { at, type Document, document, documentsIn, numberOf, type Value } from "./bson.ts";
 import { bsonOf, jsonOf } from "./json.ts";
 import { isOk, lengthOf, MAIN_DATABASE, message, parse } from "./wire.ts";
-import type { MongodbQuery, ProgramHost, Row, ServerHost } from "../../services/definition.ts";
+import type { Variables } from "../kind.ts";
 import { exchange } from "../kit/exchange.ts";
-import type { Layout } from "../../services/layout.ts";
-import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+import { type MongodbQuery, ROWS_MAX, type Row, type Selected } from "../query.ts";
 
 const URL_START = /^mongodb(?:\+srv)?:\/\//;
 
-/** For MongoDB, adds the passwords and the name of the replica set that the programs' variables have. */
-export function withLogins(server: ServerHost, { programs }: Layout): ServerHost {
-  if (server.server !== "mongodb") return server;
-  const variables = programs.flatMap(({ definition }) => Object.entries((definition as ProgramHost).env ?? {}));
+/** The flags for the passwords and the name of the replica set that the programs' variables have. */
+export function loginFlags(environments: readonly Variables[]): string[] {
+  const variables = environments.flatMap((env) => Object.entries(env));
   const flags = variables.flatMap(([name, value]) => {
     if (!URL_START.test(value)) {
       if (/REPLICA_?SET/i.test(name) && value !== "") return [`--replSet=${value}`];
@@ -26,7 +24,7 @@ export function withLogins(server: ServerHost, { programs }: Layout): ServerHost
       ...(set === undefined ? [] : [`--replSet=${percentDecoded(set)}`]),
     ];
   });
-  return { ...server, argv: [...new Set(flags), ...(server.argv ?? [])] };
+  return [...new Set(flags)];
 }
 
 /** The query of an invariant. `seen` counts the documents of its collection. */

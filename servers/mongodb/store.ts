@@ -3,7 +3,7 @@ import type { Collection, Row } from "../../checkers/states/state.ts";
 import { type Document, decode, document, isRaw, type Raw, TYPE } from "./bson.ts";
 import { jsonOf } from "./json.ts";
 import { DUMP, message, RESTORE } from "./wire.ts";
-import type { Node } from "../../services/layout.ts";
+import type { ServerNode } from "../kind.ts";
 import { replyIn } from "./query.ts";
 import { Line } from "../kit/line.ts";
 import type { Snapshot, Store, StoreContext } from "../store.ts";
@@ -27,8 +27,8 @@ export class MongodbStore implements Store<Collections> {
   #tooLarge: string[] | null = null;
   #last: Collections["contents"] = new Map();
 
-  constructor(context: StoreContext, { name, port }: Node) {
-    this.#line = new Line(context.host, { host: name, port: port! });
+  constructor(context: StoreContext, { address }: ServerNode) {
+    this.#line = new Line(context.host, address);
     this.#context = context;
   }
 

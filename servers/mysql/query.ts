@@ -6,7 +6,7 @@ import { CAPABILITY, COMMAND, command, framed, identifier, loginPayload, packetI
 import type { Address, Host } from "../../sim/host.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { exchange } from "../kit/exchange.ts";
-import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+import { ROWS_MAX, type Selected } from "../query.ts";
 
 type Variables = { readonly [name: string]: string };
 

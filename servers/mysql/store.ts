@@ -3,7 +3,7 @@ import type { Collection } from "../../checkers/states/state.ts";
 import { NAMED_LOCKS, SYSTEM_DATABASES } from "./real/server.ts";
 import { type Result, valuesIn } from "./reply.ts";
 import { identifier } from "./wire.ts";
-import type { Node } from "../../services/layout.ts";
+import type { ServerNode } from "../kind.ts";
 import { isBytes, loginRequest, queryRequest, resultsIn } from "./query.ts";
 import { Line } from "../kit/line.ts";
 import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
@@ -44,11 +44,9 @@ export class MysqlStore implements Store<Tables> {
   #tables: Table[] | null = null;
   #last: readonly Contents[] = [];
 
-  constructor(context: StoreContext, { name, port }: Node) {
+  constructor(context: StoreContext, { address }: ServerNode) {
     const login = Buffer.concat([loginRequest(), queryRequest(SETTINGS)]);
-    this.#line = new Line(context.host, { host: name, port: port! }, () =>
-      this.#line.ask(login, (bytes) => resultsIn(bytes, 2)),
-    );
+    this.#line = new Line(context.host, address, () => this.#line.ask(login, (bytes) => resultsIn(bytes, 2)));
     this.#context = context;
   }
 

@@ -14,7 +14,8 @@ const NEGOTIATIONS = [80_877_103, 80_877_104];
 const ROWS_SHOWN = 20;
 
 export function isPostgres(bytes: Buffer): boolean {
-  return bytes.length >= 8 && (bytes.readInt32BE(4) >> 16 === 3 || NEGOTIATIONS.includes(bytes.readInt32BE(4)));
+  if (bytes.length < 8 || bytes.readUInt16BE(0) !== 0) return false;
+  return bytes.readInt32BE(4) >> 16 === 3 || NEGOTIATIONS.includes(bytes.readInt32BE(4));
 }
 
 export function postgres(): Protocol {

@@ -1,14 +1,9 @@
 /** The query of an invariant: its rows as JSON, and how many rows the tables that it reads have. */
 import type { Address, Host } from "../../sim/host.ts";
-import type { Row } from "../../services/definition.ts";
+import { ROWS_MAX, type Selected } from "../query.ts";
 import { askPostgres, type PostgresAnswer } from "./query.ts";
 
-/** A query for violations returns nothing from an empty table either. `seen` tells which it is. */
-export type Selected = { readonly rows: readonly Row[]; readonly seen: number } | { readonly error: string };
-
 type PlanNode = { readonly [field: string]: unknown; readonly Plans?: readonly PlanNode[] };
-
-export const ROWS_MAX = 10_000;
 
 export function selectOnPglite(host: Host, server: Address, sql: string): Promise<Selected> {
   return selectWithPlan(sql, "", (text) => askPostgres(host, server, text));

@@ -2,8 +2,7 @@
 import type { Collection } from "../../checkers/states/state.ts";
 import { encoded, message, PROTOCOL_3_0 } from "./wire.ts";
 import { Fields } from "./decoder.ts";
-import type { Node } from "../../services/layout.ts";
-import type { ServerHost } from "../../services/definition.ts";
+import type { ServerNode } from "../kind.ts";
 import { Line } from "../kit/line.ts";
 import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 
@@ -33,17 +32,17 @@ const NAMES = `SELECT table_schema, table_name FROM information_schema.tables WH
 
 export class PostgresStore implements Store<Tables> {
   readonly #line: Line;
-  readonly #engine: NonNullable<ServerHost["engine"]>;
+  readonly #engine: NonNullable<ServerNode["definition"]["engine"]>;
   readonly #context: StoreContext;
   #tables: Table[] | null = null;
   /** For Seedbed's engine: an order of the tables in which their foreign keys allow inserts. */
   #order: number[] = [];
   #last: readonly Contents[] = [];
 
-  constructor(context: StoreContext, { name, port, definition }: Node) {
+  constructor(context: StoreContext, { address, definition }: ServerNode) {
     const startup = message("", PROTOCOL_3_0, "user", "postgres", "");
-    this.#line = new Line(context.host, { host: name, port: port! }, () => this.#line.ask(startup, resultsIn));
-    this.#engine = (definition as ServerHost).engine ?? "pglite";
+    this.#line = new Line(context.host, address, () => this.#line.ask(startup, resultsIn));
+    this.#engine = definition.engine ?? "pglite";
     this.#context = context;
   }
 

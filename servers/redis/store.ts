@@ -1,7 +1,7 @@
 /** The keys of a Redis server, as one collection for each prefix. Texts hold a byte in each character. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
-import type { Node } from "../../services/layout.ts";
+import type { ServerNode } from "../kind.ts";
 import { commandOf } from "./resp.ts";
 import { redisAnswerAt } from "./query.ts";
 import { Line } from "../kit/line.ts";
@@ -35,8 +35,8 @@ export class RedisStore implements Store<Keys> {
   readonly #line: Line;
   #last: Keys["keys"] = new Map();
 
-  constructor({ host }: StoreContext, { name, port }: Node) {
-    this.#line = new Line(host, { host: name, port: port! });
+  constructor({ host }: StoreContext, { address }: ServerNode) {
+    this.#line = new Line(host, address);
   }
 
   async read(): Promise<Keys> {

@@ -1,7 +1,8 @@
 /** A mail server that accepts any login and any message, and delivers nothing (RFC 5321, with STARTTLS and AUTH). */
 import { terminate } from "../../runtime/guests/tls-terminator.ts";
 import type { Connection, ConnectionHandlers, Program } from "../../sim/host.ts";
-import { SERVERS } from "../../services/definition.ts";
+
+export const SMTP_PORT = 25;
 
 /** Its clients begin with a TLS handshake, as on port 465. */
 export const SMTP_TLS = "--tls";
@@ -12,7 +13,7 @@ const LINE_CHARS_MAX = 1 << 20;
 export function smtpServer(argv: readonly string[]): Program {
   const isTls = argv.includes(SMTP_TLS);
   return (host) =>
-    void host.net.listen(SERVERS.smtp.port, (connection) => {
+    void host.net.listen(SMTP_PORT, (connection) => {
       const greet = (): unknown => host.timers.after(0, () => say(connection, GREETING));
       // The server speaks first, but not before it has answered a client's TLS hello.
       const write = (hello: Uint8Array): boolean => {

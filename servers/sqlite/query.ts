@@ -9,7 +9,7 @@ import { ImageReader, imageOf, replace } from "../../runtime/guests/sqlite/image
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host } from "../../sim/host.ts";
-import { ROWS_MAX, type Selected } from "../postgres/invariant.ts";
+import { ROWS_MAX, type Selected } from "../query.ts";
 
 /** Runs a script on the database of this host, at once and durably. */
 export function executeOnSqlite(host: Host, database: string, sql: string): { readonly error?: string } {

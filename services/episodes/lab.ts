@@ -97,8 +97,8 @@ export class Lab {
   async open(): Promise<void> {
     const { host, layout, supervisor, tap, onGap } = this.#parts;
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
-    const context = { host, onGap, outside: this.outside, hasOpenTransaction: () => tap.transactions.length > 0 };
-    this.#stores = storesOf(context, layout, (name) => tap.files.get(name)!);
+    const context = { host, onGap, hasOpenTransaction: () => tap.transactions.length > 0 };
+    this.#stores = storesOf(context, layout, this.outside, (name) => tap.files.get(name)!);
     await this.sleep(this.settleUs);
   }
 

@@ -7,7 +7,7 @@ import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { OUTSIDE, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Connection, ConnectionHandlers, Host, Program } from "../../sim/host.ts";
-import { SERVERS } from "../definition.ts";
+import { SERVERS } from "../../servers/kinds.ts";
 import {
   callRoute,
   hasEffectByDefault,

@@ -4,12 +4,11 @@ import { UsageError } from "../../runtime/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../run/node-names.ts";
-import { mysqlDatabaseIn } from "../../servers/mysql/decoder.ts";
-import { type Application, fileOf, type ProgramHost, SERVERS, type ServerHost } from "../definition.ts";
+import { SERVERS } from "../../servers/kinds.ts";
+import { type Application, fileOf, type ProgramHost, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
 import type { Source } from "../outside/responder.ts";
-import { SMTP_TLS } from "../../servers/smtp/server.ts";
 import type { Looked, LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
@@ -68,12 +67,11 @@ export class Findings {
     const calls = found.filter(({ address, protocol }) => protocol === "HTTP" && isOutsideName(address.split(":")[0]!));
     for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
-    for (const { address, protocol, stray } of servers)
-      this.#addServer(
-        address,
-        protocol as ServerHost["server"],
-        protocol === "mysql" ? databaseFlags(stray) : stray.port === 465 ? [SMTP_TLS] : [],
-      );
+    for (const { address, protocol, stray } of servers) {
+      const kind = protocol as ServerHost["server"];
+      const client = { port: stray.port, sent: Buffer.from(stray.sent) };
+      this.#addServer(address, kind, SERVERS[kind].detection?.flagsFor?.(client));
+    }
     if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
     for (const { address, stray, protocol } of found) {
       const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
@@ -128,8 +126,7 @@ export class Findings {
   }
 
   #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
-    // Several addresses of etcd or MongoDB are the members of one cluster.
-    const isCluster = server === "etcd" || server === "mongodb";
+    const isCluster = SERVERS[server].detection?.isCluster;
     const cluster = [...this.#servers].find(([, other]) => isCluster && other.server === server);
     if (cluster !== undefined) {
       this.#servers.set(cluster[0], { server, at: [...(cluster[1].at ?? []), address] });
@@ -169,12 +166,6 @@ export class Findings {
     if (isAwaitedBy(listener)) return;
     this.#programs.set(from, { ...caller, after: [...new Set([...(caller.after ?? this.#servers.keys()), listener])] });
   }
-}
-
-/** The `.sql` files of the setup must know the program's database before it starts. */
-function databaseFlags({ sent }: Stray): string[] {
-  const database = mysqlDatabaseIn(Buffer.from(sent));
-  return database === "" ? [] : [`--database=${database}`];
 }
 
 /** A program without packages would otherwise see its own directory as /app, and not the one in which it is started. */

@@ -10,7 +10,7 @@ import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
 import { POSTGRES, SQL_ENGINE, type Undecided } from "../../runtime/undecided.ts";
 import type { Program } from "../../sim/host.ts";
-import { fileOf, isServer, type ProgramHost, sqliteHostOf, sqlServerOf } from "../definition.ts";
+import { fileOf, isServer, type ProgramHost, sqliteHostOf, serverFor } from "../definition.ts";
 import { callerOf, onClient } from "../discovery/caller.ts";
 import { speaksOf } from "../discovery/discover.ts";
 import { Sources } from "../discovery/sources.ts";
@@ -29,7 +29,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   const findings = new Findings(request);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     // Until a program has connected to one, there is no server for SQL.
-    const hasSql = (sqlServerOf(findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
+    const hasSql = (serverFor("sql", findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     let refusal = null as Undecided | null;
     const booted: Booted = (task) =>

@@ -1,35 +1,23 @@
 /** Which server a program expects at an address, judged by the first bytes that it sends, or else by the port. */
-import { isMongodb } from "../../servers/mongodb/wire.ts";
 import { isHttp } from "../../servers/http/decoder.ts";
-import { isMysql } from "../../servers/mysql/decoder.ts";
-import { isPostgres } from "../../servers/postgres/decoder.ts";
-import { isRedis } from "../../servers/redis/decoder.ts";
+import { SERVER_NAMES, SERVERS } from "../../servers/kinds.ts";
 
+/** Servers that Seedbed does not provide. */
 const BY_PORT: { readonly [port: number]: string } = {
-  25: "smtp",
-  465: "smtp",
-  587: "smtp",
-  1025: "smtp",
   1433: "SQL Server",
   1883: "MQTT",
-  2379: "etcd",
-  2525: "smtp",
-  3306: "mysql",
   4222: "NATS",
-  5432: "postgres",
   5672: "RabbitMQ",
-  6379: "redis",
   9092: "Kafka",
   11211: "memcached",
-  27017: "mongodb",
 };
 
-/** "postgres", "mysql", "mongodb", "redis", "etcd", "smtp", the name of another protocol, or null. */
+/** A kind of server, the name of another protocol, or null. */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
-  if (isMongodb(bytes)) return "mongodb";
-  if (isMysql(bytes)) return "mysql";
-  if (isPostgres(bytes)) return "postgres";
-  if (isRedis(bytes)) return "redis";
-  return isHttp(bytes) ? "HTTP" : (BY_PORT[port] ?? null);
+  if (isHttp(bytes)) return "HTTP";
+  const kind =
+    SERVER_NAMES.find((name) => SERVERS[name].detection?.recognizes?.(bytes)) ??
+    SERVER_NAMES.find((name) => SERVERS[name].detection?.ports.includes(port));
+  return kind ?? BY_PORT[port] ?? null;
 }

@@ -1,6 +1,7 @@
 /** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
+import { SERVERS } from "../../servers/kinds.ts";
 import { composeVariablesIn, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
@@ -109,9 +110,10 @@ function completed(example: Variables): Variables {
 
 /** Replaces what only describes a value, such as `postgres://<user>@<host>` or `PORT=your_port`. */
 function usable(name: string, value: string): string {
-  const [, scheme] = /^(postgres(?:ql)?|mysql|mongodb|redis):\/\//.exec(value) ?? [];
-  if (scheme !== undefined && !value.includes("$") && !URL.canParse(value) && /[<[{]|:[a-z_]*port\b/i.test(value))
-    return scheme === "redis" ? "redis://localhost" : `${scheme}://app@localhost/app`;
+  const urls = Object.values(SERVERS).flatMap((kind) => Object.entries(kind.urls ?? {}));
+  const [, url] = urls.find(([scheme]) => value.startsWith(`${scheme}://`)) ?? [];
+  if (url !== undefined && !value.includes("$") && !URL.canParse(value) && /[<[{]|:[a-z_]*port\b/i.test(value))
+    return url;
   if (value === "" || /[\d$]/.test(value)) return value;
   if (name === "PORT") return "3000";
   return /EXPIRES_IN$/.test(name) ? "1h" : value;

@@ -1,6 +1,7 @@
 /** Decides whether `try` applies a project's migrations, and probes the application again with them. */
 import * as path from "node:path";
-import { type Looked, type LookRequest, SERVERS, type SetupStep, sqliteHostOf, sqlServerOf } from "../probe/looked.ts";
+import { SERVERS } from "../../servers/kinds.ts";
+import { type Looked, type LookRequest, type SetupStep, sqliteHostOf, serverFor } from "../probe/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Variables } from "./env-file.ts";
 import type { Environment } from "./environment.ts";
@@ -26,7 +27,7 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
   const { created, missing } = first.tables;
   const own = created.filter((name) => !BOOKKEEPING.test(name));
   const env = environment.of(project.launches[0]!);
-  const hasSql = (sqlServerOf(first.hosts) ?? sqliteHostOf(first.hosts)) !== undefined;
+  const hasSql = (serverFor("sql", first.hosts) ?? sqliteHostOf(first.hosts)) !== undefined;
   const mysqlAt = hasSql ? undefined : unseenMysql(first, project, env);
   const postgresAt = hasSql || mysqlAt !== undefined ? undefined : unseenPostgres(first, project, env);
   if (postgresAt === null || (own.length > 0 && own.length < created.length)) return unchanged;
@@ -65,7 +66,7 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
 
 /** A tool may bury the cause of its failure in a long stack, and a program may not log it at all. */
 export function postgresLines({ tables: { missing, error }, hosts }: Looked): string[] {
-  const title = sqliteHostOf(hosts) ? "SQLite" : SERVERS[sqlServerOf(hosts)?.[1].server ?? "postgres"].title;
+  const title = sqliteHostOf(hosts) ? "SQLite" : SERVERS[serverFor("sql", hosts)?.[1].server ?? "postgres"].title;
   if (missing.length === 0) return error === null ? [] : [`The last error of ${title}: ${error}`];
   return [`${title} has no table ${missing[0]}. Name the migration or schema that creates it with --setup FILE.`];
 }

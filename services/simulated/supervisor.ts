@@ -15,23 +15,18 @@ import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../../run/untested.ts";
 import { Connections, hostWith } from "./connections.ts";
+import { SERVERS } from "../../servers/kinds.ts";
 import {
   fileOf,
-  hasInstalledEngine,
   isServer,
   type ProgramHost,
   type ServerHost,
   type SetupStep,
-  sqlServerOf,
+  serverFor,
   sqliteHostOf,
 } from "../definition.ts";
 import type { Layout, Node } from "../layout.ts";
-import { withLogins } from "../../servers/mongodb/query.ts";
 import { OutsideService } from "../outside/service.ts";
-import { databaseFor, runScript } from "../../servers/mysql/query.ts";
-import { askPostgres } from "../../servers/postgres/query.ts";
-import { serverOf } from "./server-program.ts";
-import { loginOf, queriesOf } from "../../servers/postgres/script.ts";
 import { executeOnSqlite } from "../../servers/sqlite/query.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
@@ -113,10 +108,8 @@ export class Supervisor {
     const { definition, name } = node;
     if (isServer(definition)) {
       const { folder, programs = {} } = this.#template ?? {};
-      const server =
-        node === this.#layout.outside
-          ? this.outside!.program
-          : serverOf(withLogins(definition, this.#layout), this.#channels, folder && path.join(folder, name));
+      const start = { channels: this.#channels, image: folder && path.join(folder, name) };
+      const server = SERVERS[definition.server].program?.(this.#layout.server(name), start) ?? this.outside!.program;
       return (host) => {
         for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);
         return server(hostWith(host, { net: this.#listening(node, host.net) }));
@@ -179,21 +172,15 @@ export class Supervisor {
     }
     const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];
     if (database !== undefined) return (host) => endStep(host, file, executeOnSqlite(host, database, scriptIn(file)));
-    const [name, definition] = sqlServerOf(this.#layout.hosts)!; // an .sql file needs one
-    const [sql, server] = [scriptIn(file), this.#layout.server(definition.server, name)];
+    const [name, definition] = serverFor("sql", this.#layout.hosts)!; // an .sql file needs one
+    const [sql, server] = [scriptIn(file), this.#layout.server(name)];
     const scripts = (): string[] =>
       this.#setup
         .map(fileOf)
         .filter((each) => each.endsWith(".sql"))
         .map(scriptIn);
-    return async (host) => {
-      const answer = await (definition.server === "mysql"
-        ? runScript(host, server, sql, databaseFor(definition.argv ?? [], env, scripts()))
-        : hasInstalledEngine(definition)
-          ? askPostgres(host, server, queriesOf(sql), loginOf(env, scripts()))
-          : askPostgres(host, server, sql));
-      endStep(host, file, answer);
-    };
+    const { runScript } = SERVERS[definition.server];
+    return async (host) => endStep(host, file, await runScript!(host, server, { sql, env, scripts }));
   }
 
   #listening({ name, port }: Node, net: Net, onReady?: () => void): Net {

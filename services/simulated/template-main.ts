@@ -12,9 +12,8 @@ import { isRealServer, UNDECIDED } from "../../runtime/undecided.ts";
 import { Control, EPOCH_US } from "../../sim/control.ts";
 import type { Net, Program } from "../../sim/host.ts";
 import { hostWith } from "./connections.ts";
-import { fileOf, isServer } from "../definition.ts";
+import { fileOf, isServer, isReal, realServerOf } from "../definition.ts";
 import { Layout } from "../layout.ts";
-import { isReal, realServerOf } from "./real-servers.ts";
 import { Supervisor } from "./supervisor.ts";
 import { hashOfPaths, MANIFEST, type Manifest, SETUP_HOST, type TemplateRequest } from "./template.ts";
 

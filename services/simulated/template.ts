@@ -11,9 +11,16 @@ import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
 import { madeOnce } from "../../servers/kit/image.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { type Application, isOutside, isServer, type ProgramHost, type SetupStep } from "../definition.ts";
+import {
+  type Application,
+  isOutside,
+  isServer,
+  type ProgramHost,
+  type SetupStep,
+  isReal,
+  realServerOf,
+} from "../definition.ts";
 import type { Layout } from "../layout.ts";
-import { isReal, realServerOf } from "./real-servers.ts";
 
 export type Template = {
   /** How many of the first steps it holds. A step that fails or changes anything else runs in every run, as do later ones. */

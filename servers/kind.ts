@@ -1,0 +1,77 @@
+/** All that the rest of Seedbed knows about one kind of server. CONTRIBUTING.md explains how to add one. */
+import type { Address, Host, Program } from "../sim/host.ts";
+import type { RealServer } from "./kit/real-server.ts";
+import type { PostgresEngine } from "./postgres/guest.ts";
+import type { Answer, Query, QueryField } from "./query.ts";
+import type { Store, StoreContext } from "./store.ts";
+
+export type Variables = { readonly [name: string]: string };
+
+/** What a scenario can set for a server. */
+export type ServerOptions = {
+  /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
+  readonly engine?: PostgresEngine;
+  /** More flags for the server (docs/servers/guests-redis.md). */
+  readonly argv?: readonly string[];
+};
+
+/** One server of an application. */
+export type ServerNode = {
+  readonly address: Address;
+  readonly definition: ServerOptions;
+  /** The environment of each of the application's programs. */
+  readonly environments: readonly Variables[];
+};
+
+export type Start = {
+  /** The diagnostics channels to observe, if the server publishes them. */
+  readonly channels: readonly string[];
+  /** For a real server: the directory with the data that a run starts with. */
+  readonly image: string | undefined;
+};
+
+/** An `.sql` file of the setup. */
+export type Script = {
+  readonly sql: string;
+  /** The environment of the program that it belongs to. */
+  readonly env: Variables;
+  /** The texts of all `.sql` files of the setup. */
+  readonly scripts: () => readonly string[];
+};
+
+export type ServerKind = {
+  /** Its name in messages. */
+  readonly title: string;
+  /** The port on which its program listens. */
+  readonly port: number;
+  /** The name that `try` gives its host. */
+  readonly host: string;
+  /** How `try` finds that a program needs it. */
+  readonly detection?: {
+    /** Whether these are the first bytes of its clients. */
+    readonly recognizes?: (sent: Buffer) => boolean;
+    /** These decide if no kind recognizes the bytes. */
+    readonly ports: readonly number[];
+    /** Several addresses are the members of one cluster, and lead to one host. */
+    readonly isCluster?: true;
+    /** The flags that such a client needs. */
+    readonly flagsFor?: (client: { readonly port: number; readonly sent: Buffer }) => readonly string[];
+  };
+  /** By scheme, the URL that replaces a placeholder in an example `.env` file. */
+  readonly urls?: { readonly [scheme: string]: string };
+  /** The installed program that serves such a host; undefined for an emulator. */
+  readonly real?: (options: ServerOptions) => RealServer | undefined;
+  /** Null for outside HTTP services, which services/outside/ answers from the state of a run. */
+  readonly program: ((server: ServerNode, start: Start) => Program) | null;
+  /** Reads and restores its data. Without it, episodes report that data as a gap. */
+  readonly store?: (context: StoreContext, server: ServerNode) => Store;
+  /** Answers the invariants that have `field`. */
+  readonly query?: {
+    readonly field: QueryField;
+    readonly run: (host: Host, server: ServerNode, query: Query) => Promise<Answer>;
+  };
+  /** An invariant, as source text, that generated scenarios show in a comment. */
+  readonly example?: string;
+  /** Required if `query.field` is "sql". The result has `error` if the script failed. */
+  readonly runScript?: (host: Host, server: ServerNode, script: Script) => Promise<object>;
+};

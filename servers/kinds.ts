@@ -1,0 +1,24 @@
+/** The kinds of server, by the name that scenarios give in `server`. */
+import type { ServerKind } from "./kind.ts";
+import { ETCD } from "./etcd/kind.ts";
+import { HTTP } from "./http/kind.ts";
+import { MONGODB } from "./mongodb/kind.ts";
+import { MYSQL } from "./mysql/kind.ts";
+import { POSTGRES } from "./postgres/kind.ts";
+import { REDIS } from "./redis/kind.ts";
+import { SMTP } from "./smtp/kind.ts";
+
+/** If several kinds can answer a query, the earlier one does. */
+export const SERVERS = {
+  postgres: POSTGRES as ServerKind,
+  mysql: MYSQL as ServerKind,
+  redis: REDIS as ServerKind,
+  mongodb: MONGODB as ServerKind,
+  etcd: ETCD as ServerKind,
+  smtp: SMTP as ServerKind,
+  http: HTTP as ServerKind,
+} as const;
+
+export type ServerName = keyof typeof SERVERS;
+
+export const SERVER_NAMES = Object.keys(SERVERS) as readonly ServerName[];

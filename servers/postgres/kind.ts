@@ -1,0 +1,36 @@
+/** Postgres: the installed server, Seedbed's SQL engine or PGlite (docs/servers/postgres.md). */
+import type { ServerKind } from "../kind.ts";
+import { SQL_EXAMPLE } from "../query.ts";
+import { isPostgres } from "./decoder.ts";
+import { postgres } from "./guest.ts";
+import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invariant.ts";
+import { askPostgres } from "./query.ts";
+import { installedPostgresServer } from "./real/program.ts";
+import { loginOf, queriesOf } from "./script.ts";
+import { PostgresStore } from "./store.ts";
+
+const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
+
+export const POSTGRES: ServerKind = {
+  title: "Postgres",
+  port: 5432,
+  host: "db",
+  detection: { recognizes: isPostgres, ports: [5432] },
+  urls: { postgres: "postgres://app@localhost/app", postgresql: "postgresql://app@localhost/app" },
+  real: ({ engine }) => (engine === "installed" ? installedPostgresServer : undefined),
+  program: ({ definition: { engine, argv = [] } }, { channels, image }) => {
+    if (engine === "installed") return installedPostgresServer.program(argv, image);
+    return postgres(engine === "seedbed" ? { engine, argv, channels } : { argv });
+  },
+  store: (context, server) => new PostgresStore(context, server),
+  query: {
+    field: "sql",
+    run: (host, { address, definition }, { sql, inDatabase }) =>
+      SELECTS[definition.engine ?? "pglite"](host, address, sql!, inDatabase),
+  },
+  example: SQL_EXAMPLE,
+  runScript: (host, { address, definition }, { sql, env, scripts }) =>
+    definition.engine === "installed"
+      ? askPostgres(host, address, queriesOf(sql), loginOf(env, scripts()))
+      : askPostgres(host, address, sql),
+};

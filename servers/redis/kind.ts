@@ -1,0 +1,41 @@
+/** Seedbed's Redis emulator (docs/servers/guests-redis.md). */
+import { redisServer } from "../../runtime/guests/emulators.ts";
+import { guest } from "../../runtime/guests/guest.ts";
+import type { ServerKind, Variables } from "../kind.ts";
+import { isRedis } from "./decoder.ts";
+import { askRedis } from "./query.ts";
+import { RedisStore } from "./store.ts";
+
+/** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
+const FLAGS = Object.entries({
+  appendonly: "yes",
+  appendfsync: "always",
+  "aof-load-corrupt-tail-max-size": "1000000",
+  "any-login": "yes",
+  "log-expiries": "yes",
+}).flatMap(([name, value]) => [`--${name}`, value]);
+
+export const REDIS: ServerKind = {
+  title: "Redis",
+  port: 6379,
+  host: "redis",
+  detection: { recognizes: isRedis, ports: [6379] },
+  urls: { redis: "redis://localhost" },
+  program: ({ definition: { argv = [] } }) => guest(redisServer, { argv: [...FLAGS, ...argv] }),
+  store: (context, server) => new RedisStore(context, server),
+  query: {
+    field: "redis",
+    run: async (host, { address, environments }, { redis, database = databaseOf(environments) }) => {
+      const answer = await askRedis(host, address, redis!, database);
+      if ("error" in answer) return answer;
+      return { reply: answer.reply, seen: [answer.reply].flat().filter((value) => value !== null).length };
+    },
+  },
+  example: '{ name: "queue is empty", redis: ["LLEN", "queue"], holds: ({ reply }) => reply === 0 }',
+};
+
+/** The number in the path, or else the `db` parameter, of the first Redis URL among the programs' variables. */
+function databaseOf(environments: readonly Variables[]): number {
+  const url = environments.flatMap((env) => Object.values(env)).find((value) => /^rediss?:\/\//.test(value)) ?? "";
+  return Number((/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url) ?? /[?&]db=(\d+)/.exec(url))?.[1] ?? 0);
+}
