@@ -55,6 +55,7 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   "http-429": { perMillion: 1_000_000 },
   "http-5xx": { perMillion: 1_000_000 },
   "http-slow": { perMillion: 1_000_000, delayUs: 1_000 },
+  "http-5xx-applied": { perMillion: 1_000_000 },
   "http-lost-reply": { perMillion: 1_000_000 },
 };
 

@@ -2,7 +2,6 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
-import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { callerIn } from "../runtime/caller.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { comesToRest } from "../servers/index.ts";
@@ -30,6 +29,7 @@ import { checkOf, QUERY } from "./invariants.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { responderOf } from "./outside/responder.ts";
+import { defaultFaultsOf } from "./outside/service.ts";
 import { Supervisor } from "./simulated/supervisor.ts";
 import { templateOf } from "./simulated/template.ts";
 import { Upgrade, withAbsoluteUpgrade } from "./upgrade.ts";
@@ -56,7 +56,10 @@ export function application(definition: Application): Scenario {
   const {
     name,
     title = `${name} under faults`,
-    faults: kinds = [...DEFAULT_FAULTS, ...(Object.values(whole.hosts).some(isOutside) ? OUTSIDE_KINDS : [])],
+    faults: kinds = [
+      ...DEFAULT_FAULTS,
+      ...Object.values(whole.hosts).filter(isServer).filter(isOutside).flatMap(defaultFaultsOf),
+    ],
     setup = [],
     timeouts = ["30s"],
     longOutages: hasLongOutages = false,

@@ -49,6 +49,7 @@ const outside = server.pick({ server: true, at: true }).extend({
   recorded: text.optional(),
   openapi: texts.optional(),
   guesses: z.boolean().optional(),
+  strict: z.boolean().optional(),
 });
 const program = z.strictObject({
   entry: text,

@@ -13,6 +13,7 @@ export type OutsideFaults = {
   "http-5xx": OfCalls;
   "http-slow": OfCalls & { readonly delayUs: number };
   "http-lost-reply": OfCalls;
+  "http-5xx-applied": OfCalls;
 };
 
 export type OutsideFault = {
@@ -75,6 +76,7 @@ export const outsideKinds: RecordsOf<OutsideFaults> = {
     directed: () => ({ ...DIRECTED, delayUs: 3_000_000 }),
   },
   "http-lost-reply": { ...ofCalls, does: "The service acts, and resets the connection instead of responding." },
+  "http-5xx-applied": { ...ofCalls, does: "The service acts, and responds with 500, 502 or 503." },
 };
 
 export const OUTSIDE_KINDS: readonly (keyof OutsideFaults)[] = Object.keys(outsideKinds) as (keyof OutsideFaults)[];

@@ -17,10 +17,16 @@ export async function loseReplies(context: Context): Promise<void> {
   const count = solo.change.changed.flatMap(({ collection, added }) => (collection.isOutside ? added : [])).length;
   if (count > CALLS_MAX)
     context.onGap(`${bench.route} makes ${count} outside calls, and only the first ${CALLS_MAX} lost their replies`);
-  for (let number = 0; number < Math.min(count, CALLS_MAX) && !context.isDone(); number++) await lose(context, number);
+  for (let number = 0; number < Math.min(count, CALLS_MAX) && !context.isDone(); number++) {
+    const isSafe = await lose(context, number, "reset");
+    // A program may handle a reset correctly, and still take a 500 as proof that nothing happened.
+    if (isSafe && bench.lab.outside!.isStrict) await lose(context, number, 500);
+  }
 }
 
-async function lose(context: Context, number: number): Promise<void> {
+/** Returns whether the outcome is that of an undisturbed request. */
+async function lose(context: Context, number: number, loss: "reset" | 500): Promise<boolean> {
+  const [reply, event] = loss === "reset" ? ["lost", "a lost reply"] : ["500", "a 500 response"];
   const { bench } = context;
   const { lab, route } = bench;
   const outside = lab.outside!; // A has called it
@@ -31,9 +37,9 @@ async function lose(context: Context, number: number): Promise<void> {
       if (done.call.hasEffect && !seen.includes(done)) seen.push(done);
       if (done !== seen[number] || losses++ >= LOSSES_MAX) return false;
       lab.tap.log.push(
-        `${done.call.host} ${losses === 1 ? "carries that out" : "knows that key"}, and the reply is lost`,
+        `${done.call.host} ${losses === 1 ? "carries that out" : "knows that key"}, and the reply is ${reply}`,
       );
-      return true;
+      return loss;
     };
     const sent = [lab.send(bench.step, session)];
     await lab.responseOf(sent[0]!);
@@ -49,28 +55,27 @@ async function lose(context: Context, number: number): Promise<void> {
     return sent;
   });
   context.onSchedule("safe-to-retry");
-  if (seen[number] === undefined) return;
+  if (seen[number] === undefined) return false;
   const once = { ...(await undisturbed(context)), label: "without the loss" };
   const references = [once, ...(execution.sent.length === 2 ? [bench.twice] : [])];
   const mismatch = await bench.mismatchOf(execution, references, lastingOf(context));
-  if (mismatch === null) return;
+  if (mismatch === null) return true;
   const call = callRoute(seen[number].call);
   const [repeated, absent] = [repeatedCallIn(mismatch, bench.step), absentRowsIn(mismatch)];
   if (repeated === undefined && absent === undefined) {
-    context.onNote(`after a lost reply to ${call}, ${route} leaves other data in ${placesOf(mismatch)}`);
-    return;
+    context.onNote(`after ${event} to ${call}, ${route} leaves other data in ${placesOf(mismatch)}`);
+    return false;
   }
   const what = repeated === undefined ? `leaves that call without its row in ${absent}` : `makes ${repeated} twice`;
   context.onFinding({
     check: "safe-to-retry",
-    cause: `a lost reply to ${call} in ${route}`,
-    title: `after a lost reply, ${route} ${what.replace("that call", call)}`,
+    cause: `${event} to ${call} in ${route}`,
+    title: `after ${event}, ${route} ${what.replace("that call", call)}`,
     remedy:
-      repeated === undefined
-        ? "treat a lost reply as unknown: store the attempt first, and finish it later."
-        : CALL_REMEDY,
+      repeated === undefined ? `treat ${event} as unknown: store the attempt first, and finish it later.` : CALL_REMEDY,
     ...evidenceOf(execution, { ...mismatch, references: mismatch.references.slice(0, 1) }),
   });
+  return false;
 }
 
 /** A collection to which A alone adds rows, and this execution none. */

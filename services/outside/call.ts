@@ -48,6 +48,8 @@ export type OutsideOptions = {
   readonly openapi?: readonly string[];
   /** For `server: "http"`: answers any other call with 200, the fields of its request and a new `id`. */
   readonly guesses?: boolean;
+  /** For `server: "http"`: a call may take effect despite a 5xx, and idempotency keys follow all of Stripe's rules. */
+  readonly strict?: boolean;
 };
 
 /** A public name. Addresses, and names that only a private network resolves, need an entry in `at`. */

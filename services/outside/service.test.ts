@@ -24,13 +24,13 @@ const under = (scenario, ...faults) => run(scenario, { seed: "1", settings, plan
 const always = (kind, more = {}) => ({ kind, atUs: 250_000, forUs: 4_000_000, perMillion: 1_000_000, ...more });
 const failures = ({ properties }) => properties.filter(({ verdict }) => verdict !== "valid");
 
-test.each([always("http-lost-reply"), always("http-slow", { delayUs: 900_000 })])(
+test.each([always("http-lost-reply"), always("http-5xx-applied"), always("http-slow", { delayUs: 900_000 })])(
   "after $kind a retry charges twice, unless it has an idempotency key",
   async (fault) => {
-    expect(failures(await under(shop({ guesses: true }), fault))).toMatchObject([
+    expect(failures(await under(shop({ guesses: true, strict: true }), fault))).toMatchObject([
       { name: once.name, reason: expect.stringContaining("POST api.pay.example/v1/* was carried out 18 times") },
     ]);
-    const keyed = await under(shop({ guesses: true }, { KEYED: "1" }), fault);
+    const keyed = await under(shop({ guesses: true, strict: true }, { KEYED: "1" }), fault);
     expect([failures(keyed), keyed.faults[fault.kind].effective]).toEqual([[], 1]);
   },
 );

@@ -2,7 +2,7 @@
  * The host that answers for all outside HTTP services. It has only simulated connections, so no call reaches a real host.
  * What it has done belongs to the run, not to a boot: a crash of the host is an outage in which nothing is forgotten.
  */
-import { type OutsideFault, outsideFaults } from "../../nemesis/kinds/outside.ts";
+import { OUTSIDE_KINDS, type OutsideFault, outsideFaults } from "../../nemesis/kinds/outside.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { OUTSIDE, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
 import type { Control } from "../../sim/control.ts";
@@ -20,19 +20,37 @@ import {
 import { type Responder, responderOf, type Source } from "./responder.ts";
 import { parseRequest, responseBytes } from "./wire.ts";
 
-/** `key` is the idempotency key with its host, or null. */
-export type Done = { readonly call: OutsideCall; readonly key: string | null; readonly response: OutsideResponse };
+export type Done = {
+  readonly call: OutsideCall;
+  /** The idempotency key with its host, or null. */
+  readonly key: string | null;
+  readonly response: OutsideResponse;
+  readonly atUs: number;
+};
+
+/** What the repetitions of a call get instead of its result, at most until the fault ends. */
+type Interim = { readonly response: OutsideResponse; readonly fault: OutsideFault; readonly untilUs: number };
 
 const CALLS_MAX = 20_000;
 const KEY_HEADER = /^(?:(?:x-)?idempotency-key|paypal-request-id)$/;
+const KEY_LENGTH_MAX = 255;
+const KEY_LIFETIME_US = 86_400_000_000;
+/** The errors of a call whose execution has begun. Others come from validation or from a gateway. */
+const STORED_ERRORS = [402, 500];
+
+export function defaultFaultsOf({ strict = false }: OutsideOptions): typeof OUTSIDE_KINDS {
+  return OUTSIDE_KINDS.filter((kind) => strict || kind !== "http-5xx-applied");
+}
 
 export class OutsideService {
   /** In the order in which they were carried out. Episodes put an earlier list back. */
   done: readonly Done[] = [];
   /** The source that has answered each route. */
   readonly sources: Map<string, Source> = new Map();
-  /** Episodes set it: whether the reply to a request that has been carried out is lost. */
-  losesReply: (done: Done) => boolean = () => false;
+  /** Episodes set it: what replaces the reply to a request that has been carried out, if anything. */
+  losesReply: (done: Done) => "reset" | 500 | false = () => false;
+  readonly isStrict: boolean;
+  readonly #interim: WeakMap<Done, Interim> = new WeakMap();
   readonly #responder: Responder;
   readonly #controlOf: () => Control | undefined;
   #count = 0;
@@ -41,10 +59,16 @@ export class OutsideService {
   constructor(options: OutsideOptions, controlOf: () => Control | undefined) {
     this.#responder = responderOf(options);
     this.#controlOf = controlOf;
+    this.isStrict = options.strict ?? false;
   }
 
   get calls(): readonly OutsideCall[] {
     return this.done.map(({ call }) => call);
+  }
+
+  /** Keys do not expire in episodes, which return to earlier states. */
+  get #nowUs(): number {
+    return this.#controlOf()?.nowUs ?? 0;
   }
 
   readonly program: Program = (host) => {
@@ -91,14 +115,24 @@ export class OutsideService {
   #serve(host: Host, request: OutsideRequest, reply: (response: OutsideResponse | null) => void): void {
     const fault = this.#faultFor(host);
     if (fault?.kind === "http-429") reply({ ...failure(429, "Too many requests."), headers: { "retry-after": "1" } });
-    else if (fault?.kind === "http-5xx") reply(failure(host.random.pick([500, 502, 503]), "The service has failed."));
+    else if (fault?.kind === "http-5xx") reply(serverError(host));
     else {
-      const { response, done } = this.#carryOut(host, request);
-      if (fault?.kind === "http-lost-reply" || (done !== undefined && this.losesReply(done))) {
+      const { response, done, isNew = false } = this.#carryOut(host, request);
+      const loss = fault?.kind === "http-lost-reply" ? "reset" : done !== undefined && this.losesReply(done);
+      if (loss !== false) {
         process.stderr.write(`${callRoute(request)} is carried out, and its reply is lost\n`);
-        reply(null);
-      } else if (fault?.kind === "http-slow") host.timers.after(fault.delayUs, () => reply(response));
-      else reply(response);
+        reply(loss === "reset" ? null : serverError(host, loss));
+      } else if (fault?.kind === "http-5xx-applied" && done !== undefined) {
+        const error = serverError(host);
+        process.stderr.write(`${callRoute(request)} is carried out, and the response is ${error.status}\n`);
+        if (isNew) this.#interim.set(done, { response: replayed(error), fault, untilUs: Infinity });
+        reply(error);
+      } else if (fault?.kind === "http-slow") {
+        const conflict = failure(409, "A request with this idempotency key is in progress.", "idempotency_error");
+        if (isNew && this.isStrict)
+          this.#interim.set(done!, { response: conflict, fault, untilUs: this.#nowUs + fault.delayUs });
+        host.timers.after(fault.delayUs, () => reply(response));
+      } else reply(response);
     }
   }
 
@@ -112,14 +146,21 @@ export class OutsideService {
     return fault;
   }
 
-  #carryOut(host: Host, request: OutsideRequest): { readonly response: OutsideResponse; readonly done?: Done } {
-    const key = keyOf(request);
-    const earlier = key === null ? undefined : this.done.find((done) => done.key === key);
+  #carryOut(host: Host, request: OutsideRequest): { response: OutsideResponse; done?: Done; isNew?: boolean } {
+    const { isStrict } = this;
+    const given = isStrict && request.method === "DELETE" ? null : keyOf(request);
+    if (isStrict && given !== null && given.length > KEY_LENGTH_MAX)
+      return { response: failure(400, "The idempotency key is too long.", "invalid_request_error") };
+    const key = given === null ? null : `${request.host} ${given}`;
+    const sinceUs = isStrict ? this.#nowUs - KEY_LIFETIME_US : 0;
+    const earlier = key === null ? undefined : this.done.find((done) => done.key === key && done.atUs >= sinceUs);
     if (earlier !== undefined) {
       if (contentOf(earlier.call) !== contentOf(request))
         return { response: failure(400, "The idempotency key was used for another request.", "idempotency_error") };
-      const headers = { ...earlier.response.headers, "idempotent-replayed": "true" };
-      return { response: { ...earlier.response, headers }, done: earlier };
+      const interim = this.#interim.get(earlier);
+      if (interim && this.#nowUs < interim.untilUs && outsideFaults(this.#controlOf()!).has(interim.fault))
+        return { response: interim.response };
+      return { response: replayed(earlier.response), done: earlier };
     }
     const service = this;
     const context = {
@@ -139,22 +180,32 @@ export class OutsideService {
     const { response, source } = answer;
     const { status = 200, body = null, hasEffect = hasEffectByDefault(request, status) } = response;
     // A request that was turned away may be repeated with its key.
-    const isKept = hasEffect || (status !== 429 && status < 500);
-    const done = { call: { ...request, response: { status, body }, hasEffect }, key: isKept ? key : null, response };
+    const isKept =
+      hasEffect || (isStrict ? status < 400 || STORED_ERRORS.includes(status) : status !== 429 && status < 500);
+    const call = { ...request, response: { status, body }, hasEffect };
+    const done = { call, key: isKept ? key : null, response, atUs: this.#nowUs };
     this.sources.set(callRoute(request), source);
     this.done = [...this.done, done];
-    return { response, done };
+    return { response, done, isNew: true };
   }
 }
 
-function keyOf({ method, host, headers, body }: OutsideRequest): string | null {
+function keyOf({ method, headers, body }: OutsideRequest): string | null {
   const header = Object.keys(headers).find((name) => KEY_HEADER.test(name));
   const key = header === undefined ? membersOf(body)["idempotency_key"] : headers[header];
-  return typeof key !== "string" || key === "" || method === "GET" || method === "HEAD" ? null : `${host} ${key}`;
+  return typeof key !== "string" || key === "" || method === "GET" || method === "HEAD" ? null : key;
 }
 
 function contentOf({ method, path, query, body }: OutsideRequest): string {
   return JSON.stringify([method, path, query, body]);
+}
+
+function replayed(response: OutsideResponse): OutsideResponse {
+  return { ...response, headers: { ...response.headers, "idempotent-replayed": "true" } };
+}
+
+function serverError(host: Host, status: number = host.random.pick([500, 502, 503])): OutsideResponse {
+  return failure(status, "The service has failed.");
 }
 
 /** In the form of Stripe and OpenAI, whose clients read it. */

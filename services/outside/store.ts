@@ -1,4 +1,5 @@
 /** The calls that have changed something in an outside service, as one collection for each route. */
+import { isDeepStrictEqual } from "node:util";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import { callRoute, membersOf } from "./call.ts";
 import type { Done, OutsideService } from "./service.ts";
@@ -16,7 +17,7 @@ export class OutsideStore implements Store<Calls> {
   async read(): Promise<Calls> {
     const { done } = this.#service;
     const collections = new Map<string, Collection & { readonly rows: Row[] }>();
-    for (const { call } of done.filter((each) => each.call.hasEffect)) {
+    for (const { call } of effectsOf(done)) {
       const { host, path, query, body } = call;
       const name = callRoute(call);
       if (!collections.has(name)) collections.set(name, { name, word: host, isOutside: true, rows: [] });
@@ -31,4 +32,20 @@ export class OutsideStore implements Store<Calls> {
   async restore({ done }: Calls): Promise<void> {
     this.#service.done = done;
   }
+}
+
+/**
+ * Equal PUTs or DELETEs have the effect of one (RFC 9110, 9.2.2), and each method undoes the other. A response with
+ * `hasEffect: true` declares that every call counts.
+ */
+function effectsOf(done: readonly Done[]): Done[] {
+  const byResource = new Map<string | Done, Done[]>();
+  for (const each of done.filter(({ call }) => call.hasEffect)) {
+    const { method, host, path, query, body } = each.call;
+    const isIdempotent = ["PUT", "DELETE"].includes(method) && each.response.hasEffect === undefined;
+    const resource = isIdempotent ? JSON.stringify([host, path, query]) : each;
+    const remains = ({ call }: Done): boolean => call.method === method && !isDeepStrictEqual(call.body, body);
+    byResource.set(resource, [...(byResource.get(resource) ?? []).filter(remains), each]);
+  }
+  return [...byResource.values()].flat();
 }

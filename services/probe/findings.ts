@@ -122,7 +122,13 @@ export class Findings {
     const free = [SERVERS.http.host, "outside-services"].find((name) => !this.#programs.has(name))!;
     const [name, known] = [...this.#servers].find(([, { server }]) => server === "http") ?? [free];
     const at = [...(known?.at ?? []), ...addresses];
-    this.#servers.set(name, { server: "http", ...this.#outside, guesses: true, ...(at.length === 0 ? {} : { at }) });
+    this.#servers.set(name, {
+      server: "http",
+      ...this.#outside,
+      guesses: true,
+      strict: true,
+      ...(at.length === 0 ? {} : { at }),
+    });
   }
 
   #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
