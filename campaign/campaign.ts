@@ -14,7 +14,7 @@ import { isLongLived } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
-import { jobOf } from "./job.ts";
+import { campaignJobOf } from "./job.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
 import type { KillReason, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
@@ -168,7 +168,7 @@ export class Campaign {
 
   #task(index: number): Task {
     const run = this.#plan.at(index);
-    return { index, run, job: { id: this.#nextId++, ...jobOf(run, this.#options, this.#plan.rounds !== undefined) } };
+    return { index, run, job: { id: this.#nextId++, ...campaignJobOf(run, this.#options, this.#plan) } };
   }
 
   #stop(reason: StopReason): void {

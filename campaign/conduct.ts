@@ -14,6 +14,7 @@ import { type ChosenRuns, chooseLastFailed, chooseRuns, type RunChoice } from ".
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
+import { validationNotices } from "./job.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
 import { withSpareRunner } from "./runner-process.ts";
@@ -175,6 +176,8 @@ async function runAndShrink(
       request.onEvent?.(event);
     },
   }).run();
+  for (const notice of validationNotices({ ...running, scenarios: chosen.selected }, ended.report))
+    request.onNotice(notice);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const report = codeCoverage ? { ...ended.report, codeCoverage } : ended.report;

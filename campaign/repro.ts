@@ -61,6 +61,8 @@ const reproSchema = z.strictObject({
   property: z.string().nullable(),
   /** The run was validated against its specification, which ends it at the first mismatch. */
   isValidated: z.boolean().optional(),
+  /** A hash of the project's own specification that it was validated against. */
+  specificationHash: z.string().optional(),
   /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */
   recorded: z.record(z.string(), z.string()).optional(),
   /** Guests that ran, with the hash of the files of each. */
@@ -96,6 +98,7 @@ export type Repro = {
   readonly verdict: RunVerdict;
   readonly property: string | null;
   readonly isValidated?: boolean;
+  readonly specificationHash?: string;
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
   readonly shrunk?: ShrinkRecord;
@@ -169,6 +172,7 @@ export function makeRepro(
     verdict: result.verdict,
     property: firstInvalid(result),
     ...(result.specification === undefined ? {} : { isValidated: true }),
+    ...(result.specification?.hash === undefined ? {} : { specificationHash: result.specification.hash }),
     ...(result.programs === undefined ? {} : { programs: result.programs }),
     ...(bug === undefined ? {} : { bug }),
   };

@@ -1,4 +1,5 @@
 /** What campaign.json says was asked, and whether a campaign may be gone on with. */
+import { hashSpecification } from "../run/specification-files.ts";
 import { quoted, shownPath, UsageError } from "../runtime/errors.ts";
 import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } from "../runtime/sources.ts";
 import type { ChosenRuns } from "./choose.ts";
@@ -23,8 +24,13 @@ export function configOf(
     node: process.versions.node,
     base: chosen.base,
     flags: { ...flags, ...chosen.inherited },
-    sources: sourcesOf(filesOf(chosen)),
+    sources: { ...sourcesOf(filesOf(chosen)), ...specificationSources(chosen) },
   };
+}
+
+function specificationSources({ selected }: ChosenRuns): Sources {
+  const hashes = selected.map(({ scenario }) => [`the specification of ${scenario.name}`, hashSpecification(scenario)]);
+  return Object.fromEntries(hashes.filter(([, hash]) => hash !== undefined));
 }
 
 /** The rooms of the tool, and each file of a user with all it imports, relative to the working folder. */

@@ -11,7 +11,8 @@ import { editedParts, readRepro, type Repro, soleOf } from "../campaign/repro.ts
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/phases.ts";
-import { hasSpecification } from "../run/validation.ts";
+import { hashSpecification } from "../run/specification-files.ts";
+import { hasSpecification, SPECIFICATION_PROPERTY } from "../run/validation.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { hashSources } from "../runtime/sources.ts";
 import { toolVersion } from "../runtime/version.ts";
@@ -53,10 +54,7 @@ export async function openRepro(
   // Its errors would be classes of the mutant: what is wrong with the input is found here.
   if (bug !== null) demandInput(scenario, repro.input, reproPlaces(target));
   const notices = bug === null ? [] : [`applied: bug ${bug.bug.id} of the bug catalogue (${bug.bug.title})`];
-  const later =
-    repro.isValidated === true && !hasSpecification(scenario)
-      ? ["the run was validated, but the scenario's specification is not available here"]
-      : [];
+  const later = differencesOfSpecification(target, repro, scenario);
   tell(later);
   return {
     repro,
@@ -114,6 +112,20 @@ async function scenarioOf(
     const isOfUser = error instanceof Error && error.name === UsageError.name;
     throw isOfUser ? new UsageError(`${target}: scenario: ${error.message}`) : error;
   }
+}
+
+/** Throws UsageError if the recorded failure can no longer be checked. */
+function differencesOfSpecification(target: string, repro: Repro, scenario: Cataloged["scenario"]): string[] {
+  if (repro.isValidated !== true) return [];
+  if (hasSpecification(scenario)) {
+    const isSame = repro.specificationHash === undefined || repro.specificationHash === hashSpecification(scenario);
+    return isSame ? [] : ["the specification has changed since the failure was recorded"];
+  }
+  if (repro.property !== SPECIFICATION_PROPERTY)
+    return ["the run was validated, but the scenario has no specification"];
+  throw new UsageError(
+    `${target} records a mismatch with a specification, but ${scenario.name} has no specification. Restore it in the scenario, or delete the repro.`,
+  );
 }
 
 function differencesOfMachine(repro: Repro): string[] {

@@ -6,6 +6,7 @@ import { PlanError } from "../nemesis/index.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { Scenario } from "./scenario.ts";
 import { SettingError } from "./settings.ts";
+import { demandSpecification } from "./specification-files.ts";
 import { UsageError, WorkloadError } from "../runtime/errors.ts";
 import { resolveInput } from "./resolve.ts";
 import type { RunInput } from "./result.ts";
@@ -20,6 +21,7 @@ export function reproPlaces(where: string): InputPlaces {
 
 /** Throws UsageError. Trouble of the scenario's own functions is left to its runs: they fail of it, and say so. */
 export function demandInput(scenario: Scenario, input: RunInput, places: InputPlaces): void {
+  demandSpecification(scenario);
   try {
     resolveInput(scenario, input);
   } catch (error) {

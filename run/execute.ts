@@ -10,6 +10,7 @@ import { Run, type RunOptions } from "./phases.ts";
 import { resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
+import { demandSpecification, hasOwnSpecification } from "./specification-files.ts";
 import { hashText } from "../sim/hash.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { underGuards } from "./under-guards.ts";
@@ -24,6 +25,7 @@ export async function run(scenario: Scenario, input: RunInput, options: RunOptio
 
 /** Like `run`, but also returns the history, the trace and the evidence. */
 export async function execute(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunOutcome> {
+  demandSpecification(scenario);
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
@@ -60,7 +62,7 @@ async function executeGuarded(
     isDisturbed: options.isDisturbed ?? false,
     isCheckingClaims: options.isDeepChecking ?? false,
   };
-  const isValidating = options.isValidating === true && sound.specification !== undefined;
+  const isValidating = (options.isValidating ?? hasOwnSpecification(sound)) && sound.specification !== undefined;
   const validate = isValidating ? (await import("./validate.ts")).validateRun.bind(null, mayBatch) : null;
   return withNodeEngine(engineOptions, async (engine) => {
     let made: Run;

@@ -52,7 +52,7 @@ export type RunOptions = {
   readonly hasStates?: boolean;
   /** Continues after a monitor or an assertion is violated, to show what clients would observe. */
   readonly goesOnAfterMonitors?: boolean;
-  /** Validates each protocol step against the scenario's specification. Does not change a passing run's digest. */
+  /** Validates each step against the specification; by default, only against a project's own. Keeps a pass's digest. */
   readonly isValidating?: boolean;
   /** Checks only the specification, and skips monitors, history checks, assertions and liveness. */
   readonly isSpecificationAlone?: boolean;

@@ -16,10 +16,11 @@ import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns } from "./episodes.ts";
-import { rememberPlace } from "./scenario-file.ts";
+import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { Sentences } from "./sentences.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
+import { withAbsoluteFolders } from "./specification-files.ts";
 import type { StateReaders } from "./states.ts";
 
 /** One operation of a workload. Each client process runs its operations one at a time. */
@@ -137,7 +138,7 @@ export type WatchOptions = {
 
 /** A TLA+ specification to validate runs against, and their mapping to its behaviors (docs/simulation/tla.md). */
 export type Specification<S extends SettingsSpec = SettingsSpec> = {
-  /** The directory of its modules, under tla/specs. */
+  /** The directory of its modules: a path from the scenario's file, or the name of a folder in tla/specs. */
   readonly folder: string;
   /** The root module. */
   readonly module: string;
@@ -285,5 +286,7 @@ export function scenario<const S extends SettingsSpec = NoSettings>(
 export function scenario(definition: Scenario): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  return definition;
+  const located = withAbsoluteFolders(definition, () => fileOf(definition));
+  rememberPlace(located);
+  return located;
 }

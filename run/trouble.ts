@@ -4,6 +4,7 @@
  * nor its system's is a bug in the tool.
  */
 import { ScenarioError } from "./scenario-error.ts";
+import { SpecificationError } from "./specification-files.ts";
 import { isEngineLimit, SimulationError } from "../sim/world.ts";
 import { describeThrown, isFromUserCode, placeOf } from "./place.ts";
 import { PackageError } from "../runtime/packages.ts";
@@ -22,6 +23,7 @@ export type Trouble = {
 
 /** Null for an error that is neither the scenario's nor its system's. */
 export function troubleOf(error: unknown): Trouble | null {
+  if (error instanceof SpecificationError) return null;
   // A missing package is wrong with the project, not with this seed.
   if (error instanceof ScenarioError && error.cause instanceof PackageError) throw error.cause;
   if (error instanceof ScenarioError) return { property: SCENARIO_PROPERTY, lines: describe(error), isOfSeed: true };

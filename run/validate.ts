@@ -7,15 +7,20 @@
  * before.
  */
 import * as path from "node:path";
+import { UsageError } from "../runtime/errors.ts";
 import { findWithExtension } from "../runtime/find-file.ts";
 import { MIB, readTextFile } from "../runtime/text-file.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { ScenarioContext, Specification } from "./scenario.ts";
+import { hashSpecification, isIncluded, SpecificationError, specificationFolder } from "./specification-files.ts";
+import { demandModelInput, demandObservation } from "./specification-schema.ts";
 import type { Control } from "../sim/control.ts";
 import {
   createTraceModel,
+  describeError,
   type Observation,
   startValidation,
+  TlaError,
   type TraceMismatch,
   type TraceModel,
   type Validation,
@@ -23,7 +28,6 @@ import {
 import {
   type RunValidation,
   SPECIFICATION_PROPERTY,
-  specificationFolder,
   type ValidationMismatch,
   type ValidationResult,
 } from "./validation.ts";
@@ -39,6 +43,9 @@ type Moment = { readonly timeUs: number; readonly event: number };
 
 /** Steps that are judged together find the evaluator in the processor's caches, and take about half the time. */
 const BATCH_SIZE = 1024;
+
+const NO_STEP =
+  "no step was validated: specification.observe must report the initial state, and then events that are mapped to actions";
 
 const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
 
@@ -56,19 +63,35 @@ function moduleText(folder: string, name: string): string | undefined {
 
 /**
  * The specification compiled for one run: values that runs make are kept by the model, so that no two should share it.
- * Throws TlaError for what cannot be read.
+ * Throws SpecificationError.
  */
 export function specificationModel(specification: Specification, context: ScenarioContext): TraceModel {
   const folder = specificationFolder(specification);
-  if (folder === null) throw new Error(`there is no folder tla/specs/${specification.folder}`);
   const load = (name: string): string | undefined => moduleText(folder, name);
-  const source = { load, spec: specification.module, config: specification.config(context) };
-  return createTraceModel(source, specification.mapping);
+  const { module, mapping } = specification;
+  const config = specification.config(context);
+  try {
+    if (!isIncluded(specification)) demandModelInput({ mapping, config });
+    const trace = createTraceModel({ load, spec: module, config }, mapping);
+    if (trace.model.config.properties.length > 0)
+      throw new UsageError(
+        "its configuration has a PROPERTY, but runs are validated only against actions and invariants. Remove it here, and check it with seedbed tla check.",
+      );
+    return trace;
+  } catch (error) {
+    throw asSpecificationError(specification, error);
+  }
+}
+
+/** Any other error is a bug in Seedbed, and stays as it is. */
+function asSpecificationError(specification: Specification, error: unknown): unknown {
+  if (error instanceof TlaError) return new SpecificationError(specification, describeError(error));
+  return error instanceof UsageError ? new SpecificationError(specification, error.message) : error;
 }
 
 /**
- * Attaches the specification of a scenario to a run that is about to start. Throws TlaError for a specification that
- * cannot be read: that is an error of ours, not of the system. In a batch, a mismatch is found late.
+ * Attaches the specification of a scenario to a run that is about to start. Throws SpecificationError if it cannot be
+ * used. In a batch, a mismatch is found late.
  */
 export function validateRun(
   mayBatch: boolean,
@@ -78,6 +101,8 @@ export function validateRun(
   onMismatch: () => void,
 ): RunValidation {
   const specifications = [specification, ...(specification.also ?? [])];
+  const hash = hashSpecification({ specification });
+  const isOwn = hash !== undefined;
   const behaviours: Behaviour[] = [];
   let stop: (Moment & { readonly behaviour: Behaviour }) | null = null;
   // An error of ours must not be thrown into the system, which would be blamed for it.
@@ -99,9 +124,10 @@ export function validateRun(
       if (stop !== null) return;
       const behaviour = byLabel.get(label) ?? start(label);
       try {
+        if (isOwn) demandObservation(observation);
         if (behaviour.validation.observe(observation)) return;
       } catch (error) {
-        failure = error;
+        failure = asSpecificationError(part, error);
       }
       const { world } = control;
       stop = { timeUs: control.nowUs, event: world.eventCount, behaviour };
@@ -124,13 +150,16 @@ export function validateRun(
     const last = stop?.behaviour.validation.result();
     const mismatch = last?.mismatch === undefined ? null : describe(stop!.behaviour, last.mismatch, stop!);
     const module = specifications.map((part) => part.module).join(" + ");
-    return { module, verdict: last?.verdict ?? "valid", ...countSteps(behaviours, specification), mismatch };
+    const counts = countSteps(behaviours, specification);
+    const verdict = last?.verdict ?? (isOwn && counts.steps === 0 ? "unknown" : "valid");
+    return { module, verdict, ...counts, mismatch, ...(isOwn ? { hash } : {}) };
   };
   return {
     result,
     verdict: () => {
-      const { steps, mismatch } = result();
-      if (stop === null) return validVerdict(SPECIFICATION_PROPERTY, steps);
+      const { verdict, steps, mismatch } = result();
+      if (verdict === "valid") return validVerdict(SPECIFICATION_PROPERTY, steps);
+      if (stop === null) return unknownVerdict(SPECIFICATION_PROPERTY, steps, NO_STEP);
       const { specification: part, validation } = stop.behaviour;
       return mismatch === null
         ? unknownVerdict(SPECIFICATION_PROPERTY, steps, validation.result().reason!)
@@ -167,7 +196,9 @@ function describe(
     mapped?.kind === "action" ? [mapped.action].flat() : mapped?.kind === "composed" ? mapped.actions : [];
   const at = span === undefined ? null : `line ${span.line}, column ${span.column} of module ${span.module}`;
   const action = violated ?? actions.join(" or ");
-  return { index, timeUs, event, step, action, at, message: label === undefined ? message : `${label}, ${message}` };
+  // The validator numbers observations, but `show` and the reports number the events of the simulation.
+  const text = message.replace(/^event \d+/, `event ${event}`);
+  return { index, timeUs, event, step, action, at, message: label === undefined ? text : `${label}, ${text}` };
 }
 
 function linesOf(spec: string, mismatch: ValidationMismatch): string[] {

@@ -2,20 +2,20 @@
  * Which runs are validated against a specification, and what validation finds. Only validate.ts knows the TLA+ engine:
  * most processes never load it.
  */
-import * as fs from "node:fs";
-import * as path from "node:path";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Scenario, ScenarioContext, Specification } from "./scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { hashText } from "../sim/hash.ts";
-import { UsageError } from "../runtime/errors.ts";
-import { toolRoot } from "../runtime/version.ts";
+import { hasOwnSpecification } from "./specification-files.ts";
 
 /** Which runs are validated: one in VALIDATED_ONE_IN, chosen by scenario and seed; all; or none. */
 export type ValidationMode = "sampled" | "all" | "none";
 
 /** By default, one run in this many is validated. Validation makes a run slower. */
 export const VALIDATED_ONE_IN: number = 10;
+
+/** A sample of fewer runs is too often empty, so all of them are validated against a project's own specification. */
+const SAMPLED_RUNS_MIN = 4 * VALIDATED_ONE_IN;
 
 /** The property that a mismatch violates. */
 export const SPECIFICATION_PROPERTY = "specification";
@@ -30,6 +30,8 @@ export type ValidationResult = {
   /** How often each action of the mapping was matched, including those with a count of zero. */
   readonly matched: { readonly [action: string]: number };
   readonly mismatch: ValidationMismatch | null;
+  /** A hash of the project's own modules; absent for an included specification. */
+  readonly hash?: string;
 };
 
 export type ValidationMismatch = {
@@ -45,28 +47,20 @@ export type ValidationMismatch = {
   readonly message: string;
 };
 
-/** Throws UsageError when all runs are to be validated and the modules are not there to do it. */
-export function isValidated(mode: ValidationMode, scenario: Scenario, seed: string): boolean {
-  const { specification } = scenario;
-  if (mode === "none" || specification === undefined) return false;
-  if (specificationFolder(specification) === null) {
-    if (mode === "sampled") return false;
-    throw new UsageError(
-      `--validate all: the specification of ${scenario.name} is missing: there is no folder tla/specs/${specification.folder}.`,
-    );
-  }
-  return mode === "all" || hashText(`${scenario.name}/${seed}/specification`).lo % VALIDATED_ONE_IN === 0;
+/** `runCount` is the number of runs that the sample is taken from. */
+export function isValidated(
+  mode: ValidationMode,
+  scenario: Scenario,
+  seed: string,
+  runCount: number = Infinity,
+): boolean {
+  if (mode === "none" || !hasSpecification(scenario)) return false;
+  if (mode === "all" || (runCount < SAMPLED_RUNS_MIN && hasOwnSpecification(scenario))) return true;
+  return hashText(`${scenario.name}/${seed}/specification`).lo % VALIDATED_ONE_IN === 0;
 }
 
-/** Whether runs of the scenario can be validated here. */
 export function hasSpecification({ specification }: Scenario): boolean {
-  return specification !== undefined && specificationFolder(specification) !== null;
-}
-
-/** The folder of the modules; null where a package was made without them. */
-export function specificationFolder({ folder }: Specification): string | null {
-  const roots = [toolRoot(), path.dirname(toolRoot())];
-  return roots.map((root) => path.join(root, "tla", "specs", folder)).find((found) => fs.existsSync(found)) ?? null;
+  return specification !== undefined;
 }
 
 export type ValidateRun = (...args: [Specification, Control, ScenarioContext, onMismatch: () => void]) => RunValidation;

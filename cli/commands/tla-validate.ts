@@ -7,7 +7,7 @@ import { counted } from "../report/style.ts";
 import { validationLines } from "../report/tla/validate.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
 import type { RunInput } from "../../run/result.ts";
-import { specificationFolder } from "../../run/validation.ts";
+import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/trouble.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { commandFor, type InputArguments, inputOf, isReproFile, oneScenario, timed } from "../input.ts";
 import { openRepro } from "../open-repro.ts";
@@ -22,11 +22,11 @@ export async function tlaValidateCommand(args: TlaValidateArguments): Promise<nu
   const { scenario } = entry;
   if (scenario.specification === undefined)
     throw new UsageError(`${scenario.name} has no specification that a run could be validated against.`);
-  if (specificationFolder(scenario.specification) === null)
-    throw new UsageError("The specifications (tla/specs) are not part of this installation.");
   const { outcome, wallMs } = await timed(entry, input, { isValidating: true, isSpecificationAlone: true }, args.plan);
   const { result } = outcome;
   const found = result.specification;
+  const trouble = result.properties.find(({ name }) => name === SCENARIO_PROPERTY || name === SYSTEM_PROPERTY);
+  if (trouble !== undefined) throw new UsageError(`${scenario.name} cannot be validated: ${trouble.reason}`);
   if (found === undefined) throw new Error("a run that was to be validated was not");
   const terminal = makeTerminal(args);
   if (args.json) {

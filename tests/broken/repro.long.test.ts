@@ -199,11 +199,7 @@ test.each<[what: string, fields: () => Fields, warning: RegExp]>([
   ],
   ["another verdict", () => ({ verdict: "held" }), /verdict failed, recorded held/],
   ["another property", () => ({ property: "linearizable" }), /property no-seven, recorded linearizable/],
-  [
-    "a validated run of a scenario without specification",
-    () => ({ isValidated: true }),
-    /specification is not available here/,
-  ],
+  ["a validated run of a scenario without specification", () => ({ isValidated: true }), /has no specification/],
 ])("%s is told of", async (_what, fields, warning) => {
   fs.writeFileSync(FILE, JSON.stringify({ ...sound, ...fields() }));
   const { out, error } = await replay();

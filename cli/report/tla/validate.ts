@@ -25,7 +25,10 @@ export function validationLines(
     );
     return lines;
   }
-  if (verdict === "unknown") lines.push("    the run could not be validated to its end");
+  if (verdict === "unknown") {
+    const reasons = result.properties.filter((each) => each.verdict === "unknown").map(({ reason }) => reason);
+    lines.push(`    the run could not be validated to its end: ${reasons.join("; ")}`);
+  }
   if (isVerbose) {
     const rows = Object.entries(matched).map(([action, count]) => [action, grouped(count)]);
     for (const line of table([["action", "steps"], ...rows])) lines.push(`    ${line}`);
