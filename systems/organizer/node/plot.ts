@@ -3,7 +3,7 @@ import { NotebookError } from "../notebook.ts";
 import type { Note } from "../outline.ts";
 import { dateOf } from "./days.ts";
 import { readQuery } from "./query.ts";
-import { dayOfNote, numberOf } from "./tags.ts";
+import { dayOfNote, numberOf, tagOf } from "./tags.ts";
 
 /** `values` has the count of tasks or the mean of the entries for each bar; null where there is no entry. */
 export type Series = {
@@ -12,6 +12,8 @@ export type Series = {
   readonly barDays: number;
   readonly values: readonly (number | null)[];
   readonly isCount: boolean;
+  /** The tags that could not be read, such as "#weight=80,5". Their notes are in no bar. */
+  readonly unreadable: readonly string[];
 };
 
 const DEFAULT_DAYS = 14;
@@ -30,19 +32,32 @@ export function seriesOf(terms: string, notes: readonly Note[], today: number): 
   if (first > last) throw new NotebookError("The plot begins after its end.");
   const barDays = Math.ceil((last - first + 1) / BARS_MAX);
   const bars = Array.from({ length: Math.floor((last - first) / barDays) + 1 }, () => ({ count: 0, sum: 0 }));
+  const unreadable: string[] = [];
   for (const note of notes.filter(matches)) {
     const [day, value] = [dayOfNote(note), isCount ? 1 : numberOf(note, subject.slice(1))];
-    if (day === null || value === null || day < first || day > last) continue;
+    if (day === null || day < first || day > last) continue;
+    if (value === null) {
+      const text = tagOf(note, subject.slice(1));
+      if (text) unreadable.push(`${subject}=${text}`);
+      continue;
+    }
     const bar = bars[Math.floor((day - first) / barDays)]!;
     bar.count += 1;
     bar.sum += value;
   }
   const values = bars.map(({ count, sum }) => (count === 0 ? null : isCount ? count : sum / count));
-  return { first, last, barDays, values, isCount };
+  return { first, last, barDays, values, isCount, unreadable };
+}
+
+export function plotLines(series: Series): string[] {
+  const [first, ...others] = series.unreadable;
+  if (first === undefined) return chartLines(series);
+  const more = others.length === 0 ? "" : ` and ${others.length} more`;
+  return [...chartLines(series), `not plotted: ${first}${more} (write a number such as 80.5)`];
 }
 
 /** Counts rise from zero. Means rise from the lowest of them, whose bar is the smallest that is visible. */
-export function plotLines({ first, last, barDays, values, isCount }: Series): string[] {
+function chartLines({ first, last, barDays, values, isCount }: Series): string[] {
   const known = values.filter((value) => value !== null);
   const span = `${dateOf(first)} to ${dateOf(last)}`;
   if (known.length === 0) return [`nothing from ${span}`];

@@ -72,7 +72,14 @@ test("a plot of numbers shows the mean of each day", () => {
         TODAY,
       ),
     ),
-  ).toEqual(["85│    █", "  │    █", "  │    █", "80│▁   █", "  └ 2027-03-08 to 2027-03-10, mean per day"]);
+  ).toEqual([
+    "85│    █",
+    "  │    █",
+    "  │    █",
+    "80│▁   █",
+    "  └ 2027-03-08 to 2027-03-10, mean per day",
+    "not plotted: #kg=heavy (write a number such as 80.5)",
+  ]);
 });
 
 test("open tasks without open subtasks are proposed in proportion to their priority", async () => {
