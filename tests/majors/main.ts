@@ -1,7 +1,7 @@
 /**
  * `npm run test:majors [-- A..B]`: the same seeds on every supported major of Node, with one worker and with two, the
  * latter in another order: every digest must be the same, and the tests of SUITES must pass on each. Exit 1 on any
- * difference.
+ * difference. With `--quick`, it only compares a few digests between the running and the newest major.
  */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -27,6 +27,8 @@ const FILTERS = {
 } as const;
 type Suite = keyof typeof FILTERS;
 const SUITES = Object.keys(FILTERS) as Suite[];
+
+const QUICK = { seeds: "1..2", names: ["kv", "crdt-sets", "membership", "balancer", "lesson-stale-read"] };
 
 type Row = { readonly node: NodeBinary; readonly workers: number; readonly column: Column; readonly seconds: number };
 
@@ -62,7 +64,7 @@ function campaign(node: NodeBinary, workers: number, seeds: string, names: reado
   const { status, stderr } = spawnSync(
     node.execPath,
     ["runtime/boot.mjs", "cli/main.ts", "campaign", ...names, "--seeds", seeds]
-      .concat(["--workers", String(workers), "--quiet", "--json"])
+      .concat(["--workers", String(workers), "--quiet", "--json", "--no-shrink"])
       .concat(["--out", path.join(out, "store")]),
     { cwd: repository, encoding: "utf8", maxBuffer: 1 << 28 },
   );
@@ -82,27 +84,30 @@ function campaign(node: NodeBinary, workers: number, seeds: string, names: reado
   };
 }
 
-function main(seeds: string): number {
+function main(seeds: string, isQuick: boolean): number {
+  const [running, newest] = [Number.parseInt(process.versions.node, 10), MAJORS.at(-1)!];
+  const majors = isQuick ? [running === newest ? MAJORS[0] : running, newest] : MAJORS;
+  const suites = isQuick ? [] : SUITES;
   const passed = new Map<string, boolean>();
   const rows: Row[] = [];
   const starter = writeStarter();
-  const names = [...scenarioNames(), path.join(starter, "register.scenario.ts")];
-  for (const major of MAJORS) {
+  const names = [...(isQuick ? QUICK.names : scenarioNames()), path.join(starter, "register.scenario.ts")];
+  for (const major of majors) {
     const node = nodeOf(major);
-    for (const suite of SUITES) passed.set(`${suite} ${node.version}`, passes(node, suite));
-    for (const workers of [1, 2]) {
+    for (const suite of suites) passed.set(`${suite} ${node.version}`, passes(node, suite));
+    for (const workers of isQuick ? [2] : [1, 2]) {
       rows.push(campaign(node, workers, seeds, workers === 1 ? names : names.toReversed()));
       process.stderr.write(`Node ${node.version}, ${workers} workers: ${rows.at(-1)!.seconds.toFixed(0)} s\n`);
     }
   }
   fs.rmSync(starter, { recursive: true, force: true });
   const found = differences(rows.map(({ column }) => column));
-  const head = ["node", "workers", ...SUITES, "runs", "seconds", "digests equal to the first row"];
+  const head = ["node", "workers", ...suites, "runs", "seconds", "digests equal to the first row"];
   const first = rows[0]!.column.digests;
   const body = rows.map(({ node, workers, column, seconds }) => [
     node.version,
     String(workers),
-    ...SUITES.map((suite) => (passed.get(`${suite} ${node.version}`) === true ? "pass" : "FAIL")),
+    ...suites.map((suite) => (passed.get(`${suite} ${node.version}`) === true ? "pass" : "FAIL")),
     String(column.digests.size),
     seconds.toFixed(1),
     String([...column.digests].filter(([run, digest]) => digest !== null && first.get(run) === digest).length),
@@ -116,4 +121,5 @@ function main(seeds: string): number {
   return found.length === 0 && [...passed.values()].every(Boolean) ? 0 : 1;
 }
 
-process.exitCode = main(process.argv[2] ?? SEEDS_DEFAULT);
+const [argument = SEEDS_DEFAULT] = process.argv.slice(2);
+process.exitCode = argument === "--quick" ? main(QUICK.seeds, true) : main(argument, false);
