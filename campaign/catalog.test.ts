@@ -38,7 +38,9 @@ test("one scenario under two names, or one file named twice, is one scenario", a
 test("a name that is nearly one gets the one that is meant", async () => {
   await expect(select("kvv")).rejects.toThrow(/Did you mean "kv"/);
   await expect(select("KV")).rejects.toThrow(/Did you mean "kv"/);
-  await expect(select("nothing-like-it")).rejects.toThrow(/Scenarios are: /);
+  await expect(select("nothing-like-it")).rejects.toThrow(/Run seedbed list/);
+  await expect(select("crdt")).rejects.toThrow("Did you mean 'crdt*', which selects crdt-");
+  await expect(select("stale-read")).rejects.toThrow("Related scenarios: lesson-stale-read");
 });
 
 test.each([

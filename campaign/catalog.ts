@@ -5,11 +5,19 @@ import { loadListed } from "../scenarios/index.ts";
 import type { Listed } from "../scenarios/listed.ts";
 import { LISTED } from "../scenarios/index.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
+import { requireScenario } from "../run/scenario-schema.ts";
+import { withAbsoluteFolders } from "../run/specification-files.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { PROGRAMS_FOLDER } from "../runtime/package-table.ts";
 import { requirePackages } from "../runtime/packages.ts";
 import { toolRoot } from "../runtime/version.ts";
 import { loadUserFile } from "./load-file.ts";
+
+/** A file of scenarios, optionally with the name of one of them: `cluster.ts#three-nodes`. */
+export const SCENARIO_FILE: RegExp = /^(.*\.[cm]?[jt]s)(?:#([\w-]+))?$/s;
+
+const NAMES_SHOWN_MAX = 6;
+const SEE_LIST = "Run seedbed list for the built-in scenarios. A path that ends in .ts or .js loads your own.";
 
 /** Identifies a scenario across processes. `file` is null for a built-in scenario. */
 export type ScenarioRef = { readonly name: string; readonly file: string | null };
@@ -18,7 +26,7 @@ export type ScenarioRef = { readonly name: string; readonly file: string | null 
 export type Cataloged = { readonly ref: ScenarioRef; readonly scenario: Scenario };
 
 export type Selection = {
-  /** Names, globs with * and ?, or paths of TypeScript or JavaScript files. Empty: every default scenario. */
+  /** Names, globs with * and ?, or paths of files, optionally followed by `#name`. Empty: every default scenario. */
   readonly arguments: readonly string[];
   /** Include the scenarios that have `default: false`. */
   readonly isAll?: boolean;
@@ -79,37 +87,69 @@ function load(listed: readonly Listed[]): Promise<readonly Cataloged[]> {
 export async function loadScenario(ref: ScenarioRef): Promise<Scenario> {
   const candidates = ref.file === null ? LISTED : (await loadFile(ref.file)).map(({ scenario }) => scenario);
   const found = candidates.find(({ name }) => name === ref.name);
-  if (found === undefined) {
-    const names = candidates.map(({ name }) => name);
-    const near = nearest(ref.name.toLowerCase(), names);
-    const hint = near === null ? `Scenarios are: ${names.join(", ")}.` : `Did you mean ${JSON.stringify(near)}?`;
-    throw new UsageError(
-      `There is no scenario ${quoted(ref.name)}${ref.file === null ? "" : ` in ${ref.file}`}. ${hint}`,
+  if (found === undefined)
+    throw unknownScenario(
+      ref,
+      candidates.map(({ name }) => name),
     );
-  }
   requirePackagesOf([ref]);
   return "node" in found ? found : loadListed(found.name);
 }
 
 async function resolveArgument(argument: string, isAll: boolean): Promise<readonly Cataloged[]> {
-  if (/\.[cm]?[jt]s$/.test(argument)) return loadFile(argument);
-  if (/[*?]/.test(argument)) {
-    const pattern = globPattern(argument);
-    const matching = LISTED.filter((each) => pattern.test(each.name) && isIncluded(each, isAll));
-    if (matching.length > 0) return load(matching);
-    throw new UsageError(`No default scenario matches ${quoted(argument)}. ${known()}`);
+  const [, file, wanted] = SCENARIO_FILE.exec(argument) ?? [];
+  if (file !== undefined) {
+    const all = await loadFile(file);
+    const found = all.filter(({ ref }) => wanted === undefined || ref.name === wanted);
+    if (found.length > 0) return found;
+    throw unknownScenario(
+      { name: wanted!, file },
+      all.map(({ ref }) => ref.name),
+    );
   }
-  const exact = LISTED.filter(({ name }) => name === argument);
-  if (exact.length > 0) return load(exact);
-  const names = LISTED.map(({ name }) => name);
-  const near = nearest(argument.toLowerCase(), names);
-  if (near !== null)
-    throw new UsageError(`There is no scenario ${quoted(argument)}. Did you mean ${JSON.stringify(near)}?`);
-  throw new UsageError(`There is no scenario ${quoted(argument)}. ${known()}`);
+  const pattern = globPattern(argument);
+  const matching = LISTED.filter(({ name }) => pattern.test(name));
+  const included = matching.filter((each) => each.name === argument || isIncluded(each, isAll));
+  if (included.length > 0) return load(included);
+  if (!/[*?]/.test(argument))
+    throw unknownScenario(
+      { name: argument, file: null },
+      LISTED.map(({ name }) => name),
+    );
+  const hint =
+    matching.length === 0
+      ? SEE_LIST
+      : `Name one of ${someOf(matching.map(({ name }) => name))}${isAll ? "" : ", or add --all"}.`;
+  throw new UsageError(`No default scenario matches ${quoted(argument)}. ${hint}`);
 }
 
-function known(): string {
-  return `Scenarios are: ${LISTED.map(({ name }) => name).join(", ")}. A path that ends in .ts or .js loads your own.`;
+function unknownScenario({ name, file }: ScenarioRef, names: readonly string[]): UsageError {
+  const word = name.toLowerCase();
+  const near = nearest(word, names);
+  const guess = near === null ? null : `Did you mean ${JSON.stringify(near)}?`;
+  if (file !== null)
+    return new UsageError(
+      `There is no scenario ${quoted(name)} in ${file}. ${guess ?? `Scenarios are: ${names.join(", ")}.`}`,
+    );
+  const related = names.includes(word) ? null : relatedHint(word);
+  return new UsageError(`There is no scenario ${quoted(name)}. ${related ?? guess ?? SEE_LIST}`);
+}
+
+/** For the name of a system, or another word that occurs in names or titles. */
+function relatedHint(word: string): string | null {
+  const family = LISTED.filter((each) => each.default && each.name.startsWith(`${word}-`)).map(({ name }) => name);
+  if (family.length > 1) return `Did you mean '${word}*', which selects ${someOf(family)}?`;
+  const withWord = (field: "name" | "title"): string[] =>
+    LISTED.filter((each) => `-${each[field].toLowerCase().replace(/\W+/g, "-")}-`.includes(`-${word}-`)).map(
+      ({ name }) => name,
+    );
+  const related = [...new Set([...withWord("name"), ...withWord("title")])];
+  return related.length === 0 ? null : `Related scenarios: ${someOf(related)}.`;
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length - NAMES_SHOWN_MAX;
+  return `${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 function globPattern(glob: string): RegExp {
@@ -144,7 +184,10 @@ async function loadFile(file: string): Promise<Cataloged[]> {
       );
     }
     try {
-      found.set(name, { ref: { name, file: path.resolve(file) }, scenario: checked(definition) });
+      // A plain object has not been through `scenario`, which would take this module for its file.
+      requireScenario(definition);
+      const scenario = checked(withAbsoluteFolders(definition, () => file));
+      found.set(name, { ref: { name, file: path.resolve(file) }, scenario });
     } catch (error) {
       throw new UsageError(`${file}: ${(error as Error).message}`);
     }

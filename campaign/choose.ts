@@ -3,7 +3,7 @@
  * that failed last.
  */
 import { randomBytes } from "node:crypto";
-import { type FaultKind, type Plan, type Strategy, undeclaredTriggers } from "../nemesis/index.ts";
+import type { FaultKind, Strategy } from "../nemesis/index.ts";
 import { demandInput } from "../run/demand-input.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import type { RunInput } from "../run/result.ts";
@@ -13,6 +13,7 @@ import { installGuards } from "../runtime/guards.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import { corpusRuns } from "./corpus.ts";
 import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
+import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
 import { compareFlags, lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { readRepro } from "./repro.ts";
@@ -98,7 +99,11 @@ export async function chooseRuns(choice: RunChoice, base: string | null, notice:
   const seedList = seeds.kind === "exact" ? seeds.seeds : numberedSeeds(`${usedBase}/`, 0, seeds.count);
   for (const entry of selected) demand(entry, input(entry, seedList.at(0)), plan?.file);
   if (plan !== undefined)
-    for (const entry of selected) for (const warning of triggerWarnings(entry, plan.value, plan.file)) notice(warning);
+    for (const entry of selected) {
+      for (const seed of seedsOfEachSize(entry.scenario, seedList, choice.settings))
+        demand(entry, input(entry, seed), plan.file);
+      for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
+    }
   const first: PlannedRun[] = [];
   const hasSettings = Object.keys(choice.settings).length > 0;
   if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null && choice.isSeedsOnly !== true) {
@@ -189,15 +194,6 @@ function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown 
     if (error instanceof ScenarioError) return {};
     throw error;
   }
-}
-
-/** Triggers of a plan that wait for what the scenario does not declare. */
-export function triggerWarnings({ scenario }: Cataloged, plan: unknown, file: string | undefined): string[] {
-  if (plan === undefined) return [];
-  // It was parsed before.
-  return undeclaredTriggers(plan as Plan, scenario.faults.points ?? {}).map(
-    (warning) => `${file ?? "plan"}: ${warning}`,
-  );
 }
 
 function narrowed(

@@ -18,6 +18,7 @@ import { MIB } from "../runtime/text-file.ts";
 import { pairs, refuseAimedRun, strategyOf } from "./arguments.ts";
 import { interruptible } from "./interruptible.ts";
 import { optimizeLate } from "../runtime/spawn.ts";
+import { runFlags } from "./repeat-run.ts";
 import { toolCommand } from "./tool-command.ts";
 
 /** The flags that say what is run. */
@@ -57,10 +58,7 @@ export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunI
 
 /** The command line that runs the same input again: `command` is "replay" or "tla validate". */
 export function commandFor(command: string, target: string, seed: string, args: InputFlags): string {
-  const words = [shellPath(target), shellFlag("--seed", seed), ...args.set.map((pair) => shellFlag("--set", pair))];
-  if (args.plan !== undefined) words.push(shellFlag("--plan", args.plan));
-  if (args.strategy !== undefined) words.push(shellFlag("--strategy", args.strategy));
-  return `${toolCommand()} ${command} ${words.join(" ")}`;
+  return [toolCommand(), command, shellPath(target), shellFlag("--seed", seed), ...runFlags(args)].join(" ");
 }
 
 /** A path of a file that is not a scenario file; a name of a scenario has no such ending. */
@@ -72,7 +70,11 @@ export async function oneScenario(argument: string): Promise<Cataloged> {
   const found = await selectScenarios({ arguments: [argument], isAll: true });
   if (found.length === 1) return found[0]!;
   const names = found.map(({ scenario }) => scenario.name).join(", ");
-  throw new UsageError(`${quoted(argument)} names ${found.length} scenarios (${names}); this command takes one.`);
+  const { name, file } = found[0]!.ref;
+  const one = shellPath(file === null ? name : `${argument}#${name}`);
+  throw new UsageError(
+    `${quoted(argument)} names ${found.length} scenarios (${names}); this command takes one, such as ${one}.`,
+  );
 }
 
 /** Executes the run. Errors of its input are told by the flags, or the file of the plan, that they come from. */

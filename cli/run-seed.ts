@@ -1,5 +1,5 @@
 /** One seed of a scenario, run and told: what `run` does, and `replay` where it is given no repro. */
-import { triggerWarnings } from "../campaign/choose.ts";
+import { planWarnings } from "../campaign/given-plan.ts";
 import { printRun, warningsOf } from "./report/run.ts";
 import { isValidated } from "../run/validation.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
@@ -19,12 +19,16 @@ export async function runSeed(args: SeedArguments): Promise<number> {
   const input = inputOf(args, seed);
   const options = {
     isTracing: args.verbose,
-    isValidating: isValidated(validationMode(args.validate), entry.scenario, seed),
+    isValidating: isValidated(validationMode(args.validate), entry.scenario, seed, 1),
     mustStrike: args.plan !== undefined,
   };
   const { outcome, wallMs } = await timed(entry, input, options, args.plan);
   const { result } = outcome;
-  const warnings = [...triggerWarnings(entry, input.plan, args.plan), ...warningsOf(result)];
+  const warnings = warningsOf(result);
+  if (args.plan !== undefined)
+    warnings.unshift(...planWarnings(entry.scenario, { file: args.plan, value: input.plan }, result.input.settings));
+  if (args.validate === "all" && !options.isValidating)
+    warnings.push(`--validate all had no effect: ${entry.scenario.name} has no specification.`);
   if (args.json) terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
   else printRun(terminal, { outcome, wallMs, warnings, replay: commandFor("replay", args.scenario, seed, args) });
   return exitOfVerdict(result.verdict);

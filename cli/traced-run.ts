@@ -8,7 +8,7 @@ import type { ExplainableRun } from "./explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
 import { openRepro, recordedOptions } from "./open-repro.ts";
-import { shellPath } from "../runtime/shell.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
 
@@ -63,7 +63,8 @@ async function ofRepro(command: string, args: TracedArguments, { through, ...mor
     if (digest !== repro.digest)
       terminal.err(`This run has digest ${digest}; the recorded digest is ${repro.digest}.\n`);
     const as = { scenario: entry.ref, ...recorded };
-    const replay = `${toolCommand()} replay ${shellPath(target)}`;
+    const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;
+    const replay = `${toolCommand()} replay ${shellPath(target)}${at}`;
     return {
       outcome,
       replay,

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { KNOWN_KINDS, KINDS } from "./kinds/registry.ts";
 import { parsePlan } from "./parse-plan.ts";
-import { fieldsOf } from "./plan-schema.ts";
+import { fieldsOf, ownFieldsOf } from "./plan-schema.ts";
 
 function page(name: string): string {
   return readFileSync(new URL(`../docs/simulation/${name}`, import.meta.url), "utf8");
@@ -52,4 +52,9 @@ test("docs/simulation/faults.md says of every kind what its record says: what it
     // A family may say it once for all of its kinds.
     expect(section?.includes("Effective:") === true ? section : introduction).toContain(`Effective: ${effective}.`);
   }
+});
+
+test("docs/simulation/plan.md lists the kinds and their fields, as errors in plans promise", () => {
+  for (const kind of KNOWN_KINDS)
+    expect(page("plan.md")).toContain(`| [${kind}](faults.md#${kind}) | \`${ownFieldsOf(kind).join("`, `")}\` |`);
 });

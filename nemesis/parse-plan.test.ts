@@ -44,14 +44,14 @@ test("a sound plan comes back as it is", () => {
 test("an unknown host is named, with the hosts that exist", () => {
   const faults = [kill, kill, { ...kill, hosts: ["n4"] }];
   expect(complaint(faults)).toMatchInlineSnapshot(`
-    "plan.json: faults[2].hosts[0]: no host "n4" (hosts are n1, n2, n3, c1).
-    Name one of these hosts or a target (leader, all, clients, majority, minority, one, another), or run the scenario with more nodes."
+    "plan.json: faults[2].hosts[0]: no host "n4" (hosts are n1, n2, n3, c1) in scenario "kv".
+    Name one of these hosts or a target (leader, all, clients, majority, minority, one, another)."
   `);
 });
 
 test("a misspelled target is answered with what was meant", () => {
   expect(complaint([{ ...kill, hosts: ["n1", "leadr"] }])).toMatchInlineSnapshot(`
-    "plan.json: faults[0].hosts[1]: no host "leadr" (hosts are n1, n2, n3, c1).
+    "plan.json: faults[0].hosts[1]: no host "leadr" (hosts are n1, n2, n3, c1) in scenario "kv".
     Did you mean "leader"?"
   `);
 });
@@ -192,7 +192,7 @@ test("every other mistake has a message that says where, what and what next", ()
     docs/simulation/plan.md lists the kinds and their fields.
 
     an unknown group:
-    plan.json: faults[0].groups[0]: no group "rack9" (groups are rack1).
+    plan.json: faults[0].groups[0]: no group "rack9" (groups are rack1) in scenario "kv".
     A scenario names its racks and zones as groups.
 
     one way without a direction:

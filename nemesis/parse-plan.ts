@@ -25,6 +25,8 @@ export type PlanContext = {
   readonly versions?: Versions;
   /** The scenario's name, for error messages. */
   readonly scenario?: string;
+  /** Returns the setting that would add this host, such as "nodes=3"; null if there is none. */
+  readonly settingFor?: (host: string) => string | null;
   /** The declared bound on drift; 200 if absent. clock-drift stays within it. */
   readonly driftPpmMax?: number;
   /** Where the plan came from, for messages; "plan.json" if absent. */
@@ -149,11 +151,14 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
     }
     const guess = nearest(entry, known);
     const targets = [...context.targets, ...BUILT_IN_TARGETS];
+    const setting = context.settingFor?.(entry) ?? null;
     const next =
-      guess !== null && targets.includes(guess)
-        ? `Did you mean ${JSON.stringify(guess)}?`
-        : `Name one of these hosts or a target (${list(targets)}), or run the scenario with more nodes.`;
-    complain(where, `no host ${show(entry)} (hosts are ${list(context.hosts)}).`, next);
+      setting !== null
+        ? `Add --set ${setting}, so that every run has this host, or name a target (${list(targets)}).`
+        : guess !== null && targets.includes(guess)
+          ? `Did you mean ${JSON.stringify(guess)}?`
+          : `Name one of these hosts or a target (${list(targets)}).`;
+    complain(where, `no host ${show(entry)} (hosts are ${list(context.hosts)})${inScenario(context)}.`, next);
   };
   const hosts = "hosts" in fault ? fault.hosts : undefined;
   hosts?.forEach((entry, i) => {
@@ -181,7 +186,7 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
     const groups = context.groups.length === 0 ? "it has none" : `groups are ${list(context.groups)}`;
     complain(
       `${path}.groups[${i}]`,
-      `no group ${show(group)} (${groups}).`,
+      `no group ${show(group)} (${groups})${inScenario(context)}.`,
       "A scenario names its racks and zones as groups.",
     );
   });
@@ -196,7 +201,7 @@ function checkStruck(fault: Fault, path: string, context: PlanContext, complain:
     if (context.hosts.includes(host)) continue;
     complain(
       `${path}.struck`,
-      `no host ${show(host)} (hosts are ${list(context.hosts)}).`,
+      `no host ${show(host)} (hosts are ${list(context.hosts)})${inScenario(context)}.`,
       'Remove "struck" to resolve the fault again.',
     );
   }
@@ -232,6 +237,10 @@ function checkVersions(fault: Fault, path: string, { hosts, versions }: PlanCont
     const next = `The hosts with two versions are ${list(versions.nodes)}.`;
     complain(`${path}.hosts[${i}]`, `${show(entry)} cannot be upgraded: it has only one version.`, next);
   });
+}
+
+function inScenario({ scenario }: PlanContext): string {
+  return scenario === undefined ? "" : ` in scenario ${JSON.stringify(scenario)}`;
 }
 
 function list(words: readonly string[]): string {

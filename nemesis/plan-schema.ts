@@ -3,7 +3,7 @@
  * plan look as if it did something. Only the first plan that is parsed pays for building it.
  */
 import { z } from "zod";
-import { KNOWN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
+import { type FaultKind, KNOWN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
 /** A drawn plan has some tens; one of this size keeps a run busy for its whole time. */
@@ -25,4 +25,11 @@ export const planSchema: z.ZodType<Plan> = z.strictObject({
 /** The fields of a kind, for suggestions; empty for an unknown kind. */
 export function fieldsOf(kind: unknown): readonly string[] {
   return typeof kind === "string" && isFaultKind(kind) ? ["kind", ...Object.keys(KINDS[kind].fields())] : [];
+}
+
+/** The fields of a kind that say where and how it acts. An optional field ends with "?". */
+export function ownFieldsOf(kind: FaultKind): string[] {
+  return Object.entries<z.ZodType>(KINDS[kind].fields())
+    .filter(([name]) => !["atUs", "when", "struck", "isDummy"].includes(name))
+    .map(([name, schema]) => (z.object({ [name]: schema }).safeParse({}).success ? `${name}?` : name));
 }

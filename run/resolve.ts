@@ -13,7 +13,8 @@ import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts"
 import { requireOperations } from "./answers.ts";
 import { guarded } from "./asked.ts";
 import { ScenarioError } from "./scenario-error.ts";
-import { olderSettings, resolveSettings, SettingError, type Settings } from "./settings.ts";
+import { HOSTS_MAX } from "./setting-rules.ts";
+import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./under-guards.ts";
@@ -131,7 +132,25 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
     kinds: scenario.faults.kinds,
     ...versionsOf(scenario, context),
     scenario: scenario.name,
+    settingFor: (host) => settingFor(scenario, host),
   };
+}
+
+/** Prefers a value that the scenario draws itself, such as an odd number of nodes. */
+function settingFor(scenario: Scenario, host: string): string | null {
+  const [, letter, digits] = /^([nc])([1-9]\d*)$/.exec(host) ?? [];
+  const count = Number(digits);
+  if (letter === undefined || count > HOSTS_MAX || (letter === "n" && scenario.nodeNames !== undefined)) return null;
+  const name = letter === "n" ? "nodes" : "clients";
+  const usual = boundsOf(scenario, name).filter((value) => value >= count);
+  return `${name}=${usual[0] ?? count}`;
+}
+
+/** The choices of a common numeric setting, or the ends of its range, in ascending order. */
+export function boundsOf(scenario: Scenario, name: "nodes" | "clients" | "chaosUs"): number[] {
+  const setting = settingsSpec(scenario)[name]!;
+  const values = setting.kind === "choice" ? setting.of : setting.kind === "integer" ? [setting.min, setting.max] : [];
+  return [...new Set(values.map(Number))].sort((x, y) => x - y);
 }
 
 function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInput, context: ScenarioContext): unknown {

@@ -23,6 +23,7 @@ import { makeReporters, type Reporter, type Terminal } from "../report/reporters
 import { progressPrinter } from "../report/progress.ts";
 import { shrinkingText, shrunkFailureText } from "../report/shrunk.ts";
 import { counted } from "../report/style.ts";
+import { campaignTerminal } from "../repeat-run.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { shrinkBudgetOf } from "../shrink-flags.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -42,7 +43,7 @@ export async function campaignWithShrinking(
   ownReporters?: readonly Reporter[],
   { endsAt, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
-  const terminal = makeTerminal(args);
+  const terminal = campaignTerminal(makeTerminal(args), args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
   const running = { ...optionsOf(args), ...more };
   const shrinking = shrinkBudgetOf(args);

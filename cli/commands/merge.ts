@@ -1,8 +1,10 @@
 /** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
 import * as path from "node:path";
+import { campaignIn, writeWhole, written } from "../../campaign/store.ts";
 import { isOnGithub, writeGithub } from "../github-report.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
+import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
 import { makeReporters } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 
@@ -17,11 +19,21 @@ export type MergeArguments = {
 };
 
 export async function mergeCommand(args: MergeArguments): Promise<number> {
-  const terminal = makeTerminal(args);
-  const options = { out: args.out, isPartial: args.partial, onNotice: noticePrinter(terminal) };
+  const plain = makeTerminal(args);
+  const options = { out: args.out, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
+  const terminal = campaignTerminal(plain, flagsIn(folder));
   for (const reporter of makeReporters([args.json ? "json" : "progress"], terminal)) reporter.onEnd(report);
   if (isOnGithub() && !args.json) writeGithub(report, { scenarios, shrunk: [], terminal, isBesideJson: false });
   if (!args.json && !args.quiet) terminal.err(`results are in ${path.relative(process.cwd(), folder) || "."}\n`);
   return exitCode;
+}
+
+/** The shards store their plan but not its path, so a command needs a copy. */
+function flagsIn(folder: string): CampaignFlags {
+  const { plan, validation, ...flags } = campaignIn(folder).flags;
+  const file = path.relative(process.cwd(), path.join(folder, "given-plan.json"));
+  if (plan !== undefined) written(file, () => writeWhole(file, `${JSON.stringify(plan, null, 2)}\n`));
+  const validate = validation === "none" ? false : validation === "all" ? "all" : undefined;
+  return { ...(flags as CampaignFlags), plan: plan === undefined ? undefined : file, validate };
 }

@@ -11,6 +11,7 @@ import { unhashed } from "../../runtime/sources.ts";
 import { validationMode } from "../arguments.ts";
 import { isReproFile, millisecondsSince } from "../input.ts";
 import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
+import { runFlags } from "../repeat-run.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
@@ -49,7 +50,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
   const isValidating =
     args.validate === undefined
       ? recorded.isValidating === true
-      : isValidated(validation, entry.scenario, repro.input.seed);
+      : isValidated(validation, entry.scenario, repro.input.seed, 1);
   const startMs = performance.now();
   try {
     const options = { ...recorded, isTracing: args.verbose, isValidating };
@@ -87,7 +88,10 @@ function conclude(
     terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
   } else {
     const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;
-    const replay = `${toolCommand()} replay ${shellPath(args.target)}${at}`;
+    const replay = [
+      `${toolCommand()} replay ${shellPath(args.target)}${at}`,
+      ...runFlags({ validate: args.validate }),
+    ].join(" ");
     printReplay(terminal, { outcome, recordedDigest: repro.digest, changed, notices, replay });
   }
   if (isSame || differences.length > 0) return exitOfVerdict(result.verdict);

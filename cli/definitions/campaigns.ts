@@ -68,8 +68,9 @@ export const RUNNING: CommandGroup = {
     }),
     command({
       name: "list",
-      summary: "list built-in scenarios, faults, checkers and formats",
-      flags: { json: JSON_OUTPUT },
+      summary: "list what is built in, or describe scenarios",
+      positionals: { scenarios: zeroOrMore("names, globs or files of scenarios to describe") },
+      flags: { json: JSON_OUTPUT, verbose: toggle("also show the fields and the effect of each fault kind", "v") },
       run: async (args) => (await import("../commands/list.ts")).listCommand(args),
     }),
   ],

@@ -16,7 +16,9 @@ test("a seed that holds passes, and one that fails says why and how to see it", 
   await expect(lessonStaleRead).not.toHoldFor({ seed: "13" });
   const text = await messageOf(expect(lessonStaleRead).toHoldFor({ seed: "13" }));
   expect(text).toMatch(/^lesson-stale-read fails with seed "13"\nlinearizable: the register would have to hold two/);
-  expect(text).toMatch(/\nreplay: npx seedbed replay scenarios\/lessons\/stale-read\.ts --seed 13$/);
+  expect(text).toMatch(
+    /\nreplay: npx seedbed replay 'scenarios\/lessons\/stale-read\.ts#lesson-stale-read' --seed 13$/,
+  );
   expect(await messageOf(expect(lessonStaleRead).not.toHoldFor({ seed: "1" }))).toMatch(/holds with seed "1"/);
 });
 

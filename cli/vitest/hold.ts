@@ -46,7 +46,7 @@ function describe(scenario: Scenario, input: RunInput, { verdict, properties }: 
   if (Object.keys(input).length === 1 && file !== null)
     lines.push(
       "",
-      `replay: npx seedbed replay ${shellPath(path.relative(process.cwd(), file))} ${shellFlag("--seed", input.seed)}`,
+      `replay: npx seedbed replay ${shellPath(`${path.relative(process.cwd(), file)}#${scenario.name}`)} ${shellFlag("--seed", input.seed)}`,
     );
   return printable(lines.join("\n"));
 }

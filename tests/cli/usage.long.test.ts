@@ -75,7 +75,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["an empty file", ["check", ""], /^The argument after check is empty\./],
   ["an empty repro", ["replay", ""], /^The argument after replay is empty\./],
   ["an empty word alone", [""], /^The first argument is empty\./],
-  ["an unknown scenario", ["campaign", "no-such"], /There is no scenario "no-such"\. Scenarios are: /],
+  ["an unknown scenario", ["campaign", "no-such"], /There is no scenario "no-such"\. Run seedbed list/],
   ["a glob that matches nothing", ["campaign", "zz*"], /No default scenario matches "zz\*"/],
   ["a missing scenario file", ["run", "gone.ts"], /There is no file "gone.ts"/],
   [

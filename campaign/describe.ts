@@ -1,0 +1,80 @@
+/** Describes a scenario without executing any of its events. */
+import type { FaultKind } from "../nemesis/index.ts";
+import type { DeclaredPoints } from "../nemesis/parse-plan.ts";
+import { BUILT_IN_TARGETS } from "../nemesis/targets.ts";
+import { run } from "../run/execute.ts";
+import { boundsOf, contextOf, groupsOf } from "../run/resolve.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/settings.ts";
+import { partsOf, specificationFolder } from "../run/specification-files.ts";
+import { UsageError } from "../runtime/errors.ts";
+import { chaosEndsUs } from "./given-plan.ts";
+
+/** The hosts of the largest run. Every run has the first `countMin` of them. */
+export type Hosts = { readonly names: readonly string[]; readonly countMin: number };
+
+export type ScenarioDescription = {
+  readonly name: string;
+  readonly title: string;
+  readonly default: boolean;
+  readonly hosts: { readonly nodes: Hosts; readonly clients: Hosts };
+  readonly groups: readonly string[];
+  readonly targets: readonly string[];
+  readonly settings: SettingsSpec;
+  readonly faults: readonly FaultKind[];
+  /** The earliest and the latest end of the chaos phase, or the only one. */
+  readonly chaosEndsUs: readonly number[];
+  readonly triggers: DeclaredPoints;
+  readonly checks: readonly string[];
+  readonly monitors: readonly string[];
+  /** What must hold after healing. */
+  readonly recovery: readonly string[];
+  readonly specifications: readonly { readonly module: string; readonly folder: string }[];
+};
+
+/** Monitors can depend on the settings, so those of several seeds are collected. */
+const SEEDS = ["1", "2", "3", "4", "5", "6", "7", "8"];
+
+/** Throws UsageError if the scenario cannot set up a run. */
+export async function describeScenario(scenario: Scenario): Promise<ScenarioDescription> {
+  const { monitors, recovery } = await watchedBy(scenario);
+  const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
+  const largest = contextOf(resolveSettings(scenario, "1", { nodes: nodes.at(-1), clients: clients.at(-1) }), scenario);
+  return {
+    name: scenario.name,
+    title: scenario.title,
+    default: scenario.default !== false,
+    hosts: {
+      nodes: { names: largest.nodes, countMin: nodes[0]! },
+      clients: { names: largest.clients, countMin: clients[0]! },
+    },
+    groups: [...new Set(Object.values(groupsOf(scenario, largest)).flat())],
+    targets: [...(scenario.targets ?? []), ...BUILT_IN_TARGETS],
+    settings: settingsSpec(scenario),
+    faults: scenario.faults.kinds,
+    chaosEndsUs: chaosEndsUs(scenario),
+    triggers: scenario.faults.points ?? {},
+    checks: scenario.checks.map(({ name }) => name),
+    monitors,
+    recovery: [...(scenario.livenessOperations === undefined ? [] : ["liveness"]), ...recovery],
+    specifications: partsOf(scenario).map((part) => ({ module: part.module, folder: specificationFolder(part) })),
+  };
+}
+
+/** Only `watch` knows the monitors, so a run is set up as far as that call, and then abandoned. */
+async function watchedBy(scenario: Scenario): Promise<Pick<ScenarioDescription, "monitors" | "recovery">> {
+  const [monitors, recovery] = [new Set<string>(), new Set<string>()];
+  for (const seed of SEEDS) {
+    let isSetUp = false;
+    const watch: Scenario["watch"] = (...args) => {
+      const found = scenario.watch?.(...args) ?? {};
+      for (const { name } of found.monitors ?? []) monitors.add(name);
+      for (const { name } of [...(found.silently ?? []), ...(found.eventually ?? [])]) recovery.add(name);
+      isSetUp = true;
+      throw new Error("the run is abandoned");
+    };
+    const { properties } = await run({ ...scenario, watch }, { seed, workload: [] }, { isValidating: false });
+    if (!isSetUp) throw new UsageError(`${scenario.name} cannot set up a run: ${properties[0]?.reason}`);
+  }
+  return { monitors: [...monitors], recovery: [...recovery] };
+}

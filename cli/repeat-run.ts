@@ -1,0 +1,72 @@
+/** The command for a run that has no repro, because its worker was killed or the campaign had stored enough of them. */
+import { SCENARIO_FILE } from "../campaign/catalog.ts";
+import { isAimedRun, isGuidedRun } from "../campaign/search/strategy.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
+import type { Terminal } from "./report/reporters.ts";
+
+/** The flags that change what a seed does. */
+type RunFlags = {
+  readonly set?: readonly string[] | undefined;
+  readonly plan?: string | undefined;
+  readonly strategy?: string | undefined;
+  readonly validate?: string | false | undefined;
+};
+
+export type CampaignFlags = RunFlags & {
+  readonly scenarios?: readonly string[] | undefined;
+  readonly seeds?: string | undefined;
+  readonly grep?: string | undefined;
+  readonly nemesis?: string | undefined;
+  readonly all?: boolean | undefined;
+  readonly monitors?: boolean | undefined;
+};
+
+export function runFlags({ set = [], plan, strategy, validate }: RunFlags): string[] {
+  return [
+    ...set.map((pair) => shellFlag("--set", pair)),
+    ...flag("--plan", plan),
+    ...flag("--strategy", strategy),
+    ...(validate === false ? ["--no-validate"] : flag("--validate", validate)),
+  ];
+}
+
+/** The terminal for the results of a campaign with these flags. */
+export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Terminal {
+  return {
+    ...terminal,
+    replayCommand: (repro, name, seed) =>
+      repro === null
+        ? terminal.command(wordsOf(flags, name, seed).join(" "))
+        : terminal.replayCommand(repro, name, seed),
+  };
+}
+
+function wordsOf(flags: CampaignFlags, name: string, seed: string): string[] {
+  const { scenarios = [], nemesis, seeds, all, monitors } = flags;
+  const campaignOnly = [...flag("--nemesis", nemesis), ...(monitors === false ? ["--no-monitors"] : [])];
+  const campaign = ["campaign", ...scenarios.map(shellPath), ...(all === true ? ["--all"] : []), ...campaignOnly];
+  const base = baseOfDerivedRun(seed);
+  if (base !== null)
+    return [
+      ...campaign,
+      ...flag("--grep", flags.grep),
+      shellFlag("--base", base),
+      ...flag("--seeds", seeds),
+      ...runFlags(flags),
+    ];
+  const run = [shellFlag("--seed", seed), ...runFlags(flags)];
+  const [file] = scenarios.flatMap((each) => SCENARIO_FILE.exec(each)?.[1] ?? []);
+  if (campaignOnly.length > 0 || (file !== undefined && scenarios.length > 1))
+    return [...campaign, shellFlag("--grep", `^${name}$`), ...run];
+  return ["replay", shellPath(file === undefined ? name : `${file}#${name}`), ...run];
+}
+
+/** Only its whole campaign repeats an aimed, guided or directed run. Null for a plain seed. */
+function baseOfDerivedRun(name: string): string | null {
+  const parts = isGuidedRun(name) ? 3 : isAimedRun(name) ? 2 : /\/directed-[\w-]+$/.test(name) ? 1 : 0;
+  return parts === 0 ? null : name.split("/").slice(0, -parts).join("/");
+}
+
+function flag(name: string, value: string | undefined): string[] {
+  return value === undefined ? [] : [shellFlag(name, value)];
+}
