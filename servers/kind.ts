@@ -33,6 +33,11 @@ export type Start = {
 /** An `.sql` file of the setup. */
 export type Script = {
   readonly sql: string;
+  readonly file: string;
+  /** The directory of the program's package. */
+  readonly folder: string;
+  /** Reads a file that it includes. Throws UsageError. */
+  readonly read: (file: string) => string;
   /** The environment of the program that it belongs to. */
   readonly env: Variables;
   /** The texts of all `.sql` files of the setup. */

@@ -56,16 +56,18 @@ export class EngineChoice {
       return [
         `Postgres is a private server of the installed version ${installed!.version}: transactions overlap, with real locks`, // it has served the probe
         "  It has no disk faults. --engine seedbed has them, but less SQL.",
+        "  Programs get an ordinary role, so row security applies, unless they log in as postgres.",
       ];
     if (this.#engine === "seedbed")
       return [
         `Postgres is Seedbed's SQL engine${because ?? ": transactions overlap, and runs are checked for lost updates"}`,
-        "  It refuses triggers, functions and other SQL outside of its subset.",
+        "  It refuses triggers, functions, row security and other SQL outside of its subset.",
         ...advice,
       ];
     return [
       `Postgres is PGlite${because ?? ""}`,
       "  With PGlite transactions never overlap, so lost updates, write skew and deadlocks cannot show.",
+      "  Programs run as a superuser, so row security does not apply.",
       ...advice,
     ];
   }

@@ -4,9 +4,8 @@ import { SQL_EXAMPLE } from "../query.ts";
 import { isPostgres } from "./decoder.ts";
 import { postgres } from "./guest.ts";
 import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invariant.ts";
-import { askPostgres } from "./query.ts";
 import { installedPostgresServer } from "./real/program.ts";
-import { loginOf, queriesOf } from "./script.ts";
+import { runScript } from "./script.ts";
 import { PostgresStore } from "./store.ts";
 
 const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
@@ -29,8 +28,5 @@ export const POSTGRES: ServerKind = {
       SELECTS[definition.engine ?? "pglite"](host, address, sql!, inDatabase),
   },
   example: SQL_EXAMPLE,
-  runScript: (host, { address, definition }, { sql, env, scripts }) =>
-    definition.engine === "installed"
-      ? askPostgres(host, address, queriesOf(sql), loginOf(env, scripts()))
-      : askPostgres(host, address, sql),
+  runScript,
 };

@@ -1,5 +1,5 @@
 /** A minimal client for Postgres's simple query protocol, for invariants and setup files. */
-import { encoded, message, PROTOCOL_3_0 } from "./wire.ts";
+import { decoded, encoded, fieldOf, message, PROTOCOL_3_0 } from "./wire.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { Fields } from "./decoder.ts";
 import { exchange } from "../kit/exchange.ts";
@@ -10,40 +10,57 @@ export type PostgresAnswer =
   | { readonly error: string };
 
 /** Default: the user `postgres`, and the database that the server chooses. */
-export type Login = { readonly user?: string; readonly database?: string };
+export type Login = { readonly user?: string; readonly database?: string; readonly application_name?: string };
 
-/** `sql` is the text of one query, or the messages of several. */
-export function askPostgres(
-  host: Host,
-  to: Address,
-  sql: string | readonly Buffer[],
-  { user = "postgres", database }: Login = {},
-): Promise<PostgresAnswer> {
-  const parameters = ["user", user, ...(database === undefined ? [] : ["database", database]), ""];
-  const startup = message("", PROTOCOL_3_0, ...parameters.map(encoded));
-  const queries = typeof sql === "string" ? [message("Q", encoded(sql))] : sql;
-  return exchange(host, to, Buffer.concat([startup, ...queries]), (bytes) =>
-    parsePostgresAnswer(bytes, queries.length),
+/** What the server sends up to one ReadyForQuery. `isIdle`: no transaction is open. */
+export type Reply = {
+  columns: string[];
+  rows: (string | null)[][];
+  error?: { code: string; text: string };
+  isIdle?: boolean;
+};
+
+export function askPostgres(host: Host, to: Address, sql: string, login: Login = {}): Promise<PostgresAnswer> {
+  return exchange(host, to, Buffer.concat([startupOf(login), message("Q", encoded(sql))]), parsePostgresAnswer);
+}
+
+export function startupOf(login: Login): Buffer {
+  return message(
+    "",
+    PROTOCOL_3_0,
+    ...Object.entries({ user: "postgres", ...login })
+      .flat()
+      .map(encoded),
+    "",
   );
 }
 
-/** Undefined until the server has been ready after the startup, and after each query. */
-export function parsePostgresAnswer(bytes: Buffer, queries: number = 1): PostgresAnswer | undefined {
-  const rows: (string | null)[][] = [];
-  let columns: string[] = [];
-  let ready = 0;
+/** Undefined until the server has been ready after the startup and after the query, or has sent an error. */
+export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
+  const reply = repliesIn(bytes, 2, true)?.at(-1);
+  return reply && (reply.error ? { error: reply.error.text } : { columns: reply.columns, rows: reply.rows });
+}
+
+/** Undefined until there are `count` replies, or the session has ended with an error. */
+export function repliesIn(bytes: Buffer, count: number = 1, endsAtError: boolean = false): Reply[] | undefined {
+  const replies: Reply[] = [];
+  let reply: Reply = { columns: [], rows: [] };
   for (let at = 0; at + 5 <= bytes.length; ) {
     const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));
     if (end > bytes.length) break;
     const type = String.fromCharCode(bytes[at]!);
     const body = bytes.subarray(at + 5, end);
-    if (type === "T") columns = new Fields(body).columns();
-    if (type === "D") rows.push(new Fields(body).row());
+    if (type === "T") reply.columns = new Fields(body).columns();
+    if (type === "D") reply.rows.push(new Fields(body).row());
     if (type === "E") {
-      const fields = body.toString().split("\0");
-      return { error: fields.find((field) => field.startsWith("M"))?.slice(1) ?? "unknown error" };
+      const field = (code: string): string => decoded(fieldOf(bytes.subarray(at, end), code));
+      reply.error = { code: field("C"), text: field("M") || "unknown error" };
+      if (endsAtError || field("S") === "FATAL") return [...replies, reply];
     }
-    if (type === "Z" && ++ready > queries) return { columns, rows };
+    if (type === "Z") {
+      if (replies.push({ ...reply, isIdle: String(body) === "I" }) === count) return replies;
+      reply = { columns: [], rows: [] };
+    }
     at = end;
   }
   return undefined;

@@ -1,30 +1,140 @@
-/** The `.sql` files of a setup, as `psql` and the application's user would run them on an installed Postgres. */
-import { encoded, message } from "./wire.ts";
-import type { Login } from "./query.ts";
+/** Loads the `.sql` files of a setup as psql does (docs/servers/postgres.md). */
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Script, ServerNode, Variables } from "../kind.ts";
+import { exchange } from "../kit/exchange.ts";
+import { Line } from "../kit/line.ts";
+import { type Command, commandsOf } from "./psql.ts";
+import { type Login, type Reply, repliesIn, startupOf } from "./query.ts";
+import { SETUP_CLIENT } from "./real/roles.ts";
+import { decoded, encoded, message } from "./wire.ts";
 
-type Variables = { readonly [name: string]: string };
+const INCLUDES_MAX = 16;
+/** The meta-commands that do not affect the data. */
+const DISPLAY = /^(?:q?echo|warn|timing|pset|[atx]|conninfo|list|[ld]\+?|d[a-zA-Z]{1,2}\+?|(?:un)?restrict);?$/;
+const OFF = /^(?:off?|false|no|0)$/i;
+/** A database, schema, relation, function or other object exists already. */
+const DUPLICATE = /^42(?:P0[467]|710|723)$/;
+const UNDEFINED = /^(?:42704|42P01|42883|3[DF]000)$/;
+/** The statements that leave nothing out of the schema if their role, setting or object does not exist. */
+const OPTIONAL =
+  /^(?:grant|revoke|set|drop|alter default privileges)\b|^alter .* (?:owner to \S+|drop constraint \S+|drop default)$/;
+/** A rollback does not reset sequences. Each row is a statement that does. */
+const SEQUENCES = `SELECT format('SELECT setval(%L, %s, %L)', format('%I.%I', schemaname, sequencename),
+  coalesce(last_value, start_value), last_value IS NOT NULL) FROM pg_sequences ORDER BY 1`;
 
-/** `pg_dump` brackets its output with these commands of `psql`. */
-const RESTRICTION = /^\\(?:un)?restrict .*$/gm;
-/** The statements that need a query of their own, where they begin a line. The second group has the rows of a COPY. */
-const ALONE =
-  /^(COPY .* FROM stdin;)\r?\n([\s\S]*?)^\\\.\r?$|^[ \t]*((?:CREATE (?:UNIQUE )?INDEX|DROP INDEX|REINDEX \w+) CONCURRENTLY\b[^;]*;|(?:VACUUM|CREATE DATABASE)\b[^;]*;)/gim;
-
-/** For each query, its messages. */
-export function queriesOf(script: string): Buffer[] {
-  const text = encoded(script.replace(RESTRICTION, ""));
-  const queries: Buffer[] = [];
-  let from = 0;
-  for (const { 0: whole, 1: copy, 2: rows, 3: alone, index } of text.matchAll(ALONE)) {
-    const data = copy === undefined ? [] : [message("d", Buffer.from(rows!, "latin1")), message("c")];
-    queries.push(message("Q", text.slice(from, index)), Buffer.concat([message("Q", copy ?? alone!), ...data]));
-    from = index + whole.length;
+/** The result has `error`, with its line, if the script has stopped. */
+export async function runScript(host: Host, server: ServerNode, script: Script): Promise<{ error?: string }> {
+  const isInstalled = server.definition.engine === "installed";
+  const login = isInstalled ? { ...loginOf(script.env, script.scripts()), application_name: SETUP_CLIENT } : {};
+  const commands = [...commandsOf(encoded(script.sql), new Map())];
+  const commitsEarly = commands.slice(0, -1).some(({ words }) => /^(?:commit|end)\b/.test(words));
+  let resets: Reply["rows"] = [];
+  // Migration tools run a file as one transaction. Their files may rely on that, and so does a retry after a crash.
+  if (!commitsEarly && commands.every(({ meta, rows }) => meta === undefined && rows === undefined)) {
+    const queries = [...(isInstalled ? [SEQUENCES] : []), script.sql].map((sql) => message("Q", encoded(sql)));
+    const request = Buffer.concat([startupOf(login), ...queries]);
+    const replies = await exchange(host, server.address, request, (bytes) => repliesIn(bytes, queries.length + 1));
+    if (replies.at(-1)!.error === undefined) return {};
+    resets = replies.at(-2)?.rows ?? [];
   }
-  return [...queries, message("Q", text.slice(from))];
+  const loader = new Loader(host, server, script, login);
+  try {
+    await loader.load(script.file, resets.join(";"), 0);
+    await loader.load(script.file, script.sql, 0);
+    return {};
+  } catch (error) {
+    if (error instanceof UsageError) return { error: error.message };
+    throw error;
+  } finally {
+    loader.line.close();
+  }
+}
+
+class Loader {
+  readonly line: Line;
+  readonly #script: Script;
+  readonly #hasOneDatabase: boolean;
+  readonly #variables: Map<string, string> = new Map();
+  #login: Login;
+
+  constructor(host: Host, { address, definition }: ServerNode, script: Script, login: Login) {
+    this.#script = script;
+    this.#login = login;
+    this.#hasOneDatabase = definition.engine !== "installed";
+    this.line = new Line(host, address, async () => {
+      const [reply] = await this.line.ask(startupOf(this.#login), repliesIn);
+      if (reply!.error !== undefined) throw new UsageError(reply!.error.text);
+    });
+  }
+
+  /** Throws UsageError. `depth` counts the files that include this one. */
+  async load(file: string, text: string, depth: number): Promise<void> {
+    for (const command of commandsOf(encoded(text), this.#variables)) {
+      if (command.meta === "q" || command.meta === "quit") return;
+      try {
+        await this.#run(command, file, depth);
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        throw new UsageError(`${depth === 0 ? "" : `${path.basename(file)}: `}line ${command.line}: ${error.message}`);
+      }
+    }
+  }
+
+  async #run(command: Command, file: string, depth: number): Promise<void> {
+    const { meta = "g", args: [first = "", ...others] = [], sql, line } = command;
+    const name = (text: string = ""): string =>
+      decoded(text)
+        .replace(/;+$/, "")
+        .replace(/^"(.*)"$|^-$/, "$1");
+    if (meta === "set" && !(first === "AUTOCOMMIT" && OFF.test(others.join(""))))
+      this.#variables.set(first, others.join(""));
+    else if (meta === "unset") this.#variables.delete(first);
+    else if (meta === "c" || meta === "connect") {
+      const [target, user] = (first === "-reuse-previous=on" ? others : [first, ...others]).map((each) => name(each));
+      const database = target?.replace(/^dbname='?([^'=]*)'?$/, "$1");
+      if (others.length > 1 || /=|:\/\//.test(database ?? ""))
+        throw new UsageError("\\connect supports only the name of a database and of a user.");
+      this.#login = { ...this.#login, ...(database && { database }), ...(user && { user }) };
+      this.line.close();
+    } else if (["i", "include", "ir", "include_relative"].includes(meta)) {
+      if (depth >= INCLUDES_MAX)
+        throw new UsageError(`files include each other more than ${INCLUDES_MAX} levels deep.`);
+      const included = path.resolve(meta.includes("r") ? path.dirname(file) : this.#script.folder, name(first));
+      await this.load(included, this.#script.read(included), depth + 1);
+    } else if (sql !== "" && (meta === "gset" || (first === "" && /^g(?:exec)?$/.test(meta)))) {
+      const { columns = [], rows = [] } = (await this.#execute(command, file)) ?? {};
+      for (const cell of meta === "gexec" ? rows.flat() : [])
+        for (const each of commandsOf(encoded(cell ?? ""), new Map())) await this.#execute({ ...each, line }, file);
+      if (meta !== "gset") return;
+      if (rows.length !== 1) throw new UsageError(`\\gset needs one row, found ${rows.length}.`);
+      for (const [i, value] of rows[0]!.entries())
+        if (value === null) this.#variables.delete(first + columns[i]);
+        else this.#variables.set(first + columns[i], encoded(value));
+    } else if (!DISPLAY.test(meta)) {
+      const what = /^[`!]/.test(meta) ? "a shell command" : `this use of the meta-command \\${decoded(meta)}`;
+      throw new UsageError(`${what} is not supported. Replace it with SQL, or with a script in the setup.`);
+    }
+  }
+
+  async #execute({ sql, words, rows, line }: Command, file: string): Promise<Reply | undefined> {
+    // Every name leads to an emulator's database. The installed server creates a missing one at the login.
+    const isOfDatabase = /^(?:create|drop) database\b/.test(words);
+    if (isOfDatabase && this.#hasOneDatabase) return undefined;
+    const data = rows === undefined ? [] : [message("d", Buffer.from(rows, "latin1")), message("c")];
+    const [reply] = await this.line.ask(Buffer.concat([message("Q", sql), ...data]), repliesIn);
+    if (reply!.error === undefined) return reply;
+    const [{ code, text }, stops] = [reply!.error, this.#variables.get("ON_ERROR_STOP")];
+    const isHarmless = isOfDatabase || DUPLICATE.test(code) || (UNDEFINED.test(code) && OPTIONAL.test(words));
+    if (!(stops === undefined ? isHarmless && reply!.isIdle : OFF.test(stops))) throw new UsageError(text);
+    process.stderr.write(`${path.basename(file)}: line ${line}: ignored, as by psql: ${text}\n`);
+    return undefined;
+  }
 }
 
 /** The user and database in a program's variables, except those that the scripts create themselves. */
-export function loginOf(env: Variables, scripts: readonly string[]): Login {
+function loginOf(env: Variables, scripts: readonly string[]): Login {
   const url = Object.values(env).find((value) => /^postgres(?:ql)?:\/\//.test(value)) ?? "";
   const [, inUrl, path] = /\/\/(?:([\w.-]+)(?::[^@]*)?@)?[^/]*(?:\/([\w.-]+))?/.exec(url) ?? [];
   const setting = (pattern: RegExp): string | undefined =>

@@ -147,6 +147,7 @@ export class Findings {
       ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
       ...(address === `${name}:${SERVERS[server].port}` ? {} : { at: [address] }),
       ...(argv.length === 0 ? {} : { argv }),
+      ...(server === "postgres" && this.#engine === "installed" ? { argv: [...argv, "--role=ordinary"] } : {}),
     });
   }
 

@@ -8,6 +8,7 @@ import { runAs } from "../../runtime/guards.ts";
 import { type GuestOptions, guest } from "../../servers/index.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { touchedPaths } from "../../runtime/guests/project/touched.ts";
 import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
@@ -180,7 +181,9 @@ export class Supervisor {
         .filter((each) => each.endsWith(".sql"))
         .map(scriptIn);
     const { runScript } = SERVERS[definition.server];
-    return async (host) => endStep(host, file, await runScript!(host, server, { sql, env, scripts }));
+    const folder = runAs(null, () => manifestFolder(path.dirname(entry))) ?? path.dirname(entry);
+    const script = { sql, file, folder, read: scriptIn, env, scripts };
+    return async (host) => endStep(host, file, await runScript!(host, server, script));
   }
 
   #listening({ name, port }: Node, net: Net, onReady?: () => void): Net {
@@ -276,5 +279,6 @@ function endStep(host: Host, file: string, answer: object): void {
 }
 
 function scriptIn(file: string): string {
+  touchedPaths.add(file);
   return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
 }

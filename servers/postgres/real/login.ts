@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Backend } from "./backend.ts";
 import type { Cluster } from "./cluster.ts";
+import { type Roles, SETUP_CLIENT } from "./roles.ts";
 import { storedName } from "./settings.ts";
 import { fieldOf, textsOf, typeOf } from "../wire.ts";
 
@@ -22,10 +23,12 @@ export function parametersOf(startup: Buffer): { [name: string]: string } {
 
 export class Logins {
   readonly #cluster: Cluster;
+  readonly #roles: Roles;
   readonly #file: string;
   readonly #named: string[];
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, roles: Roles) {
+    this.#roles = roles;
     this.#cluster = cluster;
     this.#file = path.join(cluster.data.path, NAMES_FILE);
     this.#named = fs.existsSync(this.#file) ? JSON.parse(fs.readFileSync(this.#file, "utf8")) : [];
@@ -48,6 +51,7 @@ export class Logins {
         name === "options" ? value.replace(/(?<=-c\s*|--)[\w-]+(?==)/g, (each) => storedOption(each, major)) : value,
       ]),
     );
+    this.#roles.setPrivileged(given["application_name"] === SETUP_CLIENT);
     for (const fixed = new Set<string>(); ; ) {
       const backend = this.#cluster.connect(parameters, startup.readInt32BE(4));
       const greeting = backend.untilReady();
@@ -63,8 +67,7 @@ export class Logins {
       const code = fieldOf(refusal, "C");
       const isMissing = fieldOf(refusal, "M").endsWith("does not exist") && !fixed.has(code);
       fixed.add(code);
-      if (isMissing && code === NO_ROLE && !/^(?:pg_|public$|none$)/.test(user))
-        this.#cluster.query(`CREATE ROLE ${identifier(user)} SUPERUSER LOGIN`);
+      if (isMissing && code === NO_ROLE && !/^(?:pg_|public$|none$)/.test(user)) this.#roles.create(identifier(user));
       // One that a program has used and dropped stays away.
       else if (isMissing && code === NO_DATABASE && !this.#named.includes(database))
         this.#create(database, endSessions);

@@ -10,17 +10,20 @@ import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";
 import { Cluster, imageName } from "./cluster.ts";
 import { rewrite } from "./rewrite.ts";
+import { Roles } from "./roles.ts";
 import { Server } from "./server.ts";
 import { FIXED, TIMEOUTS, timeoutUs } from "./settings.ts";
 
 type Flags = {
   readonly port: number;
+  readonly role: string;
   readonly sql: string | undefined;
   readonly settings: readonly (readonly [string, string])[];
 };
 
 const FLAGS = {
   port: { type: "string", default: "5432" },
+  role: { type: "string", default: "superuser" },
   sql: { type: "string" },
   set: { type: "string", short: "c", multiple: true },
 } as const;
@@ -49,14 +52,15 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
   const [unused] = Object.keys(others);
   if (unused !== undefined) throw new UsageError(`postgres(): ${unused} has no effect with engine "installed".`);
   const installed = requirePostgres();
-  const { port, sql, settings } = flagsOf(argv, installed);
+  const { port, role, sql, settings } = flagsOf(argv, installed);
   return (host) => {
     const lockStep = new LockStep(host, "postgres", installed);
     lockStep.act(() => {
       const server = clusters.boot(lockStep, {
         create: () => new Cluster(installed),
         start: (cluster) => cluster.start(image ?? cluster.emptyImage(writableCacheOf(process.cwd())), settings),
-        boot: (cluster) => new Server(withTls(host, "postgres"), lockStep, cluster),
+        boot: (cluster) =>
+          new Server(withTls(host, "postgres"), lockStep, cluster, new Roles(cluster, role === "ordinary")),
       });
       server.listen(port, sql);
     });
@@ -65,7 +69,7 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
 
 function flagsOf(argv: readonly string[], { major }: Installed): Flags {
   const refuse = (why: string): never => {
-    throw new UsageError(`postgres() with engine "installed" takes --port, --sql and -c: ${why}`);
+    throw new UsageError(`postgres() with engine "installed" takes --port, --role, --sql and -c: ${why}`);
   };
   const parse = (): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>> => {
     try {
@@ -74,7 +78,8 @@ function flagsOf(argv: readonly string[], { major }: Installed): Flags {
       return refuse((error as Error).message);
     }
   };
-  const { port, sql, set = [] } = parse().values;
+  const { port, role, sql, set = [] } = parse().values;
+  if (role !== "ordinary" && role !== "superuser") refuse(`the role is ordinary or superuser, not ${quoted(role)}.`);
   if (!/^[1-9]\d*$/.test(port) || Number(port) > PORT_MAX) refuse(`${quoted(port)} is not a port.`);
   const settings = set.map((setting): [string, string] => {
     const [, given, value] =
@@ -87,5 +92,5 @@ function flagsOf(argv: readonly string[], { major }: Installed): Flags {
   });
   const statement = sql === undefined ? undefined : rewrite(sql, major);
   if (statement?.refused !== undefined) refuse(`${statement.refused} would reach outside of the simulation.`);
-  return { port: Number(port), sql: statement?.rewritten, settings };
+  return { port: Number(port), role, sql: statement?.rewritten, settings };
 }

@@ -59,8 +59,14 @@ const PROCESS_VIEWS = /\bpg_(?:stat_\w+|locks|blocking_pids)\b/i;
 /** Without white space and comments. */
 export function tokensOf(sql: string): Token[] {
   const tokens: Token[] = [];
+  for (let next = tokenAt(sql, 0); next !== null; next = tokenAt(sql, next.at + next.text.length)) tokens.push(next);
+  return tokens;
+}
+
+/** The first token from this offset on; null at the end. */
+export function tokenAt(sql: string, offset: number): Token | null {
   const after = (end: string, from: number): number => (sql.indexOf(end, from) + 1 || Infinity) + end.length - 1;
-  TOKEN.lastIndex = 0;
+  TOKEN.lastIndex = offset;
   for (let found = TOKEN.exec(sql); found !== null; found = TOKEN.exec(sql)) {
     const [start] = found;
     let end = TOKEN.lastIndex;
@@ -77,9 +83,9 @@ export function tokensOf(sql: string): Token[] {
       end++;
     } else if (start.length > 1 && start[0] === "$") end = after(start, end);
     TOKEN.lastIndex = Math.min(end, sql.length);
-    if (start !== "--" && start !== "/*") tokens.push({ text: sql.slice(found.index, end), at: found.index });
+    if (start !== "--" && start !== "/*") return { text: sql.slice(found.index, end), at: found.index };
   }
-  return tokens;
+  return null;
 }
 
 export function rewrite(text: string, major: number): Statement {

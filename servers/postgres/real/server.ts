@@ -8,6 +8,7 @@ import { ServerError } from "../../kit/channel.ts";
 import type { LockStep } from "../../kit/real-server.ts";
 import type { Cluster } from "./cluster.ts";
 import { Logins, parametersOf } from "./login.ts";
+import { type Roles, SETUP_CLIENT } from "./roles.ts";
 import { Session } from "./session.ts";
 import { encoded, Framer, fatal, typeOf } from "../wire.ts";
 
@@ -25,11 +26,13 @@ export class Server {
   readonly sessions: Set<Session> = new Set();
   readonly lockStep: LockStep;
   readonly cluster: Cluster;
+  readonly roles: Roles;
   readonly #bootUs: number;
   #logins: Logins | null = null;
   #connections = 0;
 
-  constructor(host: Host, lockStep: LockStep, cluster: Cluster) {
+  constructor(host: Host, lockStep: LockStep, cluster: Cluster, roles: Roles) {
+    this.roles = roles;
     this.host = host;
     this.lockStep = lockStep;
     this.cluster = cluster;
@@ -38,7 +41,7 @@ export class Server {
 
   /** `sql` runs first. */
   listen(port: number, sql: string | undefined): void {
-    this.#logins = new Logins(this.cluster);
+    this.#logins = new Logins(this.cluster, this.roles);
     if (sql !== undefined) {
       const backend = this.cluster.connect({ user: "postgres", database: this.#logins.main });
       backend.untilReady();
@@ -150,7 +153,10 @@ export class Server {
       return null;
     }
     const pid = PID_MIN + ((this.host.boot.incarnation - 1) % 1000) * PIDS_PER_BOOT + ++this.#connections;
-    const session = new Session(this, connection, backend, pid);
+    const { user, application_name: client } = parametersOf(startup);
+    const privileges =
+      !this.roles.areOrdinary || user === "postgres" ? "never" : client === SETUP_CLIENT ? "always" : "as needed";
+    const session = new Session(this, connection, backend, pid, privileges);
     this.sessions.add(session);
     session.greet(greeting);
     return session;

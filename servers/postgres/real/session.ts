@@ -5,6 +5,7 @@ import type { Backend } from "./backend.ts";
 import { type Batch, Batches } from "./batches.ts";
 import type { Block } from "./cluster.ts";
 import { type Interruption, INTERRUPTIONS, shown } from "./replies.ts";
+import { needsPrivileges, REFRESH } from "./roles.ts";
 import type { Server } from "./server.ts";
 import { brief, Statements } from "./statements.ts";
 import { fatal, SYNC, textsOf, typeOf } from "../wire.ts";
@@ -19,6 +20,9 @@ type Work = {
   turn: number;
 };
 
+/** When the turns of a session make the ordinary roles superusers. */
+type Privileges = "never" | "always" | "as needed";
+
 export class Session {
   /** The process id that the client sees. */
   readonly pid: number;
@@ -28,6 +32,8 @@ export class Session {
   readonly #server: Server;
   readonly #batches: Batches = new Batches();
   readonly #statements: Statements;
+  readonly #privileges: Privileges;
+  #isPrivileged = false;
   #work: Work | null = null;
   /** That of the last ReadyForQuery: idle, in a transaction, or in a failed one. */
   #status = "I";
@@ -38,7 +44,8 @@ export class Session {
   #isClientGone = false;
   #isEnded = false;
 
-  constructor(server: Server, connection: Connection, backend: Backend, pid: number) {
+  constructor(server: Server, connection: Connection, backend: Backend, pid: number, privileges: Privileges) {
+    this.#privileges = privileges;
     this.#server = server;
     this.connection = connection;
     this.backend = backend;
@@ -76,11 +83,12 @@ export class Session {
   /** Runs the batches that are complete, until one blocks. */
   advance(): void {
     while (this.#work === null && !this.#isEnded) {
+      const isIdleInTransaction = this.#batches.isSynced && this.#status === "T";
       const next = this.#batches.next();
       if (next === null && !this.#isClientGone) return;
       if (next === null || next === "terminate") this.end(null);
       else if (Buffer.isBuffer(next)) this.#reply([next], null);
-      else if (next.replies !== 0) this.#begin(next);
+      else if (next.replies !== 0) this.#begin(next, isIdleInTransaction);
     }
   }
 
@@ -123,7 +131,7 @@ export class Session {
     sessions.delete(this);
   }
 
-  #begin({ messages }: Batch): void {
+  #begin({ messages }: Batch, isIdleInTransaction: boolean): void {
     const { clock } = this.#server.host;
     const [startUs, wallUs] = [clock.monotonicUs(), clock.wallUs()];
     if (this.#status === "I") this.#transaction = { startUs, wallUs };
@@ -131,7 +139,16 @@ export class Session {
     this.#status = this.#status === "I" ? "T" : this.#status;
     const bytes = this.#statements.prepare(messages);
     this.#work = { startUs, wallUs, replies: [], block: null, turn: 0 };
-    this.#turn(this.#work, null, () => this.backend.send(bytes));
+    const [{ batch }, wasPrivileged] = [this.#statements, this.#isPrivileged];
+    if (batch.length > 0 && this.#privileges !== "never")
+      this.#isPrivileged = this.#privileges === "always" || batch.some(needsPrivileges);
+    this.#turn(this.#work, null, () => {
+      if (isIdleInTransaction && this.#isPrivileged !== wasPrivileged) {
+        this.backend.send(REFRESH);
+        this.backend.untilReady();
+      }
+      this.backend.send(bytes);
+    });
   }
 
   #resume(why: Interruption | null): void {
@@ -147,6 +164,7 @@ export class Session {
     this.#cancelTimers();
     this.#isWaking = false;
     work.turn = server.beginTurn(this.pid, this.#transaction.wallUs, work.wallUs);
+    server.roles.setPrivileged(this.#isPrivileged);
     start();
     try {
       work.block = this.backend.receive((reply) => this.#take(reply, work), server.cluster.watch(this.backend));

@@ -85,6 +85,7 @@ export function extended(sql: string): Buffer[] {
 }
 
 export type Stage = {
+  readonly host: Host;
   readonly connect: (parameters?: object) => Promise<Client>;
   readonly sleep: (ms: number) => Promise<void>;
   readonly nowMs: () => number;
@@ -113,7 +114,9 @@ export function play<T>(
       };
       const connect = (parameters?: object): Promise<Client> => new Client(host).open(parameters);
       await sleep(1);
-      [outcome] = await Promise.allSettled([script({ connect, sleep, strike, nowMs: () => control.nowUs / 1000 })]);
+      [outcome] = await Promise.allSettled([
+        script({ host, connect, sleep, strike, nowMs: () => control.nowUs / 1000 }),
+      ]);
     };
     control.addHost({ name: "db", program: postgres({ engine: "installed", argv }), isSupervised: false });
     control.addHost({ name: "app", program });

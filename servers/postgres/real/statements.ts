@@ -19,6 +19,8 @@ export function brief(statement: string): string {
 export class Statements {
   /** The text of the latest one. */
   current = "";
+  /** The texts that the latest batch parses or runs. */
+  batch: string[] = [];
   timeouts: Timeouts = {};
   listens = false;
   /** Whether the latest batch may have called pg_cancel_backend or pg_terminate_backend. */
@@ -33,13 +35,14 @@ export class Statements {
 
   /** Returns the bytes for the backend. Throws ServerError for a statement that cannot be simulated. */
   prepare(messages: readonly Buffer[]): Buffer {
-    this.signals = false;
+    [this.signals, this.batch] = [false, []];
     const sent = messages.map((each) => {
       const type = typeOf(each);
       if (type === "B") this.#run(this.#prepared.get(textsOf(each, 2)[1]!));
       const texts = type === "Q" ? textsOf(each, 1) : type === "P" ? textsOf(each, 2) : [];
       if (texts.length === 0) return each;
       const statement = rewrite(texts.at(-1)!, this.#major);
+      if (type === "P") this.batch.push(statement.text);
       if (type === "Q") this.#run(statement);
       else this.#prepared.set(texts[0]!, statement);
       if (statement.rewritten === statement.text) return each;
@@ -74,6 +77,7 @@ export class Statements {
     if (statement === undefined) return;
     const { text, refused, timeouts, listens = false, signals = false } = statement;
     this.current = text;
+    this.batch.push(text);
     if (refused !== undefined)
       throw new ServerError(
         `Seedbed refuses ${refused}, which would reach outside of the simulation (in: ${brief(text)})`,
